@@ -58,10 +58,18 @@ class BoundedReader : public nlohmann::json_sax<Json> {
       open_.back()->push_back(std::move(value));
       return &open_.back()->back();
     }
-    // Appended without a search (ordered_json's own is linear); close_object() finds repeats.
+    // Appended without a search (ordered_json's own is linear); end_object() finds repeats.
     auto& members = open_.back()->get_ref<Json::object_t&>();
+    if (members.size() == members.capacity()) grow(members);
     members.emplace_back(std::move(key_), std::move(value));
     return &members.back().second;
+  }
+  // Keys are const, so the vector itself would copy each member with all that is in it.
+  static void grow(Json::object_t& members) {
+    Json::object_t larger;
+    larger.reserve(2 * members.size() + 1);
+    for (auto& [key, value] : members) larger.emplace_back(key, std::move(value));
+    members.swap(larger);
   }
   template <typename T>
   bool put(T&& value) {

@@ -15,9 +15,11 @@ namespace {
 
 bool counts = false;
 int64_t bytes = 0, peak = 0;
+size_t allocations = 0;
 
 void count_malloc(const volatile void*, size_t size) {
   if (!counts) return;
+  ++allocations;
   bytes += static_cast<int64_t>(size);
   peak = std::max(peak, bytes);
 }
@@ -29,14 +31,15 @@ void count_free(const volatile void* memory) {
 
 }  // namespace
 
-size_t peak_bytes(const std::function<void()>& run) {
+MemoryUse memory_use(const std::function<void()>& run) {
   static const int installed = __sanitizer_install_malloc_and_free_hooks(count_malloc, count_free);
   (void)installed;
   bytes = peak = 0;
+  allocations = 0;
   counts = true;
   run();
   counts = false;
-  return static_cast<size_t>(peak);
+  return {static_cast<size_t>(peak), allocations};
 }
 
 }  // namespace muster::fuzz
