@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "io/database/execute_once.h"
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
 #include "roles/database.h"
@@ -58,28 +59,60 @@ std::string words_of_what_is_over() {
   return list + ")";
 }
 
-void write_row(soci::session& sql, const pb::JobRow& row) {
-  const std::string &job = row.job(), text = to_text(row), state(wire::to_word(row.state())),
-                    researcher = key_of(shown(row.researcher())), model = shown(row.model().name()),
-                    commit = shown(row.model().commit()), tasks = tasks_of(row.request()),
-                    reason = shown(row.reason());
-  const auto run = static_cast<long long>(row.run()), epoch = static_cast<long long>(row.epoch());
-  const long long settled = row.settled_items(), total = row.total_items(),
-                  accepted = row.accepted_at_ms(), ended = row.ended_at_ms();
-  sql << "INSERT INTO jobs (job, run, epoch, state, researcher, model, commit_sha, tasks, reason, "
-         "settled, total, accepted_ms, ended_ms, row) VALUES (:job, :run, :epoch, :state, "
-         ":researcher, :model, :commit, :tasks, :reason, :settled, :total, :accepted, :ended, "
-         ":row) ON CONFLICT (job, run) DO UPDATE SET epoch = excluded.epoch, "
-         "state = excluded.state, researcher = excluded.researcher, model = excluded.model, "
-         "commit_sha = excluded.commit_sha, tasks = excluded.tasks, reason = excluded.reason, "
-         "settled = excluded.settled, total = excluded.total, accepted_ms = excluded.accepted_ms, "
-         "ended_ms = excluded.ended_ms, row = excluded.row",
-      soci::use(job), soci::use(run), soci::use(epoch), soci::use(state), soci::use(researcher),
-      soci::use(model), soci::use(commit), soci::use(tasks), soci::use(reason), soci::use(settled),
-      soci::use(total), soci::use(accepted), soci::use(ended), soci::use(text);
+void JobRows::add(const pb::JobRow& row) {
+  Columns& columns = waiting_[{row.job(), row.run()}];
+  columns = {.state = std::string(wire::to_word(row.state())),
+             .researcher = key_of(shown(row.researcher())),
+             .model = shown(row.model().name()),
+             .commit = shown(row.model().commit()),
+             .tasks = tasks_of(row.request()),
+             .reason = shown(row.reason()),
+             .text = to_text(row),
+             .epoch = static_cast<long long>(row.epoch()),
+             .settled = row.settled_items(),
+             .total = row.total_items(),
+             .accepted = row.accepted_at_ms(),
+             .ended = row.ended_at_ms()};
+  bytes_ += columns.text.size();
+  if (waiting_.size() == kMostRows || bytes_ >= kMostBytes) flush();
   for (const pb::TaskResult& task : row.result().tasks()) {
-    for (const pb::Metric& metric : task.metrics()) write_result(sql, row, task, metric);
+    for (const pb::Metric& metric : task.metrics()) write_result(sql_, row, task, metric);
   }
+}
+
+void JobRows::flush() {
+  if (waiting_.empty()) return;
+  soci::statement statement(sql_);
+  std::string values;
+  size_t bound = 0;
+  const auto bind = [&](const auto&... columns) {
+    (statement.exchange(soci::use(columns)), ...);
+    values += values.empty() ? "(" : ", (";
+    for (size_t i = 0; i < sizeof...(columns); ++i) values += ":v" + std::to_string(++bound) + ",";
+    values.back() = ')';
+  };
+  for (const auto& [key, row] : waiting_) {
+    bind(key.first, key.second, row.epoch, row.state, row.researcher, row.model, row.commit,
+         row.tasks, row.reason, row.settled, row.total, row.accepted, row.ended, row.text);
+  }
+  execute_once(
+      statement,
+      "INSERT INTO jobs (job, run, epoch, state, researcher, model, commit_sha, tasks, reason, "
+      "settled, total, accepted_ms, ended_ms, row) VALUES " +
+          values +
+          " ON CONFLICT (job, run) DO UPDATE SET epoch = excluded.epoch, "
+          "state = excluded.state, researcher = excluded.researcher, model = excluded.model, "
+          "commit_sha = excluded.commit_sha, tasks = excluded.tasks, reason = excluded.reason, "
+          "settled = excluded.settled, total = excluded.total, accepted_ms = excluded.accepted_ms, "
+          "ended_ms = excluded.ended_ms, row = excluded.row");
+  waiting_.clear();
+  bytes_ = 0;
+}
+
+void write_row(soci::session& sql, const pb::JobRow& row) {
+  JobRows rows(sql);
+  rows.add(row);
+  rows.flush();
 }
 
 void write_row(soci::session& sql, const pb::Reason& reason) {

@@ -2,7 +2,9 @@
 
 #include <soci/soci.h>
 
+#include <map>
 #include <string>
+#include <utility>
 
 #include "wire/pb.h"
 
@@ -17,6 +19,30 @@ void write_owner(soci::session& sql, const pb::MachineRow& row);  // If it says 
 void write_row(soci::session& sql, const pb::Reason& reason);
 void write_row(soci::session& sql, const pb::TokenRow& row);
 void write_row(soci::session& sql, const pb::PoolRow& row);
+
+// Rows of jobs, many in a statement: to PostgreSQL a statement is more work than its row, and a
+// round trip. Once flushed it is as if each had been written when it was added. Inside a
+// transaction; throws what SOCI does.
+class JobRows {
+ public:
+  explicit JobRows(soci::session& sql) : sql_(sql) {}  // Which outlives it.
+
+  void add(const pb::JobRow& row);
+  void flush();
+
+ private:
+  struct Columns {
+    std::string state, researcher, model, commit, tasks, reason, text;
+    long long epoch, settled, total, accepted, ended;
+  };
+
+  soci::session& sql_;
+  // By job and run, the latest: a statement may not change a row twice. With so many, or of so many
+  // bytes, they are flushed.
+  static constexpr size_t kMostRows = 16, kMostBytes = 64 << 10;
+  std::map<std::pair<std::string, long long>, Columns> waiting_;
+  size_t bytes_ = 0;  // Added since.
+};
 
 // "('done', 'failed', 'cancelled')": nothing comes after them but another run.
 std::string words_of_what_is_over();

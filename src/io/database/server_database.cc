@@ -155,13 +155,15 @@ ServerDatabase::Attempt ServerDatabase::carry_out(std::span<const ToCommit> batc
 }
 
 void ServerDatabase::apply(std::span<const ToCommit> batch) {
+  JobRows jobs(connection_->session());
   for (const ToCommit& one : batch) {
     for (const roles::Change& change : one.commit.changes) {
-      tables_->apply(change);
+      tables_->apply(change, jobs);
       connection_->got_on();
       reached_ = Clock::now();
     }
   }
+  jobs.flush();
 }
 
 // The old session may still be at it.

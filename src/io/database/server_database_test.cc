@@ -72,6 +72,23 @@ TEST_P(ServerDatabaseTest, TheLatestRunOfAJobIsThereAgainUnderAHigherEpoch) {
   EXPECT_EQ(state.live[0].run(), 2u);
 }
 
+// More than a statement takes, and than a page; each twice in a row.
+TEST_P(ServerDatabaseTest, OfManyRowsInOneCommitTheLastOfEachJobCounts) {
+  roles::Commit commit{1, {}};
+  for (size_t i = 0; i < 2 * (kPage + 1); ++i) {
+    commit.changes.push_back(job_write(1, std::to_string(i / 2), 1).changes[0]);
+    std::get<roles::SaveJob>(commit.changes.back()).row.set_epoch(i);
+  }
+  auto store = open();
+  store->commit(pb::ROLE_SERVER, std::move(commit));
+  EXPECT_EQ(next_outcome(), roles::Outcome::kDone);
+  store.reset();
+  const auto state = open()->take_state();
+  EXPECT_EQ(state.live.size(), kPage + 1);
+  for (const pb::JobRow& row : state.live) ASSERT_EQ(row.epoch(), 2 * std::stoul(row.job()) + 1);
+  EXPECT_EQ(text("SELECT job FROM jobs WHERE epoch = 15"), "7");
+}
+
 // Links in mails are in it, by which passwords are set.
 TEST_P(ServerOnSqliteTest, IsForNobodyElse) {
   const auto database = open();

@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "base/overloaded.h"
+#include "io/database/execute_once.h"
 #include "io/database/item_rows.h"
 #include "io/database/mail_rows.h"
 #include "io/database/message_text.h"
@@ -34,6 +35,22 @@ Place place_of(const pb::Reason&) {
 
 // Of a job's runs its latest.
 const std::string kLatest = "t.run = (SELECT MAX(run) FROM jobs WHERE job = t.job)";
+
+struct Page {
+  std::vector<std::string> keys, texts;
+};
+
+Page read_page(soci::session& sql, const std::string& query, const std::vector<std::string>& values,
+               size_t from, size_t most) {
+  Page page{std::vector<std::string>(most), std::vector<std::string>(most)};
+  soci::statement statement(sql);
+  statement.exchange(soci::into(page.keys));
+  statement.exchange(soci::into(page.texts));
+  for (const std::string& value : values) statement.exchange(soci::use(value));
+  const std::string limit = " LIMIT " + std::to_string(most) + " OFFSET " + std::to_string(from);
+  if (!execute_once(statement, query + limit)) return {};
+  return page;
+}
 
 }  // namespace
 
@@ -164,11 +181,11 @@ Result<std::string> ServerTables::fence() {
   return fail(Code::kUnavailable, "another server has this pool now");
 }
 
-void ServerTables::apply(const roles::Change& change) {
+void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
   soci::session& sql = connection_.session();
   std::visit(overloaded{[&](const roles::SavePool& save) { write_row(sql, save.row); },
                         [&](const roles::SaveView& save) { write(save.view); },
-                        [&](const roles::SaveJob& save) { write_row(sql, save.row); },
+                        [&](const roles::SaveJob& save) { jobs.add(save.row); },
                         [&](const roles::SaveMachine& save) {
                           write_row(sql, save.row);
                           write_owner(sql, save.row);
@@ -209,20 +226,13 @@ Status ServerTables::visit(const Pick& pick, const std::function<bool(Message)>&
                              " ORDER BY " + pick.order;
   for (size_t from = 0; from < pick.most; from += kPage) {
     const size_t page = std::min(kPage, pick.most - from);
-    auto query =
-        (connection_.session().prepare << picked << " LIMIT " << page << " OFFSET " << from);
-    for (const std::string& value : pick.values) query, soci::use(value);
-    soci::rowset<soci::row> rows = query;
-    size_t count = 0;
-    for (const soci::row& row : rows) {
-      ++count;
+    const Page rows = read_page(connection_.session(), picked, pick.values, from, page);
+    for (size_t i = 0; i < rows.texts.size(); ++i) {
       Message message;
-      if (!from_text(row.get<std::string>(1), message)) {
-        return unreadable(place.table, row.get<std::string>(0));
-      }
+      if (!from_text(rows.texts[i], message)) return unreadable(place.table, rows.keys[i]);
       if (!take(std::move(message))) return {};
     }
-    if (count < page) return {};
+    if (rows.texts.size() < page) return {};
   }
   return {};
 }

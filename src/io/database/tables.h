@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/database/connection.h"
+#include "io/database/rows.h"
 #include "roles/database.h"
 #include "roles/server/server_state.h"
 
@@ -39,7 +40,8 @@ class ServerTables {
 
   // What the transaction is called. kUnavailable: another server has the pool now.
   Result<std::string> fence();
-  void apply(const roles::Change& change);
+  // A job's row goes to `jobs`, which the caller flushes before the end: no change reads one.
+  void apply(const roles::Change& change, JobRows& jobs);
 
  private:
   // What of a table is picked, and in which order; `order` tells every two rows apart.

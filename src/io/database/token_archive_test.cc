@@ -82,7 +82,8 @@ TEST_P(TokenArchiveTest, AUseIsNotedOnceAMinuteAndGoesWithItsToken) {
     EXPECT_EQ(archive.last_uses("ada")->at(row.id()), use.noted_ms);
   }
   EXPECT_TRUE(archive.last_uses("Eve")->empty());
-  ServerTables(*writer).apply(roles::DropToken{row.id()});
+  JobRows none(writer->session());
+  ServerTables(*writer).apply(roles::DropToken{row.id()}, none);
   write_row(writer->session(), row);
   EXPECT_TRUE(archive.last_uses("Ada")->empty());
 }
