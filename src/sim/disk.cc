@@ -100,12 +100,15 @@ roles::RecordsRead RecordDisk::read_picked(const roles::ReadRecords& read) const
   feed.set_run(request.run());
   feed.set_copying(true);
   feed.set_picked(true);
+  size_t bytes = 0;
   for (const std::string& name : request.digests()) {
+    if (bytes >= roles::kMaxPutBytes) break;
     const auto named = Digest::from_bytes(name);
     if (!named) continue;
     const Digest digest = *named;
     auto found = by_digest_.find(digest);
     if (found == by_digest_.end()) continue;
+    bytes += records_[found->second].bytes.size();
     if (rotten_.contains(digest)) {
       damaged.push_back(digest);
     } else {

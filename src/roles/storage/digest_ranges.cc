@@ -41,7 +41,13 @@ std::vector<Digest> in_other_ranges(const std::vector<Digest>& digests, const Ra
         mine[range].count() == theirs[range].count() && mine[range].fold() == theirs[range].fold();
     if (!same) others.push_back(digest);
   }
-  std::sort(others.begin(), others.end());
+  const auto surplus = [&](const Digest& digest) {
+    const auto range = static_cast<int>(range_of(digest, count));
+    return mine[range].count() - std::min(mine[range].count(), theirs[range].count());
+  };
+  std::sort(others.begin(), others.end(), [&](const Digest& a, const Digest& b) {
+    return surplus(a) != surplus(b) ? surplus(a) > surplus(b) : a < b;
+  });
   if (others.size() > most) others.resize(most);
   return others;
 }

@@ -12,7 +12,8 @@ namespace muster::roles::storage {
 google::protobuf::RepeatedPtrField<pb::CompareRanges::Range> to_ranges(
     const std::vector<Digest>& digests);
 
-// Those of `digests` that lie in ranges which are not as `theirs`, `most` at most, in order.
+// Those of `digests` that lie in ranges which are not as `theirs`, `most` at most: first the
+// ranges in which they have fewest for ours, since all of a range is named for the few they lack.
 // Nothing for a number of ranges that to_ranges never gives.
 std::vector<Digest> in_other_ranges(
     const std::vector<Digest>& digests,

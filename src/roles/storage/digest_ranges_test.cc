@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 namespace muster::roles::storage {
 namespace {
 
@@ -42,6 +44,13 @@ TEST(DigestRangesTest, OfNothing) {
 
 TEST(DigestRangesTest, NeverMoreThanAsked) {
   EXPECT_THAT(in_other_ranges(digests(1000), to_ranges({}), 10), SizeIs(10));
+}
+
+TEST(DigestRangesTest, WhatOnlyTheOtherHasDoesNotCrowdOutWhatItLacks) {
+  auto all = digests(1000);
+  std::sort(all.begin(), all.end());
+  const std::vector<Digest> mine(all.begin() + 1, all.end()), theirs(all.begin(), all.end() - 1);
+  EXPECT_THAT(in_other_ranges(mine, to_ranges(theirs), 90), IsSupersetOf({all.back()}));
 }
 
 TEST(DigestRangesTest, AnswersNothingToAWrongNumberOfRanges) {

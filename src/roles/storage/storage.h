@@ -101,6 +101,8 @@ class Storage final : public Role {
   void on_missing(const pb::Envelope& envelope, Effects& effects);
   void on_digests(const DigestsRead& read, Effects& effects);
   void fetch_missing(const DigestsRead& read, Effects& effects);
+  void pick(const std::string& source, const RunKey& run, std::set<Digest> lacking,
+            Effects& effects);
   void on_picked(Instant now, const std::string& source, const pb::Feed& feed, Effects& effects);
   [[nodiscard]] bool in_view(const std::string& machine) const;
 

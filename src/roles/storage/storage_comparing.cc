@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kCompareEvery = seconds(10);  // One run with one member.
 constexpr Duration kCompareAgain = seconds(1);   // After something was missing.
-constexpr size_t kMostMissing = 1024;            // Digests in one message: 32 kB.
+constexpr size_t kMostMissing = 4096;            // Digests in one message: 128 kB.
 
 template <typename Message>
 ReadDigests digests_for(const Message& what, const pb::Envelope& about) {
@@ -80,36 +80,41 @@ void Storage::on_digests(const DigestsRead& read, Effects& effects) {
 
 void Storage::fetch_missing(const DigestsRead& read, Effects& effects) {
   const pb::MissingDigests& missing = read.about.missing_digests();
-  std::set<std::string_view> mine;
-  for (const Digest& digest : *read.digests) mine.insert(digest.view());
-  pb::Envelope ask = envelope_to(read.about.from());
-  auto* request = ask.mutable_subscribe();
-  request->set_job(missing.job());
-  request->set_run(missing.run());
-  request->set_copying(true);
+  std::set<Digest> lacking;
   for (const std::string& digest : missing.digests()) {
-    if (Digest::from_bytes(digest) && !mine.contains(digest)) request->add_digests(digest);
+    if (const auto name = Digest::from_bytes(digest)) lacking.insert(*name);
   }
-  if (request->digests().empty()) return;
-  std::set<Digest>& picked = picked_[read.about.from().machine()];
-  picked.clear();
-  for (const std::string& digest : request->digests()) {
-    if (const auto name = Digest::from_bytes(digest)) picked.insert(*name);
-  }
+  for (const Digest& digest : *read.digests) lacking.erase(digest);
+  pick(read.about.from().machine(), run_key(missing), std::move(lacking), effects);
+}
+
+void Storage::pick(const std::string& source, const RunKey& run, std::set<Digest> lacking,
+                   Effects& effects) {
+  if (lacking.empty() || !has_room()) return;
   MUSTER_PROBE("a store lacks what another holds and asks for it");
+  pb::Envelope ask = envelope_to(address(pb::ROLE_STORAGE, source));
+  auto* request = ask.mutable_subscribe();
+  request->set_job(run.job);
+  request->set_run(run.run);
+  request->set_copying(true);
+  for (const Digest& digest : lacking) request->add_digests(std::string(digest.view()));
+  picked_[source] = std::move(lacking);
   effects.send.push_back({std::move(ask)});
 }
 
-// Records that were asked for by digest; others are dropped.
+// Records that were asked for by digest; others are dropped. What had no room in a full batch is
+// asked for at once: this run's next turn may be far off.
 void Storage::on_picked(Instant now, const std::string& source, const pb::Feed& feed,
                         Effects& effects) {
   auto asked = picked_.extract(source);
   if (place_ == Place::kOutside || !in_view(source) || asked.empty()) return;
   auto good = judge(feed.records(), nullptr, source).good;
   std::erase_if(
-      good, [&](const StoredRecord& record) { return !asked.mapped().contains(record.digest); });
+      good, [&](const StoredRecord& record) { return asked.mapped().erase(record.digest) == 0; });
   if (good.empty()) return;
   MUSTER_PROBE("a store gets what it lacked");
+  if (feed.ByteSizeLong() >= kMaxPutBytes)
+    pick(source, good.front().run, std::move(asked.mapped()), effects);
   write(std::move(good), true, effects);
   compare_at_ = std::min(compare_at_, now + kCompareAgain);  // There may be more.
 }

@@ -191,6 +191,30 @@ TEST_F(StorageTest, AMemberCopiesWhatAJoinerBroughtToTheEnd) {
   EXPECT_FALSE(says(storage.step(now, Tick{}), pb::Envelope::kSubscribe)) << "it feeds no more";
 }
 
+TEST_F(StorageTest, AsksAtOnceForWhatAFullBatchHadNoRoomFor) {
+  settle(be_member(8, false));
+  pb::Envelope named;
+  named.mutable_from()->set_machine("other");
+  pb::MissingDigests& missing = *named.mutable_missing_digests();
+  missing.set_job("job");
+  missing.set_run(1);
+  for (const uint64_t life : {1, 2, 3})
+    missing.add_digests(std::string(record_digest(seal(life)).view()));
+  (void)storage.step(now, DigestsRead{named, std::vector<Digest>()});
+  const auto asked_after = [&](uint64_t life, size_t bytes) {
+    pb::Feed batch;
+    batch.set_picked(true);
+    *batch.add_records() = seal(life);
+    batch.GetReflection()->MutableUnknownFields(&batch)->AddLengthDelimited(
+        99, std::string(bytes, 'x'));
+    const Effects effects = copied(std::move(batch));
+    EXPECT_EQ(settle(effects), 1u);
+    return effects.send.empty() ? 0 : effects.send[0].envelope.subscribe().digests_size();
+  };
+  EXPECT_EQ(asked_after(1, kMaxPutBytes), 2);
+  EXPECT_EQ(asked_after(2, 0), 0) << "there was room: it does not have the third";
+}
+
 TEST_F(StorageTest, OfOneEpochTheFirstSealCounts) {
   (void)join(7);
   EXPECT_TRUE(says(put(seal(1)), pb::Envelope::kPutDone));
