@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "wire/job_state.h"
 #include "wire/short_id.h"
 
 namespace muster::sim {
@@ -88,6 +89,7 @@ class SealedIsSealed final : public Checker {
       const KnownRecord* known = ledger_.find(stored.digest);
       if (known == nullptr || known->record.has_answer() || known->record.has_seal()) continue;
       uint64_t& working = working_[stored.run];
+      if (working < known->record.epoch()) note_what_intruders_hold(stored.run, working);
       working = std::max(working, known->record.epoch());
       const bool sealed = working > lost_[stored.run];
       if (sealed && known->record.epoch() < working)
@@ -105,6 +107,16 @@ class SealedIsSealed final : public Checker {
   void on_database_lost() override { lost_ = working_; }
 
  private:
+  // Their writes are told to no checker, but a successor reads them like any member's.
+  void note_what_intruders_hold(const RunKey& run, uint64_t from_epoch) {
+    for (const auto& [name, node] : world_.nodes()) {
+      if (!node->insider) continue;
+      for (const Digest& digest : node->records.digests_of(run)) {
+        const KnownRecord* known = ledger_.find(digest);
+        if (known != nullptr && known->record.epoch() >= from_epoch) in_time_.insert(digest);
+      }
+    }
+  }
   bool members_hold(const Digest& digest) const {
     const auto stores = members();
     return std::any_of(stores.begin(), stores.end(),
@@ -115,20 +127,31 @@ class SealedIsSealed final : public Checker {
   std::set<Digest> in_time_, too_late_;  // When each was stored for the first time, and later.
 };
 
-// What is no longer kept is dropped, and does not come back.
+// What is no longer kept is dropped, and does not come back. A run whose end a lost database had
+// goes on unwatched, and may have ended only a moment ago.
 class WhatIsOverIsDropped final : public Checker {
  public:
   using Checker::Checker;
+  void on_committed(const Node&, const roles::Change& change) override {
+    const auto* save = std::get_if<roles::SaveJob>(&change);
+    if (save == nullptr || !wire::is_over(save->row.state())) return;
+    dropped_by_[wire::run_key(save->row)] = world_.now() + plan_.retain + kToDrop;
+  }
   void at_end() override {
     if (plan_.retain > seconds(60)) return;
     for (const Node* store : members()) {
       for (const roles::StoredRecord& record : store->records.records()) {
         if (record.run.job.empty() || is_live(record.run)) continue;
+        if (world_.now() < dropped_by_[record.run]) continue;
         return wrong(store->name + " still has a record of job " + record.run.job + " run " +
                      std::to_string(record.run.run) + ", which is over");
       }
     }
   }
+
+ private:
+  static constexpr Duration kToDrop = seconds(5);
+  std::map<RunKey, Instant> dropped_by_;
 };
 
 // Stores of the view hold the same. What was done under an assignment that a lost database had is

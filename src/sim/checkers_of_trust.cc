@@ -42,6 +42,35 @@ class OnlyWhatWasAskedFor final : public Checker {
   }
 };
 
+// No honest role repeats a word without end. It is measured here, and not by wire/bounds.h, which
+// is what keeps such words from them.
+class LongWordsAreNotRepeated final : public Checker {
+ public:
+  using Checker::Checker;
+  void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (!node.insider && envelope.GetCachedSize() > kLong) look_at(node, envelope);
+  }
+
+ private:
+  static constexpr int kLong = 64 << 10;  // Longer than any name or sentence.
+
+  void look_at(const Node& node, const google::protobuf::Message& message) {
+    using Field = google::protobuf::FieldDescriptor;
+    const auto& reflection = *message.GetReflection();
+    std::vector<const Field*> fields;
+    reflection.ListFields(message, &fields);
+    for (const Field* field : fields) {
+      if (field->is_repeated()) continue;  // Prompts and records.
+      if (field->type() == Field::TYPE_MESSAGE)
+        look_at(node, reflection.GetMessage(message, field));
+      if (field->type() != Field::TYPE_STRING) continue;
+      const size_t bytes = reflection.GetString(message, field).size();
+      if (bytes > kLong)
+        wrong(node.name + " says " + std::to_string(bytes) + " bytes as " + field->full_name());
+    }
+  }
+};
+
 // Whoever votes does not see the votes of others before.
 class AnswersAreNotShown final : public Checker {
  public:
@@ -99,6 +128,7 @@ class HonestStoresAreNotStruck final : public Checker {
     if (store == nullptr || store->insider) return;
     const bool feeds_nonsense = envelope.silent_store().what().starts_with("feeds ");
     if (feeds_nonsense ? serves_altered_records(store->name) : has_excuse(node, *store)) return;
+    if (lacks_what_rotted(*store, envelope.silent_store())) return;
     wrong(node.name + " says that " + store->name + " " + envelope.silent_store().what());
   }
 
@@ -111,9 +141,28 @@ class HonestStoresAreNotStruck final : public Checker {
              (fault.kind == FaultKind::kRot || fault.kind == FaultKind::kLyingStore);
     });
   }
+  // Its only copy was fed, and then lost: no coordinator can tell that from one that is withheld.
+  [[nodiscard]] bool lacks_what_rotted(const Node& store, const pb::SilentStore& said) const {
+    if (!said.what().starts_with("lacks ")) return false;
+    for (const Node* other : members()) {
+      for (const Digest& digest : other->records.harmed()) {
+        const KnownRecord* known = ledger_.find(digest);
+        if (known == nullptr || !wire::same_run(known->record, said.key())) continue;
+        if (!store.records.holds(digest) && !other->records.holds(digest)) return true;
+      }
+    }
+    return false;
+  }
+  // Dead, or wiped: while all members are awaited it stays in the view long after its fault.
+  [[nodiscard]] bool is_gone(const Node& store) const {
+    const auto& listed = world_.node("server").database.view.members();
+    return !store.process || std::any_of(listed.begin(), listed.end(), [&](const pb::Member& it) {
+      return it.machine() == store.machine && it.store_id() != store.records.store_id();
+    });
+  }
   [[nodiscard]] bool has_excuse(const Node& coordinator, const Node& store) const {
-    return !is_calm() || was_troubled(store.name) || was_troubled(coordinator.name) ||
-           was_troubled("server") || was_troubled("");
+    return !is_calm() || is_gone(store) || was_troubled(store.name) ||
+           was_troubled(coordinator.name) || was_troubled("server") || was_troubled("");
   }
   [[nodiscard]] bool is_calm() const {
     // What is 20 s late is as good as lost to whoever waits for 8 s.
@@ -132,6 +181,7 @@ class HonestStoresAreNotStruck final : public Checker {
 
 void add_checkers_of_trust(AllCheckers& all) {
   all.add<OnlyWhatWasAskedFor>("a store keeps only what was asked for");
+  all.add<LongWordsAreNotRepeated>("words have an end");
   all.add<AnswersAreNotShown>("answers are not shown");
   all.add<HonestAreNotPunished>("an honest machine is not punished");
   all.add<HonestAreNotRefused>("an honest machine is not refused");

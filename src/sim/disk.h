@@ -29,6 +29,7 @@ class RecordDisk {
   [[nodiscard]] std::vector<Digest> digests_of(const wire::RunKey& run) const;
   // A fault, not the pool, took it at some time: nobody is to blame should it be missing.
   [[nodiscard]] bool was_harmed(const Digest& digest) const { return harmed_.contains(digest); }
+  [[nodiscard]] const std::set<Digest>& harmed() const { return harmed_; }
   // Intact.
   [[nodiscard]] bool holds(const Digest& digest) const;
   // Alters bytes of a record, if there is one. Returns its name.
