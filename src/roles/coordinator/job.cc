@@ -193,7 +193,9 @@ void Job::check() const {
   leases_.check();
   machines_.check();
   standings_.check();
+  classes_.check(items_.rules());
   failing_.check();
+  report_.check();
 }
 
 void Job::run(Instant now, Effects& effects) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "roles/coordinator/voters.h"
 #include "wire/envelope.h"
@@ -183,6 +184,10 @@ std::optional<std::vector<std::string>> ReferenceClasses::on_committed(
   }
   if (static_cast<size_t>(known.size()) <= rules.classes.size()) return std::nullopt;
   return std::vector<std::string>(known.begin(), known.end());
+}
+
+void ReferenceClasses::check(const VotingRules& rules) const {
+  MUSTER_CHECK(!is_lost() || !rules.classes.empty());
 }
 
 }  // namespace muster::roles::coordinator

@@ -44,6 +44,9 @@ class ReferenceClasses {
   // Some item has no machine that could give its value.
   [[nodiscard]] bool is_lost() const { return lost_since_.has_value(); }
 
+  // Only a class that was committed can be lost.
+  void check(const VotingRules& rules) const;
+
  private:
   pb::JobKey key_;
   std::string asked_;       // On its way to the row.

@@ -1,5 +1,7 @@
 #include "roles/coordinator/report.h"
 
+#include "base/check.h"
+
 namespace muster::roles::coordinator {
 
 void Report::note_event(Instant now, const std::string& machine, const std::string& text) {
@@ -20,6 +22,14 @@ bool Report::begin(Instant now, Effects& effects) {
 void Report::add_events(Instant now, pb::JobProgress& progress) {
   while (!said_.empty() && said_.front().until <= now) said_.pop_front();
   for (const Said& said : said_) *progress.add_events() = said.event;
+}
+
+void Report::check() const {
+  MUSTER_CHECK(said_.size() <= kMost);
+  for (size_t i = 0; i < said_.size(); ++i) {
+    MUSTER_CHECK(said_[i].event.number() == next_ - said_.size() + i);
+    MUSTER_CHECK(i == 0 || said_[i - 1].until <= said_[i].until);
+  }
 }
 
 }  // namespace muster::roles::coordinator

@@ -21,12 +21,15 @@ class Report {
   bool begin(Instant now, Effects& effects);
   void add_events(Instant now, pb::JobProgress& progress);
 
+  // Events are within their bound, numbered without a gap, and run out in their order.
+  void check() const;
+
  private:
   struct Said {
     pb::JobEvent event;
     Instant until{};
   };
-  std::deque<Said> said_;
+  std::deque<Said> said_;  // kMost.
   uint64_t next_ = 1;
   Instant due_{};
 };
