@@ -1,106 +1,196 @@
 #!/usr/bin/env python3
-"""Runs fuzz targets under libFuzzer, one after another, and says what came of it: how many inputs, how
-far the coverage and the corpus grew, and each finding with the command that replays it.
+"""Runs fuzz targets under libFuzzer, in rounds, and says what came of each: how many inputs, how far the coverage
+grew, and each finding with the command that replays it. Exits 1 when there is one. See docs/fuzzing.md.
 
-What a target learnt stays in build/fuzz/corpus and is where the next run begins; a finding is kept in
-build/fuzz/findings. Exits 1 when there is one."""
+After each round tests/fuzz/corpus has what the target has learnt, and how long it has gone without a finding: so hours
+add up over days and machines, and Ctrl-C costs a round at most."""
 import argparse
+import dataclasses
+import fcntl
+import io
+import json
+import math
 import os
 import re
+import shutil
+import signal
 import subprocess
 import sys
+import tarfile
+import tempfile
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-SLOWEST = 30  # Seconds for one input: longer is a finding.
-
-
-def targets():
-    with open(os.path.join(os.path.dirname(__file__), "../tests/fuzz/CMakeLists.txt")) as file:
-        return re.findall(r"^muster_fuzz_target\((\w+)", file.read(), re.M)
-
-
-def run(command, dry, **how):
-    if dry:
-        print("+", " ".join(command))
-        return None
-    return subprocess.Popen(command, **how)
-
-
-def last(pattern, text, otherwise=0):
-    found = re.findall(pattern, text)
-    return int(found[-1]) if found else otherwise
+FUZZ = Path(__file__).resolve().parent.parent / "tests/fuzz"
+ROUND = 600  # Seconds by the clock, at most.
+# An input is broken off at these. libFuzzer reports it from 10 s on, which is a finding, too.
+LIMITS = ["-timeout=30", "-rss_limit_mb=4096"]
+# Where memory was allocated a replay tells; and what an input frees fits into a small quarantine.
+SANITIZER = "malloc_context_size=0:quarantine_size_mb=16"
+interrupted = threading.Event()
 
 
-def first(pattern, text):
-    found = re.search(pattern, text)
-    return int(found[1]) if found else 0
+@dataclasses.dataclass
+class Totals:
+    """Of a target, since its last finding."""
+    cpu_seconds: int = 0
+    inputs: int = 0
+    edges: int = 0  # That the last round reached.
+
+
+class Corpus:
+    """What is kept of one target: NAME.tar.xz, and its entry in totals.json."""
+
+    def __init__(self, folder, name):
+        self.name = name
+        self.archive = folder / f"{name}.tar.xz"
+        self.table = folder / "totals.json"
+
+    def unpack(self, folder):
+        if not self.archive.exists():
+            return
+        with tarfile.open(self.archive) as archive:
+            for number, member in enumerate(archive):
+                (folder / str(number)).write_bytes(archive.extractfile(member).read())
+
+    def pack(self, folder):
+        """The same inputs make the same bytes."""
+        packed = io.BytesIO()
+        with tarfile.open(fileobj=packed, mode="w:xz", format=tarfile.USTAR_FORMAT) as archive:
+            for number, content in enumerate(sorted(path.read_bytes() for path in folder.iterdir())):
+                member = tarfile.TarInfo(str(number))
+                member.size = len(content)
+                archive.addfile(member, io.BytesIO(content))
+        replace(self.archive, packed.getvalue())
+
+    def totals(self):
+        return Totals(**self._all().get(self.name, {}))
+
+    def set_totals(self, totals):
+        lock = os.open(self.table.parent, os.O_RDONLY)  # Other targets are at work, too.
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            entries = sorted({**self._all(), self.name: dataclasses.asdict(totals)}.items())
+            lines = ",\n".join(f'  "{name}": {json.dumps(entry)}' for name, entry in entries)
+            replace(self.table, f"{{\n{lines}\n}}\n".encode())
+        finally:
+            os.close(lock)
+
+    def _all(self):
+        return json.loads(self.table.read_text()) if self.table.exists() else {}
+
+
+def replace(path, content):
+    part = path.with_suffix(".part")
+    part.write_bytes(content)
+    part.replace(path)
+
+
+class Finding(Exception):
+    """What went wrong, and how to see it again."""
+
+
+class Fuzzer:
+    """The program of one target. What it said last, and what it has found, is in `findings` beside its folder."""
+    INTERRUPTED = (72, -2, -15)  # libFuzzer's code; the signals, before it handles them.
+
+    def __init__(self, folder, name):
+        self.program = folder / f"fuzz_{name}"
+        self.findings = folder.parent / "findings" / name
+        self.findings.mkdir(parents=True, exist_ok=True)
+
+    def search(self, inputs, seconds, seed):
+        """Adds the seeds to the folder `inputs`, and what reaches further. Returns the Totals of this alone."""
+        self._run("--seeds", inputs)
+        said, cpu = self._run(inputs, f"-dict={inputs}.dict", f"-max_total_time={seconds}", f"-seed={seed}", "-len_control=20",
+                              "-max_len=16384", "-reload=0", "-print_final_stats=1", *self._flags())
+        return Totals(int(cpu), int(re.search(r"number_of_executed_units: *(\d+)", said)[1]), int(re.findall(r" cov: (\d+)", said)[-1]))
+
+    def reduce(self, inputs, fewer):
+        """Into `fewer`: small ones of the inputs that together reach what all of them do."""
+        self._run("-merge=1", fewer, inputs, *self._flags())
+
+    def _flags(self):
+        return [f"-artifact_prefix={self.findings}/", *LIMITS]
+
+    def _run(self, *arguments):
+        if interrupted.is_set():
+            raise KeyboardInterrupt
+        log = self.findings.with_suffix(".log")
+        with log.open("wb") as file:
+            process = subprocess.Popen([self.program, *arguments], stdout=file, stderr=file, env={"ASAN_OPTIONS": SANITIZER, **os.environ})
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = os.waitstatus_to_exitcode(status)
+        said = log.read_text(errors="replace")
+        if interrupted.is_set() or process.returncode in self.INTERRUPTED:
+            raise KeyboardInterrupt
+        found = re.findall(r"Test unit written to (.+)", said)
+        if found or process.returncode != 0:
+            why = re.search(r"^(muster: invariant broken.*|.*ERROR: .*|.*runtime error.*|Slowest unit.*)$", said, re.M)
+            lines = [why[1] if why else f"it ended with {process.returncode}", f"all that it said: {log}"]
+            raise Finding("\n  ".join(lines + [f"again: {self.program} {path}" for path in found]))
+        return said, usage.ru_utime + usage.ru_stime
+
+
+def run_round(fuzzer, corpus, seconds, seed):
+    with tempfile.TemporaryDirectory(prefix="muster-fuzz-") as folder:
+        inputs, fewer = Path(folder, "inputs"), Path(folder, "fewer")
+        shutil.copytree(fuzzer.findings, inputs)  # No time counts while one of these still fails.
+        fewer.mkdir()
+        corpus.unpack(inputs)
+        done = fuzzer.search(inputs, seconds, seed)
+        fuzzer.reduce(inputs, fewer)
+        corpus.pack(fewer)
+    before = corpus.totals()
+    after = Totals(before.cpu_seconds + done.cpu_seconds, before.inputs + done.inputs, done.edges)
+    corpus.set_totals(after)
+    print(f"{corpus.name}: {done.inputs:,} inputs in {done.cpu_seconds} s of CPU, edges {before.edges} -> {after.edges}; "
+          f"{after.cpu_seconds / 60:.1f} minutes without a finding", flush=True)
 
 
 def fuzz(name, options):
-    """The number of findings."""
-    program = os.path.join(options.bin, "fuzz_" + name)
-    corpus = os.path.join(options.bin, "../corpus", name)
-    findings = os.path.join(options.bin, "../findings", name)
-    corpus, findings = os.path.normpath(corpus), os.path.normpath(findings)
-    if not options.dry:
-        os.makedirs(findings, exist_ok=True)
-    seeding = run([program, "--seeds", corpus], options.dry)
-    if seeding and seeding.wait() != 0:
-        print(f"{name}: the seeds could not be made")
-        return 1
-    before = set() if options.dry else set(os.listdir(findings))
-    jobs = []
-    for job in range(options.jobs):
-        # Each reads now and then what the others added to the corpus.
-        command = [program, corpus, f"-dict={corpus}.dict", f"-artifact_prefix={findings}/", "-print_final_stats=1",
-                   f"-max_total_time={round(options.minutes * 60)}", f"-timeout={SLOWEST}", "-rss_limit_mb=4096"]
-        if options.seed:
-            command.append(f"-seed={options.seed + job}")
-        log = open(f"{findings}.{job}.log", "wb") if not options.dry else None
-        jobs.append((run(command, options.dry, stdout=log, stderr=log), log))
-    if options.dry:
-        return 0
-    codes, texts = [], []
-    for job, log in jobs:
-        codes.append(job.wait())
-        log.close()
-        with open(log.name, errors="replace") as file:
-            texts.append(file.read())
-    return report(name, program, findings, before, codes, texts)
-
-
-def report(name, program, findings, before, codes, texts):
-    done = sum(last(r"number_of_executed_units: *(\d+)", text) for text in texts)
-    rate = sum(last(r"average_exec_per_sec: *(\d+)", text) for text in texts)
-    coverage = [first(r"INITED cov: (\d+)", texts[0]), max(last(r" cov: (\d+)", text) for text in texts)]
-    corpus = [first(r"INITED .* corp: (\d+)/", texts[0]), max(last(r" corp: (\d+)/", text) for text in texts)]
-    print(f"{name}: {done} inputs, {rate} a second, coverage {coverage[0]} -> {coverage[1]}, "
-          f"corpus {corpus[0]} -> {corpus[1]}", flush=True)
-    new = sorted(set(os.listdir(findings)) - before)
-    for finding in new:
-        print(f"  found: {program} {os.path.join(findings, finding)}")
-    for code, text in zip(codes, texts):
-        why = re.search(r"^(muster: invariant broken.*|.*ERROR: (?:Address|libFuzzer).*|.*runtime error.*)$", text, re.M)
-        if code != 0:
-            print(f"  {why[1] if why else 'it ended with ' + str(code)}", flush=True)
-    return len(new) or int(any(codes))
+    """Whether nothing was found."""
+    corpus, fuzzer = Corpus(options.corpus, name), Fuzzer(options.bin, name)
+    goal = options.until * 60 if options.until is not None else corpus.totals().cpu_seconds + options.minutes * 60
+    try:
+        while (left := math.ceil(goal - corpus.totals().cpu_seconds)) > 0:
+            print(f"{name}: {left / 60:.1f} minutes to go", flush=True)
+            run_round(fuzzer, corpus, min(left + 5, ROUND), options.seed)
+    except Finding as finding:
+        corpus.set_totals(Totals())
+        print(f"{name}: {finding}", flush=True)
+        return False
+    return True
 
 
 def main():
+    known = re.findall(r"^muster_fuzz_target\((\w+)", (FUZZ / "CMakeLists.txt").read_text(), re.M)
     parser = argparse.ArgumentParser(prog="./dev fuzz", description="Looks for inputs that a parser cannot bear.")
-    parser.add_argument("target", nargs="?", help="one target; else all in turn")
-    parser.add_argument("--minutes", type=float, default=1, help="for each target (1)")
-    parser.add_argument("--jobs", type=int, default=1, help="processes at once (1)")
+    parser.add_argument("targets", nargs="*", metavar="TARGET", help="else all of them: " + ", ".join(known))
+    length = parser.add_mutually_exclusive_group()
+    length.add_argument("--minutes", type=float, default=1, help="of CPU more, for each target (1)")
+    length.add_argument("--until", type=float, metavar="MINUTES", help="until each has had so many without a finding")
+    parser.add_argument("--jobs", type=int, default=1, help="targets at once (1)")
     parser.add_argument("--seed", type=int, default=0, help="of libFuzzer's chance; 0: another one each time")
-    parser.add_argument("--bin", default="build/fuzz/bin")
-    parser.add_argument("--dry", action="store_true", help="only print the commands")
+    parser.add_argument("--bin", type=Path, default="build/fuzz/bin")
+    parser.add_argument("--corpus", type=Path, default=FUZZ / "corpus", help="where inputs and totals are kept")
     options = parser.parse_args()
-    known = targets()
-    if options.target and options.target not in known:
-        print(f"'{options.target}' is no target; there are: {', '.join(known)}", file=sys.stderr)
-        return 2
-    names = [options.target] if options.target else known
-    return 1 if sum(fuzz(name, options) for name in names) else 0
+    for name in set(options.targets) - set(known):
+        parser.error(f"'{name}' is no target; there are: {', '.join(known)}")
+    if options.jobs < 1:
+        parser.error("--jobs is 1 or more")
+    options.corpus.mkdir(parents=True, exist_ok=True)
+    signal.signal(signal.SIGINT, lambda *_: interrupted.set())  # The terminal tells the fuzzers, too.
+    with ThreadPoolExecutor(options.jobs) as pool:
+        passed = list(pool.map(lambda name: fuzz(name, options), dict.fromkeys(options.targets or known)))
+    print(f"{sum(passed)} passed, {len(passed) - sum(passed)} failed")
+    return 0 if all(passed) else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        print("interrupted: the rounds that ended are kept", file=sys.stderr)
+        sys.exit(130)

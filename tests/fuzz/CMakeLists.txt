@@ -1,16 +1,37 @@
 # A file a target; at its top stands what holds for whatever the parser lets in. In the preset `fuzz` they
 # are libFuzzer's, for `./dev fuzz`; else each is a test of its seeds and a
-# fixed number of mutations, chosen so that it takes some seconds.
+# fixed number of mutations, chosen so that it takes some seconds, and one of its corpus (docs/fuzzing.md).
 add_custom_target(fuzz)
+add_library(fuzz_changes STATIC json_changes.cc message_changes.cc)
+target_link_libraries(fuzz_changes PUBLIC muster_base)
 if(MUSTER_FUZZ)
   add_library(fuzz_main OBJECT coverage_main.cc memory.cc)
   target_link_options(fuzz_main INTERFACE -fsanitize=fuzzer)
+  target_link_libraries(fuzz_main PUBLIC fuzz_changes)
+  # What only makes inputs and counts bytes is not what is looked at.
+  target_compile_options(fuzz_main PRIVATE -fno-sanitize=all)
+  target_compile_options(fuzz_changes PRIVATE -fno-sanitize=all)
 else()
   add_library(fuzz_main OBJECT fixed_main.cc memory.cc mutations.cc)
+  add_executable(fuzz_changes_test changes_test.cc)
+  target_link_libraries(fuzz_changes_test PRIVATE fuzz_changes muster_proto GTest::gtest_main)
+  muster_precompile(fuzz_changes_test tests)
+  add_test(NAME fuzz.changes COMMAND fuzz_changes_test)
 endif()
 target_link_libraries(fuzz_main PUBLIC muster_base)
 add_library(fuzz_tokenizers STATIC small_tokenizers.cc)
 target_link_libraries(fuzz_tokenizers PUBLIC muster_engine_tokenizer)
+
+function(muster_fuzz_corpus name)
+  file(GLOB archive CONFIGURE_DEPENDS corpus/${name}.tar.xz)  # A new target has none yet.
+  if(archive)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${archive}")
+    set(inputs "${CMAKE_CURRENT_BINARY_DIR}/corpus/${name}")
+    file(REMOVE_RECURSE "${inputs}")
+    file(ARCHIVE_EXTRACT INPUT "${archive}" DESTINATION "${inputs}")
+    add_test(NAME fuzz.${name}.corpus COMMAND fuzz_${name} "${inputs}")
+  endif()
+endfunction()
 
 function(muster_fuzz_target name runs)
   cmake_parse_arguments(ARG "" "" "SOURCES;LIBS" ${ARGN})
@@ -20,6 +41,7 @@ function(muster_fuzz_target name runs)
   if(NOT MUSTER_FUZZ)
     set_source_files_properties(${name}.cc PROPERTIES COMPILE_OPTIONS -O0)  # As other tests are.
     add_test(NAME fuzz.${name} COMMAND fuzz_${name} --runs ${runs})
+    muster_fuzz_corpus(${name})
   endif()
 endfunction()
 

@@ -6,6 +6,8 @@
 #include <fstream>
 
 #include "base/digest.h"
+#include "json_changes.h"
+#include "message_changes.h"
 #include "target.h"
 
 namespace {
@@ -38,6 +40,19 @@ extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
     std::exit(0);
   }
   return 0;
+}
+
+extern "C" size_t LLVMFuzzerMutate(uint8_t* data, size_t size, size_t most);
+
+// Every other change keeps the input's format, where it has one that is known here.
+extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size, size_t most, unsigned seed) {
+  static const muster::fuzz::JsonChanges json(muster::fuzz::seeds(), muster::fuzz::words());
+  muster::Rng rng(seed);
+  std::string input(reinterpret_cast<const char*>(data), size);
+  const bool changed =
+      rng.below(2) == 0 && (muster::fuzz::change_message(input, rng) || json.change(input, rng));
+  if (!changed || input.empty() || input.size() > most) return LLVMFuzzerMutate(data, size, most);
+  return input.copy(reinterpret_cast<char*>(data), most);
 }
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

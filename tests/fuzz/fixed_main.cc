@@ -1,6 +1,6 @@
 // A target without libFuzzer: its seeds, and a fixed number of mutations of them.
 //   fuzz_NAME --runs N [--seed N]    the same inputs each time
-//   fuzz_NAME FILE...                these inputs
+//   fuzz_NAME PATH...                these inputs: files, or folders of them
 // An input that ends the process is left in the folder as NAME.finding, to be run alone.
 #include <fcntl.h>
 #include <sanitizer/common_interface_defs.h>
@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
@@ -38,12 +39,22 @@ void run(std::string_view input) {
 }
 
 int run_files(int count, char** names) {
+  std::vector<std::filesystem::path> paths;
   for (int i = 0; i < count; ++i) {
-    std::ifstream file(names[i], std::ios::binary);
-    if (!file) return std::fprintf(stderr, "%s: no such file\n", names[i]), 2;
+    if (std::filesystem::is_directory(names[i])) {
+      paths.insert(paths.end(), std::filesystem::directory_iterator(names[i]), {});
+    } else {
+      paths.emplace_back(names[i]);
+    }
+  }
+  if (paths.empty()) return std::fprintf(stderr, "no input: name files, or say --runs N\n"), 2;
+  for (const std::filesystem::path& path : paths) {
+    std::ifstream file(path, std::ios::binary);
+    if (!file) return std::fprintf(stderr, "%s: no such file\n", path.c_str()), 2;
     const std::string input{std::istreambuf_iterator<char>(file), {}};
     run(input);
   }
+  std::printf("%zu inputs: nothing found\n", paths.size());
   return 0;
 }
 

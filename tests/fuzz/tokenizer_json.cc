@@ -66,6 +66,22 @@ void check_tokenizer(Tokenizer& tokenizer, const Path& folder) {
   }
 }
 
+// Three tokens for the 266, so that changes meet the settings and not the vocabulary.
+std::string with_few_tokens(const std::string& tokenizer, const std::string& others) {
+  Json few = *parse_json(tokenizer, tokenizer.size());
+  const size_t before = few["model"]["vocab"].size();
+  few["model"]["vocab"] = {{"a", 0}, {"b", 1}, {"ab", 2}};
+  few["model"]["merges"] = Json::array({few["model"]["merges"][0]});
+  std::string files = few.dump() + others;
+  for (size_t added = 0; added < get_or_null(few, "added_tokens").size(); ++added) {
+    const std::string id = std::to_string(before + added);
+    for (size_t at = files.find(id); at != std::string::npos; at = files.find(id)) {
+      files.replace(at, id.size(), std::to_string(3 + added));
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
 void run(std::string_view input) {
@@ -89,11 +105,12 @@ void run(std::string_view input) {
 std::vector<std::string> seeds() {
   std::vector<std::string> out;
   for (const TokenizerTexts& texts : small_tokenizers()) {
-    std::string joined = texts.tokenizer;
+    std::string others;
     for (const std::string* text : {&texts.config, &texts.map, &texts.added, &texts.model}) {
-      joined += std::string(1, '\0') + *text;
+      others += std::string(1, '\0') + *text;
     }
-    out.push_back(joined);
+    out.push_back(texts.tokenizer + others);
+    out.push_back(with_few_tokens(texts.tokenizer, others));
   }
   return out;
 }
