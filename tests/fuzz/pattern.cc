@@ -159,6 +159,7 @@ std::vector<std::string> seeds() {
        R"((?<=a)\K.|(?~b)|\b\w)", R"(a{2,3}?|(ab)*+|.*?)", "", "\\"}) {
     out.push_back(pattern + text);
   }
+  out.push_back(R"((?<=\Kca))" + text);  // A match that begins before where it was looked for.
   return out;
 }
 

@@ -128,6 +128,10 @@ Status Pattern::find_all(std::string_view text, std::vector<Span>& matches) cons
       from += from < text.size() ? character_bytes(text, from) : 1;
       continue;
     }
+    // By \K in a look-behind: the same match would be found for ever.
+    if (last != std::string_view::npos && match.begin < last) {
+      return fail(Code::kUnsupported, compiled_->shown + "its matches in a text overlap");
+    }
     from = last = match.end;
     matches.push_back(match);
   }
