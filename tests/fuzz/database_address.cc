@@ -23,9 +23,12 @@ void run(std::string_view input) {
 }
 
 std::vector<std::string> seeds() {
-  return {"/var/lib/muster/server.db", "postgresql://ada:word@db.lab:6432/pool?connect_timeout=20",
-          "postgres://ada@/pool?host=/run/pg&sslmode=require", "postgresql://[::1]:5432/pool",
-          "postgresql://a:1,b:2/pool?target_session_attrs=read-write"};
+  return {"/var/lib/muster/server.db",
+          "postgresql://ada:word@db.lab:6432/pool?connect_timeout=20",
+          "postgres://ada@/pool?host=/run/pg&sslmode=require",
+          "postgresql://[::1]:5432/pool",
+          "postgresql://a:1,b:2/pool?target_session_attrs=read-write",
+          "postgresql://db/" + std::string(1400, '!')};
 }
 
 std::vector<std::string> words() {

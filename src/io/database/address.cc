@@ -11,6 +11,7 @@ namespace muster::io {
 namespace {
 
 constexpr size_t kMostBytes = 4096;
+constexpr const char* kTooLong = "longer than the address of a database can be";
 constexpr const char* kForm = "postgresql://USER@HOST:PORT/NAME";
 
 using Options = std::map<std::string, std::string>;
@@ -108,7 +109,7 @@ DatabaseAddress DatabaseAddress::of_file(Path file) {
 
 Result<DatabaseAddress> DatabaseAddress::parse(const std::string& text) {
   if (text.size() > kMostBytes || text.find('\0') != std::string::npos) {
-    return fail(Code::kInvalidArgument, "longer than the address of a database can be");
+    return fail(Code::kInvalidArgument, kTooLong);
   }
   if (!text.starts_with("postgresql://") && !text.starts_with("postgres://")) {
     const size_t scheme = text.find("://");
@@ -123,6 +124,7 @@ Result<DatabaseAddress> DatabaseAddress::parse(const std::string& text) {
   MUSTER_TRY(Options options, read(text));
   DatabaseAddress address;
   address.text_ = shown_address(options);
+  if (address.text_.size() > kMostBytes) return fail(Code::kInvalidArgument, kTooLong);  // Escaped.
   options.insert({{"application_name", "muster"},
                   {"client_encoding", "UTF8"},
                   {"connect_timeout", "3"},
