@@ -26,8 +26,8 @@ class Pattern {
   static Result<Pattern> literal(const std::string& text);
 
   // Appends every match in `text` (valid UTF-8), from left to right. An empty match is one, unless
-  // it stands where the last match ended. kUnsupported when the bound is hit, or when the text has
-  // a code point that this pattern may take otherwise than the reference does.
+  // it stands where the last match ended. kUnsupported when the bound is hit, when matches overlap,
+  // or when the text has a code point that this pattern may take otherwise than the reference does.
   Status find_all(std::string_view text, std::vector<Span>& matches) const;
   // The end of the match that begins at `from`, kUnsupported where there is none.
   Result<size_t> match_end(std::string_view text, size_t from) const;

@@ -13,7 +13,7 @@ google::protobuf::RepeatedPtrField<pb::CompareRanges::Range> to_ranges(
     const std::vector<Digest>& digests);
 
 // Those of `digests` that lie in ranges which are not as `theirs`, `most` at most: first the
-// ranges in which they have fewest for ours, since all of a range is named for the few they lack.
+// ranges in which their count is furthest below ours, since a range is always named whole.
 // Nothing for a number of ranges that to_ranges never gives.
 std::vector<Digest> in_other_ranges(
     const std::vector<Digest>& digests,
