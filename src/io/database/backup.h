@@ -12,10 +12,9 @@
 
 namespace muster::io {
 
-// A pool in one file: all rows of its database as lines of JSON, the key of its authority among
-// them, and a line at the end that tells a file that is whole. It is the same of either kind of
-// database, so that it also takes a pool from one to the other. What storage nodes keep of jobs
-// that go on is not in it: they keep it.
+// A pool in one file (backup_file.h): all rows of its database, and the key of its authority. It is
+// the same of either kind of database, so that it also takes a pool from one to the other. What
+// storage nodes keep of jobs that go on is not in it: they keep it.
 
 struct BackupContents {
   std::map<std::string, uint64_t> rows;  // Of each table.
