@@ -81,6 +81,11 @@ class Corpus:
         return json.loads(self.table.read_text()) if self.table.exists() else {}
 
 
+def say(line):
+    """In one piece: other targets speak, too."""
+    print(line + "\n", end="", flush=True)
+
+
 def replace(path, content):
     part = path.with_suffix(".part")
     part.write_bytes(content)
@@ -145,8 +150,8 @@ def run_round(fuzzer, corpus, seconds, seed):
     before = corpus.totals()
     after = Totals(before.cpu_seconds + done.cpu_seconds, before.inputs + done.inputs, done.edges)
     corpus.set_totals(after)
-    print(f"{corpus.name}: {done.inputs:,} inputs in {done.cpu_seconds} s of CPU, edges {before.edges} -> {after.edges}; "
-          f"{after.cpu_seconds / 60:.1f} minutes without a finding", flush=True)
+    say(f"{corpus.name}: {done.inputs:,} inputs in {done.cpu_seconds} s of CPU, edges {before.edges} -> {after.edges}; "
+        f"{after.cpu_seconds / 60:.1f} minutes without a finding")
 
 
 def fuzz(name, options):
@@ -155,11 +160,11 @@ def fuzz(name, options):
     goal = options.until * 60 if options.until is not None else corpus.totals().cpu_seconds + options.minutes * 60
     try:
         while (left := math.ceil(goal - corpus.totals().cpu_seconds)) > 0:
-            print(f"{name}: {left / 60:.1f} minutes to go", flush=True)
+            say(f"{name}: {left / 60:.1f} minutes to go")
             run_round(fuzzer, corpus, min(left + 5, ROUND), options.seed)
     except Finding as finding:
         corpus.set_totals(Totals())
-        print(f"{name}: {finding}", flush=True)
+        say(f"{name}: {finding}")
         return False
     return True
 
