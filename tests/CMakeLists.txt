@@ -94,7 +94,7 @@ elseif(MUSTER_WHOLE)
     "${CMAKE_SOURCE_DIR}/tools/bench_large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
   set_tests_properties(system.large PROPERTIES RUN_SERIAL ON TIMEOUT 900)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
-  foreach(model random-neox pythia-14m SmolLM2-135M-Instruct)
+  foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
     add_test(NAME parity.${model}
       COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/check_parity.py" "${bin}"
         "${models}/${model}" "${CMAKE_SOURCE_DIR}/tests/data/parity_${model}.jsonl.gz" --items 10)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares muster-engine with the committed reference values of transformers.
 
-    check_parity.py BIN_DIR MODEL_DIR REFERENCE.jsonl.gz [--items N]
+    check_parity.py BIN_DIR MODEL_DIR REFERENCE.jsonl.gz [--items N] [--device cuda]
 
 Every log-likelihood must be within 1e-4 x (1 + tokens scored), every token count and every greedy
 flag equal. With --items, the first N items of each task only. Needs nothing but Python.
@@ -23,6 +23,7 @@ def main():
     parser.add_argument("model")
     parser.add_argument("reference")
     parser.add_argument("--items", type=int, default=100)
+    parser.add_argument("--device", default="auto")
     args = parser.parse_args()
     items = {task: evaluation.items(task, bin_dir=args.bin_dir) for task in ("tinyMMLU", "tinyHellaswag")}
 
@@ -38,7 +39,7 @@ def main():
             requests.append((context, continuation))
             expected.append((f"{row['task']} {row['item']}", *score))
 
-    got = evaluation.score(args.model, requests, args.bin_dir)
+    got = evaluation.score(args.model, requests, args.bin_dir, args.device)
 
     failures, worst = 0, 0.0
     for (where, loglikelihood, greedy, tokens), score in zip(expected, got, strict=True):

@@ -32,6 +32,8 @@ constexpr Variable kVariables[] = {
     // where others work on this machine too.
     {"OMP_WAIT_POLICY", "passive"},
     {"GOMP_SPINCOUNT", "0"},
+    // A GPU's products keep all bits of a float32.
+    {"NVIDIA_TF32_OVERRIDE", "0"},
 };
 
 Status print_info(const CommandLine& command) {

@@ -23,7 +23,7 @@ struct WorkerOptions {
   DaemonFlags daemon;
   cli::ServerAddress server;
   DrainFlag drain;
-  std::string role = "auto", owner, model_dir, storage_ip;
+  std::string role = "auto", device = "auto", owner, model_dir, storage_ip;
   int threads = 0, storage_port = 0;
 };
 
@@ -80,7 +80,8 @@ Status work(const WorkerOptions& options) {
   MUSTER_TRY(const auto store, open_store(options, *node));
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of its store");
   io::Models models(expanded(options.model_dir), hub);
-  io::EngineProcess engine({host::engine_program(), options.threads}, models, node->loop());
+  io::EngineProcess engine({host::engine_program(), options.threads, options.device}, models,
+                           node->loop());
   const io::StopSignal::Ending ending_engine(node->signal(),
                                              "its engine, or a download of a model");
   MUSTER_TRY(const auto identity, identity_of(options, store.get()));
@@ -104,6 +105,9 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
   command
       ->add_option("--threads", options->threads, "threads of its engine [its share of the cores]")
       ->check(CLI::Range(1, 1024));
+  command->add_option("--device", options->device, "where it computes; auto: on a GPU that can")
+      ->check(CLI::IsMember({"auto", "cpu", "cuda"}))
+      ->capture_default_str();
   command->add_option("--model_dir", options->model_dir, "folder with model directories");
   command
       ->add_option("--storage_ip", options->storage_ip,

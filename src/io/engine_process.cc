@@ -169,6 +169,7 @@ void EngineProcess::do_load(pb::Role owner, const roles::LoadModel& load) {
     MUSTER_TRY(auto path, models_.obtain(load.model, {say, stopped}));
     pin_ = load.model;
     model_ = std::move(path);
+    device_ = options_.device;
     loaded_ = false;
     say("loading into memory");
     if (!begin(Doing::kLoading)) return fail(Code::kInterrupted, "another model is wanted");
@@ -195,10 +196,15 @@ Result<std::string> EngineProcess::load_into_engine() {
   const Json message{{"type", "load"},
                      {"id", next_id_++},
                      {"model", model_.string()},
+                     {"device", device_},
                      {"threads", options_.threads}};
   const auto answer = ask(message, std::chrono::steady_clock::now() + kLongestLoad);
-  if (!answer) return fail(without_folder(answer.error(), model_));
+  if (!answer) {
+    end_child();  // What has gone wrong with a GPU stays so for the life of a process.
+    return fail(without_folder(answer.error(), model_));
+  }
   loaded_ = true;
+  device_ = get_string(*answer, "device").value_or(device_);
   note_ = printable(get_string(*answer, "note").value_or(""));
   return get_string(*answer, "numeric_class");
 }

@@ -32,7 +32,8 @@ class EngineProcess final : public host::Engine {
 
   struct Options {
     Path program;
-    int threads = 0;  // 0: its share of the cores.
+    int threads = 0;              // 0: its share of the cores.
+    std::string device = "auto";  // Or cpu, cuda.
   };
   // `models` and `inbox` outlive the object.
   EngineProcess(Options options, ModelSource& models, host::Inbox& inbox);
@@ -75,6 +76,9 @@ class EngineProcess final : public host::Engine {
   host::Inbox& inbox_;
   pb::ModelPin pin_;  // What the child should have loaded,
   Path model_;        // and where that lies; empty: nothing.
+  // Where it computes. One that loads again does so there, or fails: answers are of the numeric
+  // class that was said first.
+  std::string device_;
   bool loaded_ = false;
   std::string note_;  // What the child said of it, for a person.
   int64_t next_id_ = 1;

@@ -106,6 +106,20 @@ TEST_F(EngineProcessTest, AfterACrashTheModelIsLoadedAgainAndWhoeverWaitsHearsSo
   EXPECT_EQ(starts(), 2u);
 }
 
+TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) {
+  load_first();
+  hold("score");
+  score(1);
+  let_go(wait_for("score"), "crash");
+  EXPECT_FALSE(wait<roles::ItemScored>().scores);
+  score(2);
+  let_go(wait_for("score"));
+  EXPECT_TRUE(wait<roles::ItemScored>().scores);
+  load("second");
+  EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
+  EXPECT_EQ(*read_file(folder / "devices", 1000), "auto\ncpu\nauto\n");
+}
+
 TEST_F(EngineProcessTest, AWithdrawnItemCostsNoLoadThatIsUnderWay) {
   load_first();
   hold("load");

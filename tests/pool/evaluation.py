@@ -42,12 +42,12 @@ def score_command(model, requests, output, *flags, bin_dir=BIN):
     return [program, "score", "--model", model, "--requests", requests, "--output", output, *flags]
 
 
-def score(model, requests, bin_dir=BIN):
+def score(model, requests, bin_dir=BIN, device="auto"):
     """What `muster-engine score` says of each pair of context and continuation."""
     with tempfile.TemporaryDirectory() as work:
         asked, answered = os.path.join(work, "in"), os.path.join(work, "out")
         write_requests(asked, requests)
-        subprocess.run(score_command(model, asked, answered, bin_dir=bin_dir), check=True)
+        subprocess.run(score_command(model, asked, answered, "--device", device, bin_dir=bin_dir), check=True)
         with open(answered) as lines:
             return [json.loads(line) for line in lines]
 

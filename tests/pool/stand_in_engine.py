@@ -12,6 +12,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
     starts    gets a line when a child starts
+    devices   gets a line with the device that a load asks for; it is the CPU that computes
 
 StandInEngine writes such a folder for a pool in Python; src/io/engine_process_test.cc does so by itself. The frames are
 those of docs/engine_protocol.md."""
@@ -193,7 +194,9 @@ def answer(message, words):
     if words == "refuse":
         return {"type": "failed", "id": message["id"], "code": "unsupported", "message": message["model"] + "/config.json: odd"}
     if message["type"] == "load":
-        return {"type": "ready", "id": message["id"], "numeric_class": "stand-in", "parameters": 1, "note": told("note")}
+        with open(os.path.join(os.environ["MUSTER_STAND_IN"], "devices"), "a") as devices:
+            devices.write(message["device"] + "\n")
+        return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note")}
     return {"type": "scores", "id": message["id"], "model_digest": "0" * 64,
             "results": [[-1.0, False, 1, 1.0] for _ in message["requests"]]}
 

@@ -1,15 +1,23 @@
-// Loading a Decoder: which tensor of the checkpoint is which weight.
+// Which tensor of the checkpoint is which weight.
+#include "engine/model/decoder_weights.h"
+
 #include <ATen/Parallel.h>
 #include <ATen/ops/empty.h>
 #include <ATen/ops/from_blob.h>
+#include <ATen/ops/linear.h>
 
 #include <cstring>
+#include <numeric>
 
-#include "engine/model/decoder.h"
 #include "engine/model/stored_names.h"
+#include "engine/model/weight_names.h"
 
 namespace muster::engine {
 namespace {
+
+using Layer = DecoderWeights::Layer;
+using Linear = DecoderWeights::Linear;
+using Scales = DecoderWeights::Scales;
 
 std::string for_layer(const std::string& pattern, int64_t index) {
   std::string name = pattern;
@@ -43,26 +51,164 @@ at::Tensor as_float32(const TensorView& view) {
   return copy.to(at::kFloat);
 }
 
-}  // namespace
-
-Result<at::Tensor> Decoder::tensor(const std::string& weight, const std::vector<int64_t>& shape) {
-  const std::string name = stored_name(weights_, names_, weight);
-  const TensorView* view = weights_.find(name);
-  if (view == nullptr) return fail(Code::kDataLoss, "the checkpoint has no tensor " + name);
-  if (view->dtype == Dtype::kOther) {
-    return fail(Code::kUnsupported,
-                name + " is stored as " + view->type + "; this engine reads F32, F16 and BF16");
+// Softmax does not see what all rows of a head have in common, but float32 does: most of each row
+// of pythia-70m's is one vector, which puts every logit near 1,000, where rounding alone is more
+// than two machines may differ. Such a head is copied without it; any other stays where it is
+// mapped. The vector is the mean of some rows, added in a fixed order.
+at::Tensor centered(const at::Tensor& head) {
+  constexpr int64_t kEvery = 64;
+  constexpr double kMostInCommon = 2.0 / 3;  // Of the rows' squares.
+  const int64_t width = head.size(1), rows = (head.size(0) + kEvery - 1) / kEvery;
+  std::vector<double> mean(static_cast<size_t>(width));
+  double squares = 0;
+  for (int64_t row = 0; row < rows; ++row) {
+    const float* values = head.const_data_ptr<float>() + row * kEvery * width;
+    for (int64_t i = 0; i < width; ++i) {
+      const double share = values[i] / static_cast<double>(rows);
+      mean[i] += share;
+      squares += share * values[i];
+    }
   }
-  if (view->shape != shape) {
-    return fail(Code::kDataLoss, name + " has shape " + shape_text(view->shape) +
-                                     ", config.json asks for " + shape_text(shape));
-  }
-  used_.emplace(name, view);
-  return as_float32(*view);
+  const double in_common = std::inner_product(mean.begin(), mean.end(), mean.begin(), 0.0);
+  if (!(in_common > kMostInCommon * squares)) return head;
+  return head.sub(at::from_blob(mean.data(), {width}, at::kDouble).to(at::kFloat));
 }
 
-Digest Decoder::digest() const {
-  const std::vector<std::pair<std::string, const TensorView*>> used(used_.begin(), used_.end());
+class WeightReader {
+ public:
+  WeightReader(const DecoderSpec& spec, const Checkpoint& checkpoint, TensorsByName& used)
+      : spec_(spec), checkpoint_(checkpoint), names_(weight_names(spec.family)), used_(used) {}
+
+  Result<DecoderWeights> all() {
+    DecoderWeights weights;
+    MUSTER_TRY_STATUS(tables(weights));
+    weights.head = centered(weights.head);
+    MUSTER_TRY(weights.final_norm, norm(names_.final_norm));
+    for (int64_t i = 0; i < spec_.layers; ++i) {
+      MUSTER_TRY(weights.layers.emplace_back(), layer(i));
+    }
+    return weights;
+  }
+
+ private:
+  [[nodiscard]] bool has(const std::string& weight) const {
+    return checkpoint_.find(stored_name(checkpoint_, names_, weight)) != nullptr;
+  }
+
+  Result<at::Tensor> tensor(const std::string& weight, const std::vector<int64_t>& shape) {
+    const std::string name = stored_name(checkpoint_, names_, weight);
+    const TensorView* view = checkpoint_.find(name);
+    if (view == nullptr) return fail(Code::kDataLoss, "the checkpoint has no tensor " + name);
+    if (view->dtype == Dtype::kOther) {
+      return fail(Code::kUnsupported,
+                  name + " is stored as " + view->type + "; this engine reads F32, F16 and BF16");
+    }
+    if (view->shape != shape) {
+      return fail(Code::kDataLoss, name + " has shape " + shape_text(view->shape) +
+                                       ", config.json asks for " + shape_text(shape));
+    }
+    used_.emplace(name, view);
+    return as_float32(*view);
+  }
+
+  Result<Linear> linear(const std::string& name, int64_t out, int64_t in, bool bias) {
+    Linear read;
+    MUSTER_TRY(read.weight, tensor(name + ".weight", {out, in}));
+    if (bias) {
+      MUSTER_TRY(read.bias, tensor(name + ".bias", {out}));
+    }
+    return read;
+  }
+
+  Result<Scales> norm(const std::string& name) {
+    Scales read;
+    MUSTER_TRY(read.weight, tensor(name + ".weight", {spec_.hidden}));
+    if (spec_.norm == Norm::kLayer) {
+      MUSTER_TRY(read.bias, tensor(name + ".bias", {spec_.hidden}));
+    }
+    return read;
+  }
+
+  Result<Layer> layer(int64_t index) {
+    Layer read;
+    const int64_t h = spec_.hidden, q = spec_.heads * spec_.head_dim,
+                  kv = spec_.kv_heads * spec_.head_dim;
+    const bool bias = spec_.attention_bias;
+    auto name = [&](const std::string& pattern) { return for_layer(pattern, index); };
+    MUSTER_TRY(read.attention_norm, norm(name(names_.attention_norm)));
+    MUSTER_TRY(read.mlp_norm, norm(name(names_.mlp_norm)));
+    if (spec_.fused_qkv) {
+      MUSTER_TRY(read.fused_qkv, linear(name(names_.fused_qkv), 3 * q, h, bias));
+    } else {
+      MUSTER_TRY(read.query, linear(name(names_.query), q, h, bias));
+      MUSTER_TRY(read.key, linear(name(names_.key), kv, h, bias));
+      MUSTER_TRY(read.value, linear(name(names_.value), kv, h, bias));
+    }
+    MUSTER_TRY(read.attention_out, linear(name(names_.attention_out), h, q, bias));
+    if (spec_.gated_mlp) {
+      MUSTER_TRY(read.gate, linear(name(names_.gate), spec_.inner, h, spec_.mlp_bias));
+    }
+    MUSTER_TRY(read.up, linear(name(names_.up), spec_.inner, h, spec_.mlp_bias));
+    MUSTER_TRY(read.down, linear(name(names_.down), h, spec_.inner, spec_.mlp_bias));
+    return read;
+  }
+
+  // As transformers ties: where the checkpoint has both tables each is used, whatever config.json
+  // says of them; where it has one, a tied model uses it for both.
+  Status tables(DecoderWeights& weights) {
+    const std::vector<int64_t> table = {spec_.vocabulary, spec_.hidden};
+    const std::string embedding = names_.embedding + ".weight", head = names_.head + ".weight";
+    if (spec_.tied_head && has(embedding) != has(head)) {
+      MUSTER_TRY(weights.embedding, tensor(has(head) ? head : embedding, table));
+      weights.head = weights.embedding;
+      return {};
+    }
+    MUSTER_TRY(weights.embedding, tensor(embedding, table));
+    MUSTER_TRY(weights.head, tensor(head, table));
+    return {};
+  }
+
+  const DecoderSpec& spec_;
+  const Checkpoint& checkpoint_;
+  const WeightNames names_;
+  TensorsByName& used_;
+};
+
+template <typename Part>
+void copy_part(Part& part, at::Device device) {
+  for (at::Tensor* tensor : {&part.weight, &part.bias}) {
+    if (tensor->defined()) *tensor = tensor->to(device);
+  }
+}
+
+}  // namespace
+
+at::Tensor DecoderWeights::Linear::operator()(const at::Tensor& x) const {
+  return at::linear(x, weight, bias.defined() ? std::optional<at::Tensor>(bias) : std::nullopt);
+}
+
+DecoderWeights DecoderWeights::on(at::Device device) const {
+  DecoderWeights there = *this;
+  there.embedding = embedding.to(device);
+  there.head = head.is_same(embedding) ? there.embedding : head.to(device);
+  copy_part(there.final_norm, device);
+  for (Layer& layer : there.layers) {
+    for (Scales* norm : {&layer.attention_norm, &layer.mlp_norm}) copy_part(*norm, device);
+    for (Linear* linear : {&layer.query, &layer.key, &layer.value, &layer.fused_qkv,
+                           &layer.attention_out, &layer.gate, &layer.up, &layer.down}) {
+      copy_part(*linear, device);
+    }
+  }
+  return there;
+}
+
+Result<DecoderWeights> read_weights(const DecoderSpec& spec, const Checkpoint& checkpoint,
+                                    TensorsByName& used) {
+  return WeightReader(spec, checkpoint, used).all();
+}
+
+Digest digest_of(const TensorsByName& tensors) {
+  const std::vector<std::pair<std::string, const TensorView*>> used(tensors.begin(), tensors.end());
   std::vector<Digest> digests(used.size());
   at::parallel_for(0, static_cast<int64_t>(used.size()), 1, [&](int64_t begin, int64_t end) {
     for (auto i = static_cast<size_t>(begin); i < static_cast<size_t>(end); ++i) {
@@ -77,82 +223,6 @@ Digest Decoder::digest() const {
     all.add_field(digests[i].view());
   }
   return all.finish_sha256();
-}
-
-Status Decoder::load_linear(const std::string& name, int64_t out, int64_t in, bool bias,
-                            Linear& linear) {
-  MUSTER_TRY(linear.weight, tensor(name + ".weight", {out, in}));
-  if (bias) {
-    MUSTER_TRY(linear.bias, tensor(name + ".bias", {out}));
-  }
-  return {};
-}
-
-Status Decoder::load_norm(const std::string& name, NormWeights& norm) {
-  MUSTER_TRY(norm.weight, tensor(name + ".weight", {spec_.hidden}));
-  if (spec_.norm == Norm::kLayer) {
-    MUSTER_TRY(norm.bias, tensor(name + ".bias", {spec_.hidden}));
-  }
-  return {};
-}
-
-Status Decoder::load_layer(int64_t index) {
-  Layer layer;
-  const int64_t h = spec_.hidden, q = spec_.heads * spec_.head_dim,
-                kv = spec_.kv_heads * spec_.head_dim;
-  const bool bias = spec_.attention_bias;
-  auto name = [&](const std::string& pattern) { return for_layer(pattern, index); };
-  MUSTER_TRY_STATUS(load_norm(name(names_.attention_norm), layer.attention_norm));
-  MUSTER_TRY_STATUS(load_norm(name(names_.mlp_norm), layer.mlp_norm));
-  if (spec_.fused_qkv) {
-    MUSTER_TRY_STATUS(load_linear(name(names_.fused_qkv), 3 * q, h, bias, layer.fused_qkv));
-  } else {
-    MUSTER_TRY_STATUS(load_linear(name(names_.query), q, h, bias, layer.query));
-    MUSTER_TRY_STATUS(load_linear(name(names_.key), kv, h, bias, layer.key));
-    MUSTER_TRY_STATUS(load_linear(name(names_.value), kv, h, bias, layer.value));
-  }
-  MUSTER_TRY_STATUS(load_linear(name(names_.attention_out), h, q, bias, layer.attention_out));
-  if (spec_.gated_mlp) {
-    MUSTER_TRY_STATUS(load_linear(name(names_.gate), spec_.inner, h, spec_.mlp_bias, layer.gate));
-  }
-  MUSTER_TRY_STATUS(load_linear(name(names_.up), spec_.inner, h, spec_.mlp_bias, layer.up));
-  MUSTER_TRY_STATUS(load_linear(name(names_.down), h, spec_.inner, spec_.mlp_bias, layer.down));
-  layers_.push_back(std::move(layer));
-  return {};
-}
-
-// As transformers ties: where the checkpoint has both tables each is used, whatever config.json
-// says of them; where it has one, a tied model uses it for both.
-Status Decoder::load_tables() {
-  const std::vector<int64_t> table = {spec_.vocabulary, spec_.hidden};
-  const std::string embedding = names_.embedding + ".weight", head = names_.head + ".weight";
-  const auto has = [this](const std::string& weight) {
-    return weights_.find(stored_name(weights_, names_, weight)) != nullptr;
-  };
-  const bool has_embedding = has(embedding), has_head = has(head);
-  const bool tied = spec_.tied_head;
-  MUSTER_TRY(embedding_, tensor(has_embedding || !tied || !has_head ? embedding : head, table));
-  MUSTER_TRY(head_, tensor(has_head || !tied ? head : embedding, table));
-  return {};
-}
-
-Status Decoder::load_weights() {
-  names_ = weight_names(spec_.family);
-  MUSTER_TRY_STATUS(load_tables());
-  MUSTER_TRY_STATUS(load_norm(names_.final_norm, final_norm_));
-  for (int64_t i = 0; i < spec_.layers; ++i) MUSTER_TRY_STATUS(load_layer(i));
-  return {};
-}
-
-Result<Decoder> Decoder::load(const Path& directory) {
-  Decoder decoder;
-  MUSTER_TRY(decoder.spec_, read_decoder_spec(directory));
-  MUSTER_TRY(decoder.weights_, Checkpoint::open(directory));
-  if (auto loaded = decoder.load_weights(); !loaded) {
-    return fail(loaded.error().in(directory.string()));
-  }
-  decoder.frequencies_ = rope_frequencies(decoder.spec_);
-  return decoder;
 }
 
 }  // namespace muster::engine

@@ -106,9 +106,9 @@ MUSTER_SIMD void add(float* x, const float* y, int64_t size) {
   for (int64_t i = 0; i < size; ++i) x[i] += y[i];
 }
 
-MUSTER_SIMD void rotate(float* x, const float* cosines, const float* sines, int64_t half) {
+MUSTER_SIMD void rotate(double* x, const float* cosines, const float* sines, int64_t half) {
   for (int64_t i = 0; i < half; ++i) {
-    const float a = x[i], b = x[i + half];
+    const double a = x[i], b = x[i + half];
     x[i] = a * cosines[i] - b * sines[i];
     x[i + half] = b * cosines[i] + a * sines[i];
   }

@@ -26,7 +26,7 @@ void gelu(float* x, int64_t size);
 void add(float* x, const float* y, int64_t size);
 
 // Turns the pairs (x[i], x[i + half]) of one head by the angles given as cosines and sines [half].
-void rotate(float* x, const float* cosines, const float* sines, int64_t half);
+void rotate(double* x, const float* cosines, const float* sines, int64_t half);
 
 // out = softmax(scale * x) over `size` elements. Of large numbers that are near each other a
 // float32 would keep too little: what counts is how far they are apart.

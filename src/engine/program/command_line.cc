@@ -46,7 +46,8 @@ CommandLine parse_command_line(int argc, char** argv) {
     one->add_option("--model", command.model, "directory with config.json and safetensors")
         ->required();
   }
-  score->add_option("--device", device, "where to compute")->check(CLI::IsMember({"auto", "cpu"}));
+  score->add_option("--device", device, "where to compute [auto: on a GPU that can]")
+      ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
   score->add_option("--dtype", dtype, "what to compute in")
       ->check(CLI::IsMember({"auto", "float32"}));
   score->add_option("--threads", command.threads, "threads [its share of the cores]")
@@ -60,6 +61,7 @@ CommandLine parse_command_line(int argc, char** argv) {
     command.exit_code = app.exit(error) == 0 ? 0 : 2;
     return command;
   }
+  command.device = *to_device(device);
   command.what = *score    ? What::kScore
                  : *info   ? What::kInfo
                  : *encode ? What::kEncode

@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "engine/program/device.h"
 
 namespace muster::engine {
 
@@ -14,6 +15,7 @@ struct CommandLine {
   What what = What::kNothing;  // Help was asked for, or it was not understood: that was said.
   int exit_code = 0;           // Of those.
   std::string model, requests, texts, output;
+  Device device = Device::kAuto;
   int threads = 0, fd = -1;
 };
 

@@ -29,7 +29,7 @@ Result<Json> describe_model(const Path& model) {
               {"tensors", weights.tensors().size()},
               {"dtype", "float32"},
               {"threads", CoreShare(0).begin()},
-              {"numeric_class", numeric_class()},
+              {"numeric_class", numeric_class(/*on_cpu=*/true)},
               {"approximate", true},
               {"memory_bytes", spec.parameters() * 4 + kWorkingBytes},
               {"note", note_on_head(spec, weights)}};

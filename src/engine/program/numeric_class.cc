@@ -4,11 +4,12 @@
 
 namespace muster::engine {
 
-std::string numeric_class() {
+std::string numeric_class(bool on_cpu) {
   __builtin_cpu_init();
-  const char* features = __builtin_cpu_supports("avx512f") ? "avx512"
-                         : __builtin_cpu_supports("avx2")  ? "avx2"
-                                                           : "sse2";
+  const char* features = !on_cpu                             ? "cuda"
+                         : __builtin_cpu_supports("avx512f") ? "avx512"
+                         : __builtin_cpu_supports("avx2")    ? "avx2"
+                                                             : "sse2";
   return std::string("approximate-float32-") + features +
          "-muster" MUSTER_VERSION "-torch" TORCH_VERSION;
 }

@@ -61,9 +61,10 @@ Result<ScoreRequest> parse_request(std::string_view line) {
   return request;
 }
 
-Status score_file(const Path& model, const Path& requests_path, const Path& output, int threads) {
+Status score_file(const Path& model, const Path& requests_path, const Path& output, Device device,
+                  int threads) {
   MUSTER_TRY(const auto requests, read_requests(requests_path));
-  MUSTER_TRY(auto loaded, load_scorer(model));
+  MUSTER_TRY(auto loaded, load_scorer(model, device));
   std::string lines;
   CoreShare share(threads);
   for (size_t begin = 0; begin < requests.size();) {

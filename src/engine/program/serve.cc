@@ -52,17 +52,21 @@ class Session {
   Status load(int64_t id, const Json& message) {
     MUSTER_TRY(const auto model, get_string(message, "model"));
     MUSTER_TRY(const auto threads, get_int(message, "threads"));
+    const auto device = to_device(get_string(message, "device").value_or("auto"));
+    if (!device) return fail(Code::kDataLoss, "a device is auto, cpu or cuda");
     share_.emplace(static_cast<int>(threads));
     scorer_.reset();  // Before the next one is loaded: two may not fit.
-    auto loaded = load_scorer(model);
+    auto loaded = load_scorer(model, *device);
     if (!loaded) return write_frame(fd_, error_message("failed", id, loaded.error()));
     scorer_ = std::move(loaded->scorer);
     at::set_num_threads(share_->begin());
     digest_ = scorer_->digest().hex();
     share_->end();
+    const bool on_cpu = scorer_->decoder().is_on_cpu();
     return write_frame(fd_, Json{{"type", "ready"},
                                  {"id", id},
-                                 {"numeric_class", numeric_class()},
+                                 {"device", on_cpu ? "cpu" : "cuda"},
+                                 {"numeric_class", numeric_class(on_cpu)},
                                  {"parameters", scorer_->decoder().spec().parameters()},
                                  {"note", loaded->note}});
   }

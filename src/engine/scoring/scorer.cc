@@ -201,6 +201,7 @@ Result<std::vector<Score>> Scorer::run(const Group& group,
 // several, if their memory allows it. On one group the threads meet after every product, and where
 // the model is small or a core is taken, waiting is most of the time.
 size_t Scorer::groups_apart(std::span<const Group> groups) const {
+  if (!decoder_.is_on_cpu()) return 0;
   const auto threads = static_cast<size_t>(at::get_num_threads());
   int64_t largest = 0;
   for (const Group& group : groups) {

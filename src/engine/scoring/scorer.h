@@ -33,6 +33,8 @@ struct Score {
 class Scorer {
  public:
   static Result<Scorer> load(const Path& model_directory);
+  // As Decoder has it. A GPU computes one group after the other.
+  [[nodiscard]] Status move_to(at::Device device) { return decoder_.move_to(device); }
 
   // One Score per request, in order, on at::get_num_threads() threads. `progress` is called at
   // least once a layer, from any of them, but never by two at a time. Nothing is returned when one

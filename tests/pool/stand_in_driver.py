@@ -1,0 +1,18 @@
+"""Stands in for NVIDIA's driver, as far as muster-engine asks it itself: LibTorch cannot compute with it."""
+import os
+import subprocess
+
+NAME = "Stand-in GPU"
+SOURCE = f"""
+#include <stdio.h>
+int cuInit(unsigned flags) {{ return INIT; }}
+int cuDeviceGet(int* device, int ordinal) {{ *device = ordinal; return 0; }}
+int cuDeviceGetName(char* name, int size, int device) {{ snprintf(name, size, "{NAME}"); return 0; }}
+int cuDriverGetVersion(int* version) {{ *version = VERSION; return 0; }}
+"""
+
+
+def make_driver(folder, init=0, version=13000):
+    """Into a folder for LD_LIBRARY_PATH. `init`: what cuInit answers."""
+    subprocess.run(["cc", "-shared", "-fPIC", f"-DINIT={init}", f"-DVERSION={version}", "-o", os.path.join(folder, "libcuda.so.1"),
+                    "-x", "c", "-"], input=SOURCE, text=True, check=True)

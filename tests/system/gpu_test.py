@@ -1,0 +1,63 @@
+"""A machine whose GPU cannot be used: it computes on its CPU and says why, or, told --device cuda, does not compute.
+What a GPU is given to compute is tested in src/engine/model/device_forward_test.cc."""
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from pool.evaluation import score_command, write_requests  # noqa: E402
+from pool.programs import NEOX  # noqa: E402
+from pool.stand_in_driver import NAME, make_driver  # noqa: E402
+from pool.test_cases import PoolTest  # noqa: E402
+from pool.waiting import eventually  # noqa: E402
+
+NO_DEVICE, MISMATCH = 100, 803  # Of cuInit.
+
+
+class Gpu(PoolTest):
+    def setUp(self):
+        super().setUp()
+        os.mkdir(self.path("driver"))
+        self.with_driver = {"LD_LIBRARY_PATH": self.path("driver")}
+        write_requests(self.path("in"), [("The cat", " sat")])
+
+    def score(self, device):
+        """The exit code, the scores, and what it said."""
+        done = subprocess.run(score_command(NEOX, self.path("in"), "/dev/stdout", "--device", device), capture_output=True, text=True,
+                              env={**os.environ, **self.with_driver})
+        return done.returncode, done.stdout, done.stderr
+
+    def test_why_it_is_not_used_is_said(self):
+        for driver, why in (({"init": MISMATCH}, "NVIDIA's driver does not work (cuInit: 803)"),
+                            ({"version": 12040}, f"{NAME} has a driver for CUDA 12: install"),
+                            ({}, NAME)):  # LibTorch lacks its libraries, or finds that this is no driver.
+            with self.subTest(why=why):
+                make_driver(self.path("driver"), **driver)
+                code, scores, said = self.score("cpu")
+                self.assertEqual((code, said), (0, ""))
+                self.assertIn("loglikelihood", scores)
+                code, same, said = self.score("auto")
+                self.assertEqual((code, same), (0, scores))
+                self.assertIn("computing on the CPU: " + why, said)
+                code, none, said = self.score("cuda")
+                self.assertEqual((code, none), (1, ""))
+                self.assertIn("no GPU to compute on: " + why, said)
+
+    def test_that_there_is_none_is_not_worth_a_word(self):
+        make_driver(self.path("driver"), init=NO_DEVICE)
+        self.assertEqual(self.score("auto"), self.score("cpu"))
+        self.assertIn("shows no GPU", self.score("cuda")[2])
+
+    def test_a_worker_that_was_told_to_use_it_fails_no_job(self):
+        make_driver(self.path("driver"), init=NO_DEVICE)
+        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute", "--device", "cuda"]] * 2, env=self.with_driver)
+        run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "2")
+        eventually(lambda: "shows no GPU" in self.muster("status").stdout, "nobody is told why")
+        for _ in range(2):
+            self.start("worker", "--role", "compute", env=self.with_driver)
+        self.assertEqual(run.wait(), 0, "\n".join(run.lines))
+
+
+if __name__ == "__main__":
+    unittest.main()
