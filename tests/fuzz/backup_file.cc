@@ -59,8 +59,9 @@ void look(const std::string& bytes) {
 }  // namespace
 
 void run(std::string_view input) {
+  const std::string whole = made_whole(input);  // First: OpenSSL's first digest takes its memory.
   look(std::string(input));
-  look(made_whole(input));
+  look(whole);
 }
 
 std::vector<std::string> seeds() {
