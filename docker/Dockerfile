@@ -1,6 +1,7 @@
 # The images of muster. `docker-compose build` makes them all:
 #   muster          server, coordinator, website, mailer, and every command that needs no model
-#   muster-worker   the same with the engine, which has LibTorch: what lends a machine, or evaluates a model
+#   muster-worker   the same with the engine, which has LibTorch: what lends a machine, or evaluates a model;
+#                   on GPUs, too, with --build-arg CUDA=1
 #   muster-sql      PostgreSQL 15
 ARG BASE=debian:bookworm-slim
 
@@ -17,14 +18,14 @@ COPY docs/openapi.json docs/
 COPY site site
 RUN cd site && npm ci --ignore-scripts --silent && npm run --silent build
 
-FROM ${BASE} AS build
+FROM ${BASE} AS tools
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip \
       libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev \
       libpq-dev libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev \
       libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev > /dev/null \
  && rm -rf /var/lib/apt/lists/*
-# Where what goes out is read along, the certificates of whoever does that: *.crt in docker/ca, for this stage alone.
+# Where what goes out is read along, the certificates of whoever does that: *.crt in docker/ca, for the build alone.
 COPY docker/ca /usr/local/share/ca-certificates/muster
 RUN update-ca-certificates > /dev/null
 ENV PIP_CERT=/etc/ssl/certs/ca-certificates.crt
@@ -32,6 +33,8 @@ WORKDIR /src
 # As in ./dev; PyPI's wheel for Linux wants the two libraries of CUDA on a machine without a GPU, too.
 RUN pip install -q --no-deps --no-compile --target build/deps/torch \
       torch==2.11.0 nvidia-cuda-runtime==13.0.96 nvidia-cuda-cupti==13.0.85
+
+FROM tools AS build
 COPY CMakeLists.txt CMakePresets.json ./
 COPY cmake cmake
 COPY proto proto
@@ -64,10 +67,24 @@ EXPOSE 30000 30001
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/bin/muster", "health"]
 ENTRYPOINT ["/usr/bin/muster"]
 
+# What the engine loads where it finds a GPU; nothing, unless it is asked for.
+FROM tools AS cuda
+ARG CUDA=0
+COPY docker/cuda.txt .
+RUN mkdir -p /out/cuda/torch/lib && case "$CUDA" in \
+      0) ;; \
+      1) pip install -q --no-compile --no-cache-dir --target /out/cuda -r cuda.txt \
+         && find /out/cuda -type f ! -name '*.so*' ! -ipath '*licen[sc]e*' -delete \
+         && cd build/deps/torch/torch/lib \
+         && cp libtorch_cuda.so libc10_cuda.so libtorch_nvshmem.so libcaffe2_nvrtc.so /out/cuda/torch/lib ;; \
+      *) echo "CUDA is 0 or 1, not $CUDA" >&2; exit 2 ;; \
+    esac
+
 FROM muster AS muster-worker
 USER root
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libonig5 > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
+COPY --from=cuda /out/cuda /usr/lib/muster
 COPY --from=build /out/worker /usr
 USER 10001:10001
 

@@ -40,6 +40,6 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: machines, labels: {app.kubernetes.io/part-of: muster}}
 spec:
-  podSelector: {matchExpressions: [{key: app.kubernetes.io/name, operator: In, values: [coordinator, storage, worker]}]}
+  podSelector: {matchExpressions: [{key: app.kubernetes.io/name, operator: In, values: [coordinator, storage, worker, gpu-worker]}]}
   policyTypes: [Ingress]
   ingress: [{from: [{namespaceSelector: {}}], ports: [{port: status}]}]

@@ -69,7 +69,8 @@ std::string docker_command(pb::PoolRole role, const identity::Token& token, cons
   const std::string image = "muster-worker:" MUSTER_VERSION;
   if (role == pb::POOL_ROLE_COORDINATOR) return run + " " + image + " coordinator" + where(server);
   if (role != pb::POOL_ROLE_WORKER) return "";
-  return run + " " + image + " worker --status_port 8787" + where(server);
+  const std::string gpus = " $(nvidia-container-cli info > /dev/null 2>&1 && echo --gpus=all) ";
+  return run + gpus + image + " worker --status_port 8787" + where(server);
 }
 
 Address address_for_others(const Address& server, std::string& warning) {

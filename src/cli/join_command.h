@@ -13,8 +13,9 @@ namespace muster::cli {
 std::string join_command(pb::PoolRole role, const identity::Token& token, const Address& server);
 
 // The same for a machine that has Docker and the image muster-worker; empty: no machine is lent
-// with such a token. It asks for no GPUs: the engine has no use for them, and where Docker has none
-// to give it begins no container. For a server at a loopback address it has this machine's network.
+// with such a token. It asks for GPUs only where it is run on a machine whose Docker can give one:
+// elsewhere that would begin no container. For a server at a loopback address it has this machine's
+// network.
 std::string docker_command(pb::PoolRole role, const identity::Token& token, const Address& server);
 
 // Under which address others reach the server that this machine reaches at `server`: the same,

@@ -8,13 +8,14 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from containers.docker import CHECKOUT, Docker  # noqa: E402
+from containers.docker import CHECKOUT, FOR_GPUS, Docker  # noqa: E402
 from containers.table import LIMIT, SMOL_THERE, expected_values, say, values_of  # noqa: E402
 from pool.programs import MODELS  # noqa: E402
+from pool.stand_in_driver import NAME, make_driver  # noqa: E402
 from pool.waiting import eventually, until  # noqa: E402
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
-IMAGES = ("muster:0.1.0", "muster-worker:0.1.0", "muster-sql:0.1.0", "sit-distibuted-master", "sit-distributed-slave")
+IMAGES = ("muster:0.1.0", "muster-worker:0.1.0", "muster-sql:0.1.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
 docker = None
 
 
@@ -22,7 +23,7 @@ def setUpModule():
     global docker
     docker = Docker()
     unittest.addModuleCleanup(docker.close)
-    docker.build_images()
+    docker.build_images(for_gpus=True)
     docker.start()
 
 
@@ -126,6 +127,20 @@ class Images(ContainerTest):
                          "--security-opt", "no-new-privileges", "--network", "none", "-v", f"{MODELS}:/models:ro", "--entrypoint",
                          "/usr/bin/muster-engine", "muster-worker:0.1.0", "info", "--model", SMOL_THERE)
         self.assertIn('"parameters"', done.stdout)
+
+    def test_that_for_gpus_has_what_libtorch_needs_for_them(self):
+        """With a driver that only stands in it gets as far as LibTorch's own words about that; the other image says what it lacks."""
+        line = ("""echo '{"context": "a", "continuation": " b"}' | """
+                f"muster-engine score --model {SMOL_THERE} --requests /dev/stdin --output /dev/stdout")
+        with tempfile.TemporaryDirectory() as driver:
+            os.chmod(driver, 0o755)
+            make_driver(driver)
+            flags = ("--read-only", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:/driver:ro", "-e", "LD_LIBRARY_PATH=/driver")
+            for_cpus, for_gpus = (self.shell(image, line, *flags) for image in ("muster-worker:0.1.0", FOR_GPUS))
+        self.assertIn("--build-arg CUDA=1", for_cpus.stderr)
+        self.assertRegex(for_gpus.stderr, f"computing on the CPU: {NAME}: .*CUDA driver")
+        self.assertIn("loglikelihood", for_cpus.stdout)
+        self.assertEqual(for_gpus.stdout, for_cpus.stdout)
 
 
 class Database(ContainerTest):

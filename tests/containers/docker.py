@@ -25,6 +25,7 @@ BASE = "debian:bookworm-slim"
 UNNEEDED = ("var/lib/apt/lists/*", "var/cache/apt/*", "var/log/*", "usr/share/doc/*", "usr/share/man/*", "usr/share/locale/*")
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 BUILD_S = 3600
+FOR_GPUS = "muster-worker:cuda"  # Beside the one for CPUs, whose name it has elsewhere.
 # What the daemon mounts, and its bridges and rules, go with it.
 OWN_MOUNTS = ("unshare", "--mount")
 OWN_NETWORK = (*OWN_MOUNTS, "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
@@ -38,7 +39,7 @@ def copy_tree():
         there = os.path.join(CHECKOUT, name)
         os.makedirs(os.path.dirname(there), exist_ok=True)
         with contextlib.suppress(FileNotFoundError):  # Deleted, and not yet committed.
-            shutil.copy2(os.path.join(TREE, name), there)
+            shutil.copy2(os.path.join(TREE, name), there, follow_symlinks=False)
     with open(CERTIFICATES) as bundle:
         found = bundle.read().split("-----BEGIN CERTIFICATE-----")[1:]
     for number, text in enumerate(found):
@@ -116,7 +117,7 @@ class Docker:
 
     # Its images.
 
-    def build_images(self):
+    def build_images(self, for_gpus=False):
         copy_tree()
         self.start(OWN_MOUNTS, "--iptables=false", "--bridge=none")
         try:
@@ -126,6 +127,9 @@ class Docker:
                 file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
                            "storage-1: {build: {network: host}}}\n")
             self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build")
+            if for_gpus:
+                self.do("docker", "build", "--network", "host", "-f", "docker/Dockerfile", "--target", "muster-worker", "--build-arg", "CUDA=1",
+                        "-t", FOR_GPUS, ".")
             self.do("docker", "build", "-t", "sit-distibuted-master", ".", cwd=os.path.join(CHECKOUT, "master"))
             self.do("docker", "build", "-t", "sit-distributed-slave", ".", cwd=os.path.join(CHECKOUT, "slave"))
         finally:

@@ -20,7 +20,7 @@ IMAGES = ("muster:0.1.0", "muster-worker:0.1.0", "muster-sql:0.1.0")
 SCRIPT = os.path.join(TREE, "tests/containers/kubernetes.sh")
 INSIDE = "MUSTER_TEST_NODE"  # A folder, in the process that runs on the node.
 FOLDER = os.environ.get(INSIDE, "")
-ROLES = {"server": 1, "sql": 1, "website": 1, "email": 1, "coordinator": 1, "storage": 2, "worker": 2}
+ROLES = {"server": 1, "sql": 1, "website": 1, "email": 1, "coordinator": 1, "storage": 2, "worker": 2, "gpu-worker": 1}
 
 
 def kubectl(*words, check=True, **more):
@@ -109,6 +109,7 @@ class Kubernetes(unittest.TestCase):
 
     def start_pool(self):
         documented("kubectl create secret generic muster ")
+        self.all_but_the_database()
         began = time.monotonic()
         kubectl("apply", "-f", "k8s/")
         self.resolve("deployment", "server", "sql")
@@ -123,6 +124,23 @@ class Kubernetes(unittest.TestCase):
         eventually(has_pages, "the website has no pages before it can ask the server")
         self.assertEqual(kubectl("get", "service", "website", "-o", "jsonpath={.spec.externalTrafficPolicy}"), "Local",
                          "a node's visitors are one address")
+
+    def all_but_the_database(self):
+        whole, external = (set(kubectl("apply", "--dry-run=server", "-o", "name", "-f", folder).split()) for folder in ("k8s/", "k8s/external-db/"))
+        self.assertEqual(whole ^ external, {"service/sql", "statefulset.apps/sql"})
+
+    def lend_a_gpu(self):
+        """The node is only said to have one: the pod waits for that, is admitted, and joins."""
+        documented("kubectl apply -f k8s/gpu/")
+        self.resolve("deployment", "gpu-worker", "server")
+        kubectl("set", "resources", "deployment", "gpu-worker", "--requests=cpu=10m")
+        eventually(lambda: "Insufficient nvidia.com/gpu" in " ".join(pods("{.items[*].status.conditions[*].message}", "gpu-worker")),
+                   "it does not wait for a GPU")
+        node = kubectl("get", "nodes", "-o", "name").strip()
+        kubectl("patch", node, "--subresource=status", "--type=merge", "-p", json.dumps({"status": {"capacity": {"nvidia.com/gpu": "3"}}}))
+        wait_ready("gpu-worker")
+        eventually(lambda: len(json.loads(muster("status", "--json"))["machines"]) == 6, "it does not join")
+        kubectl("delete", "-f", "k8s/gpu/")
 
     def start_machines(self):
         documented("kubectl create secret generic muster-tokens ")
@@ -158,6 +176,7 @@ class Kubernetes(unittest.TestCase):
         self.offer_downloads()
         self.server_elsewhere()
         self.restore()
+        self.lend_a_gpu()
         documented("kubectl delete -f k8s/workers/ -f k8s/")
         eventually(lambda: not pods(), "pods are left")
         self.assertEqual(len(kubectl("get", "pvc", "-o", "name").split()), 5, "the models' and four more")
