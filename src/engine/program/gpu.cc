@@ -41,7 +41,7 @@ Result<std::string> open_gpu() {
     return fail(Code::kNotFound,
                 "there is no driver of NVIDIA's (libcuda.so.1); a container gets it by --gpus=all");
   }
-  MUSTER_TRY(const std::string name, first_gpu(driver));
+  MUSTER_TRY(std::string name, first_gpu(driver));
   int version = 0;
   if (call(driver, "cuDriverGetVersion", &version) != kSuccess || version < kLeastVersion) {
     return fail(Code::kFailed, name + " has a driver for CUDA " + std::to_string(version / 1000) +
