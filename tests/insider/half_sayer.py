@@ -2,12 +2,15 @@
 import contextlib
 import select
 import socket
+import time
 
 DATA, HEADERS, RESET, SETTINGS, PING, ROOM = 0, 1, 3, 4, 6, 8
 ACK, END_HEADERS = 1, 4
 INITIAL_ROOM = 4  # A setting: of each stream.
 PIECE = bytes(16 << 10)
 ANNOUNCED = 1 << 30
+# A gigabit line's. The server bounds what comes between two looks by their distance in time: on loopback that is as much as the machine can copy.
+BYTES_A_SECOND = 125e6
 
 
 def frame(kind, stream=0, payload=b"", flags=0):
@@ -88,6 +91,7 @@ class HalfSayer:
                     if piece:
                         self.say(stream, piece)
                         said += len(piece)
+                time.sleep((said - before) / BYTES_A_SECOND)
                 if said == before:
                     self.hear()
             return False
