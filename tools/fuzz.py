@@ -139,6 +139,7 @@ class Fuzzer:
 
 
 def run_round(fuzzer, corpus, seconds, seed):
+    """The share of a core that it got."""
     with tempfile.TemporaryDirectory(prefix="muster-fuzz-") as folder:
         inputs, fewer = Path(folder, "inputs"), Path(folder, "fewer")
         shutil.copytree(fuzzer.findings, inputs)  # No time counts while one of these still fails.
@@ -152,16 +153,18 @@ def run_round(fuzzer, corpus, seconds, seed):
     corpus.set_totals(after)
     say(f"{corpus.name}: {done.inputs:,} inputs in {done.cpu_seconds} s of CPU, edges {before.edges} -> {after.edges}; "
         f"{after.cpu_seconds / 60:.1f} minutes without a finding")
+    return min(max(done.cpu_seconds, 1) / seconds, 1)
 
 
 def fuzz(name, options):
     """Whether nothing was found."""
     corpus, fuzzer = Corpus(options.corpus, name), Fuzzer(options.bin, name)
     goal = options.until * 60 if options.until is not None else corpus.totals().cpu_seconds + options.minutes * 60
+    share = 1
     try:
         while (left := math.ceil(goal - corpus.totals().cpu_seconds)) > 0:
             say(f"{name}: {left / 60:.1f} minutes to go")
-            run_round(fuzzer, corpus, min(left + 5, ROUND), options.seed)
+            share = run_round(fuzzer, corpus, min(math.ceil(left / share) + 5, ROUND), options.seed)
     except Finding as finding:
         corpus.set_totals(Totals())
         say(f"{name}: {finding}")
