@@ -5,8 +5,8 @@
 namespace muster::roles::coordinator {
 
 void Report::note_event(Instant now, const std::string& machine, const std::string& text) {
-  if (said_.size() >= kMost) said_.pop_front();
-  Said& said = said_.emplace_back(Said{{}, now + kSaidFor});
+  if (recent_events_.size() >= kMost) recent_events_.pop_front();
+  Said& said = recent_events_.emplace_back(Said{{}, now + kSaidFor});
   said.event.set_number(next_++);
   said.event.set_machine(machine);
   said.event.set_text(text);
@@ -20,15 +20,15 @@ bool Report::begin(Instant now, Effects& effects) {
 }
 
 void Report::add_events(Instant now, pb::JobProgress& progress) {
-  while (!said_.empty() && said_.front().until <= now) said_.pop_front();
-  for (const Said& said : said_) *progress.add_events() = said.event;
+  while (!recent_events_.empty() && recent_events_.front().until <= now) recent_events_.pop_front();
+  for (const Said& said : recent_events_) *progress.add_events() = said.event;
 }
 
 void Report::check() const {
-  MUSTER_CHECK(said_.size() <= kMost);
-  for (size_t i = 0; i < said_.size(); ++i) {
-    MUSTER_CHECK(said_[i].event.number() == next_ - said_.size() + i);
-    MUSTER_CHECK(i == 0 || said_[i - 1].until <= said_[i].until);
+  MUSTER_CHECK(recent_events_.size() <= kMost);
+  for (size_t i = 0; i < recent_events_.size(); ++i) {
+    MUSTER_CHECK(recent_events_[i].event.number() == next_ - recent_events_.size() + i);
+    MUSTER_CHECK(i == 0 || recent_events_[i - 1].until <= recent_events_[i].until);
   }
 }
 

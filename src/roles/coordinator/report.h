@@ -29,7 +29,7 @@ class Report {
     pb::JobEvent event;
     Instant until{};
   };
-  std::deque<Said> said_;  // kMost.
+  std::deque<Said> recent_events_;  // kMost.
   uint64_t next_ = 1;
   Instant due_{};
 };

@@ -42,13 +42,13 @@ void Lender::on_want(Instant now, const std::string& from, const pb::WantWorkers
 
 void Lender::lend(Instant now, Effects& effects) {
   if (loans_.take_changed()) change_loans(now, effects);
-  for (const std::string& id : std::exchange(to_tell_, {})) tell(now, jobs_.at(id).row, effects);
+  for (const std::string& id : std::exchange(stale_, {})) tell(now, jobs_.at(id).row, effects);
 }
 
 void Lender::change_loans(Instant now, Effects& effects) {
   for (const auto& [machine, job] : next_loans(pool_, !start_.in_grace(now))) {
     loans_.lend(machine, job);
-    to_tell_.insert(job);
+    stale_.insert(job);
     effects.note("machine " + short_id(machine) + " is lent to job " + short_id(job),
                  {.job = job, .machine = machine});
     nodes_.mark_stale(machine);
@@ -58,7 +58,7 @@ void Lender::change_loans(Instant now, Effects& effects) {
   for (const std::string& id : jobs_.live()) {
     if (!loans_.recall(id, recalled[id])) continue;
     if (!loans_.recalled(id).empty()) MUSTER_PROBE("a machine is to go to another researcher");
-    to_tell_.insert(id);
+    stale_.insert(id);
   }
 }
 

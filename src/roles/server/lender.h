@@ -35,7 +35,7 @@ class Lender {
   void lend(Instant now, Effects& effects);
   // The job has lost a machine. Its coordinator is told by the next lend(), once for all that are
   // lost until then: a message costs a look at every node, and a switch takes a whole rack along.
-  void note_lost(const std::string& job) { to_tell_.insert(job); }
+  void note_lost(const std::string& job) { stale_.insert(job); }
   // Tells the run's coordinator, if it has one.
   void tell(Instant now, const pb::JobRow& run, Effects& effects);
   // The same of the job that has the machine, if any has.
@@ -49,7 +49,7 @@ class Lender {
   Nodes& nodes_;
   Loans& loans_;
   JobTable& jobs_;
-  std::set<std::string> to_tell_;  // Jobs, by the end of lend().
+  std::set<std::string> stale_;  // Jobs, by the end of lend().
 };
 
 }  // namespace muster::roles::server

@@ -13,7 +13,7 @@
 namespace muster::roles::server {
 namespace {
 
-constexpr size_t kMostBarred = 10'000;  // In a list, by their ids.
+constexpr size_t kMostExcluded = 10'000;  // In a list, by their ids.
 
 // Counts what is added to a message, with what names it.
 class Room {
@@ -83,9 +83,9 @@ std::vector<std::string_view> machines_to_list(const Situation& pool, const pb::
     if (machine > asked.after()) machines.push_back(machine);
   };
   for (const std::string_view machine : pool.sightings.lately(now_ms)) add(machine);
-  size_t barred = 0;
-  for (const std::string& machine : pool.standings.barred()) {
-    if (++barred > kMostBarred) break;
+  size_t excluded = 0;
+  for (const std::string& machine : pool.standings.excluded()) {
+    if (++excluded > kMostExcluded) break;
     add(machine);
   }
   std::sort(machines.begin() + there, machines.end());

@@ -103,11 +103,11 @@ std::vector<std::string> Nodes::take_stale(size_t most, bool is_time) {
 }
 
 // Whoever has seen a repeat of the last news has seen it, too.
-void Nodes::send_state(Instant now, const std::string& machine, pb::PoolState state, Told told,
-                       Effects& effects) {
+void Nodes::send_state(Instant now, const std::string& machine, pb::PoolState state,
+                       Occasion occasion, Effects& effects) {
   Node& node = nodes_.at(machine);
   state.set_revision(next_revision());
-  if (told == Told::kNews) node.sent_revision = revision_;
+  if (occasion == Occasion::kNews) node.sent_revision = revision_;
   pb::Envelope envelope = envelope_to(address(pb::ROLE_UNSPECIFIED, machine));
   *envelope.mutable_pool_state() = std::move(state);
   effects.send.push_back({std::move(envelope)});

@@ -77,8 +77,8 @@ class Nodes {
   [[nodiscard]] bool has_stale() const { return !stale_.empty(); }
   // Of whatever is repeated until it was seen: an older one came late.
   [[nodiscard]] uint64_t next_revision() { return ++revision_; }
-  enum class Told { kNews, kAgain };
-  void send_state(Instant now, const std::string& machine, pb::PoolState state, Told told,
+  enum class Occasion { kNews, kAgain };
+  void send_state(Instant now, const std::string& machine, pb::PoolState state, Occasion occasion,
                   Effects& effects);
   // How many have not seen the last news, or are still to be told.
   [[nodiscard]] size_t unseen() const;

@@ -24,7 +24,7 @@ class NodesTest : public testing::Test {
   // The end of a step.
   void tell(Instant now) {
     for (const std::string& machine : nodes_.take_stale(kMost, false)) {
-      nodes_.send_state(now, machine, {}, Nodes::Told::kNews, effects_);
+      nodes_.send_state(now, machine, {}, Nodes::Occasion::kNews, effects_);
     }
     nodes_.check();
   }
@@ -37,7 +37,7 @@ class NodesTest : public testing::Test {
         out.push_back(due->first + " silent");
         nodes_.leave(due->first);
       } else {
-        nodes_.send_state(now, due->first, {}, Nodes::Told::kAgain, effects_);
+        nodes_.send_state(now, due->first, {}, Nodes::Occasion::kAgain, effects_);
       }
     }
     for (auto& line : said()) out.push_back(line);

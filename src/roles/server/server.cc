@@ -112,7 +112,7 @@ Effects Server::step(Instant now, const Event& event) {
   runs_.assign(now, effects);
   lender_.lend(now, effects);
   end_drains(now, effects);
-  tell_nodes(now, is_tick, effects);
+  send_to_stale(now, is_tick, effects);
   nodes_.wake(now, effects);
   tell_by_mail(now, effects);
   return effects;
@@ -451,7 +451,7 @@ void Server::watch_nodes(Instant now, Effects& effects) {
     const std::string& machine = due->first;
     if (due->second == Nodes::Due::kHasNotSeen) {
       if (++told > kMostTold) return effects.wake_by(now + milliseconds(1));
-      send_pool_state(now, machine, Nodes::Told::kAgain, effects);
+      send_pool_state(now, machine, Nodes::Occasion::kAgain, effects);
       continue;
     }
     effects.send.push_back({dismissal(machine, "nothing was heard for 8 s; connect again")});
@@ -460,17 +460,17 @@ void Server::watch_nodes(Instant now, Effects& effects) {
 }
 
 // In a large pool some now, and the others at ticks: between them all that has come is heard.
-void Server::tell_nodes(Instant now, bool is_tick, Effects& effects) {
+void Server::send_to_stale(Instant now, bool is_tick, Effects& effects) {
   for (const std::string& machine : nodes_.take_stale(kMostTold, is_tick)) {
-    send_pool_state(now, machine, Nodes::Told::kNews, effects);
+    send_pool_state(now, machine, Nodes::Occasion::kNews, effects);
   }
   if (nodes_.has_stale()) effects.wake_by(now + milliseconds(1));
 }
 
-void Server::send_pool_state(Instant now, const std::string& machine, Nodes::Told told,
+void Server::send_pool_state(Instant now, const std::string& machine, Nodes::Occasion occasion,
                              Effects& effects) {
   pb::PoolState state = pool_state(situation(), coordinators_.row(), machine, start_.unix_ms(now));
-  nodes_.send_state(now, machine, std::move(state), told, effects);
+  nodes_.send_state(now, machine, std::move(state), occasion, effects);
 }
 
 // First those without whom nothing goes on.

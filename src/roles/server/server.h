@@ -86,8 +86,9 @@ class Server final : public Role {
   // ---- What they are told.
 
   void watch_nodes(Instant now, Effects& effects);
-  void tell_nodes(Instant now, bool is_tick, Effects& effects);
-  void send_pool_state(Instant now, const std::string& machine, Nodes::Told told, Effects& effects);
+  void send_to_stale(Instant now, bool is_tick, Effects& effects);
+  void send_pool_state(Instant now, const std::string& machine, Nodes::Occasion occasion,
+                       Effects& effects);
   void mark_all_stale();
   void mark_coordinators_stale();
 

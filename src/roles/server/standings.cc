@@ -114,7 +114,7 @@ bool Standings::is_too_much(Instant now, const std::string& machine, uint32_t ti
 void Standings::banish(const std::string& machine, const std::string& what, Effects& effects) {
   Standing& standing = standing_of(machine);
   standing.banished = true;
-  barred_.insert(machine);
+  excluded_.insert(machine);
   standing.refusal = what;
   to_banish_.insert(machine);
   if (!standing.write) write_banished(standing, effects);
@@ -374,16 +374,17 @@ void Standings::note_row(const Standing& standing) {
   const pb::MachineRow& row = standing.row;
   const bool drains = row.drained_at_ms() != 0 && row.removed_at_ms() == 0;
   drains ? void(draining_.insert(row.machine())) : void(draining_.erase(row.machine()));
-  is_barred(standing) ? void(barred_.insert(row.machine())) : void(barred_.erase(row.machine()));
+  is_excluded(standing) ? void(excluded_.insert(row.machine()))
+                        : void(excluded_.erase(row.machine()));
 }
 
-bool Standings::is_barred(const Standing& standing) {
+bool Standings::is_excluded(const Standing& standing) {
   return standing.row.quarantined() || standing.banished || standing.row.removed_at_ms() != 0;
 }
 
 void Standings::forgive(Standing& standing) {
   standing.banished = false;
-  barred_.erase(standing.row.machine());
+  excluded_.erase(standing.row.machine());
   standing.refused = 0;
   standing.refused_at.clear();
   standing.lapses = 0;
@@ -421,7 +422,7 @@ uint64_t Standings::agreed(const std::string& machine) const {
 
 std::vector<std::string> Standings::quarantined(size_t most) const {
   std::vector<std::string> machines;
-  for (const std::string& machine : barred_) {  // Far fewer than ever were here.
+  for (const std::string& machine : excluded_) {  // Far fewer than ever were here.
     const bool is_one = standings_.at(machine).row.quarantined();
     if (is_one && machines.size() < most) machines.push_back(machine);
   }
@@ -497,7 +498,7 @@ void Standings::check() const {
     MUSTER_CHECK(standing.refused_at.size() < kMostRefusals);
     const bool to_banish = standing.banished && !standing.row.misbehaved();
     MUSTER_CHECK(!to_banish || standing.write || to_banish_.contains(machine));
-    MUSTER_CHECK(barred_.contains(machine) == is_barred(standing));
+    MUSTER_CHECK(excluded_.contains(machine) == is_excluded(standing));
     if (!standing.write) continue;
     ++writing;
     const auto write = writes_.find(*standing.write);

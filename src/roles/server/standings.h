@@ -132,7 +132,7 @@ class Standings {
   [[nodiscard]] std::vector<std::string> quarantined(size_t most) const;
   [[nodiscard]] std::vector<std::string> named(const std::string& prefix) const;
   // Those that are lent, or let in, no more.
-  [[nodiscard]] const std::set<std::string>& barred() const { return barred_; }
+  [[nodiscard]] const std::set<std::string>& excluded() const { return excluded_; }
 
   // ---- In words, for a person.
 
@@ -173,7 +173,7 @@ class Standings {
   void ask_for(const std::string& client, pb::MachineRow row, Effects& effects);
   void note_row(const Standing& standing);
   void forgive(Standing& standing);
-  static bool is_barred(const Standing& standing);
+  static bool is_excluded(const Standing& standing);
 
   uint32_t quarantine_after_;
   WriteIds& ids_;
@@ -181,7 +181,7 @@ class Standings {
   std::map<WriteId, pb::MachineRow> writes_;
   std::set<std::string> to_banish_;     // Whose rows do not say it yet.
   std::set<std::string> draining_;      // Whose rows say so, and not that they are removed.
-  std::set<std::string> barred_;        // See barred().
+  std::set<std::string> excluded_;      // See excluded().
   Instant banish_due_{}, drain_due_{};  // After a row that could not be written.
 };
 

@@ -213,7 +213,7 @@ TEST_F(StandingsTest, OneThatIsRemovedIsLetInNoMoreOnceThatIsWritten) {
   Standings next(3, ids_);
   next.restore(rows_.back());
   EXPECT_FALSE(next.may_be_here("m1"));
-  EXPECT_TRUE(next.barred().contains("m1"));
+  EXPECT_TRUE(next.excluded().contains("m1"));
   EXPECT_FALSE(charge(1)->is_removed) << "not by this row";
   EXPECT_FALSE(standings_.may_be_here("m1"));
   answers();

@@ -299,10 +299,10 @@ std::string StorageView::retire_one(Instant now, Effects& effects) {
   return retiring_;
 }
 
-void StorageView::on_caught_up(Instant now, const std::string& machine, const pb::CaughtUp& copied,
-                               Effects& effects) {
+void StorageView::on_caught_up(Instant now, const std::string& machine,
+                               const pb::CaughtUp& caught_up, Effects& effects) {
   const bool may_change = pending_.empty() && due_ <= now;
-  if (!may_change || copied.view() != view_.number() || !is_joining(machine)) return;
+  if (!may_change || caught_up.view() != view_.number() || !is_joining(machine)) return;
   not_served_.clear();
   pb::View next;
   *next.mutable_members() = view_.members();

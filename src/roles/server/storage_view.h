@@ -81,7 +81,7 @@ class StorageView {
   // What was not heard while this process stood still was not silence.
   void excuse(Instant now);
   // The joiner holds what the members of this view had.
-  void on_caught_up(Instant now, const std::string& machine, const pb::CaughtUp& copied,
+  void on_caught_up(Instant now, const std::string& machine, const pb::CaughtUp& caught_up,
                     Effects& effects);
   // The joiner says that it can copy nothing from the member. One's word may be as wrong as the
   // member: when a second one says the same, it is the member.

@@ -112,12 +112,12 @@ Storage::Place Storage::place_in(const pb::View& view) const {
 
 void Storage::on_pool_state(const pb::PoolState& state, Effects& effects) {
   if (!intake_.take(state)) return;
-  told_ = state;
+  pool_state_ = state;
   take_in(effects);
 }
 
 void Storage::take_in(Effects& effects) {
-  const pb::PoolState& state = told_;
+  const pb::PoolState& state = pool_state_;
   health_.set_excluded(state.excluded());
   live_.assign(state.live().begin(), state.live().end());
   kept_ = live_;

@@ -144,7 +144,7 @@ class Storage final : public Role {
   WriteId entering_ = 0;  // The same: EnterPool.
   std::string pool_;      // That the server speaks for.
   std::string entering_pool_;
-  pb::PoolState told_;                              // The last one.
+  pb::PoolState pool_state_;                        // The last one.
   std::map<std::string, std::set<Digest>> picked_;  // Asked for, by the store that has them.
   Place place_ = Place::kOutside;
   WriteId next_write_ = 1;
