@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/check.h"
 #include "base/probe.h"
 #include "roles/batch_worth.h"
 
@@ -212,6 +213,17 @@ void Feeds::settle_dispute(const std::string& lacks, const Digest& record) {
   ++disputes_[lacks];
   if (is_recurrent) return blame(has, "feeds what no other store gets from it");
   blame(lacks, "lacks what another store feeds");
+}
+
+void Feeds::check() const {
+  for (const auto& [member, reader] : readers_) {
+    MUSTER_CHECK(ever_.contains(member));
+    MUSTER_CHECK(reader.fed.size() <= known_.size() && reader.strangers <= most_strangers_);
+  }
+  for (const auto& [record, incomplete] : incomplete_) {
+    for (const std::string& member : incomplete.acknowledged_by)
+      MUSTER_CHECK(ever_.contains(member));
+  }
 }
 
 }  // namespace muster::roles::coordinator

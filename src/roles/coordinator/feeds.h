@@ -77,6 +77,10 @@ class Feeds {
     return ever_.contains(machine);
   }
 
+  // No member has fed more than is known, or more of strangers than a run has; whoever is read, or
+  // has acknowledged something, was a member.
+  void check() const;
+
  private:
   struct Reader {
     std::string store_id;  // A cursor means nothing to another store.

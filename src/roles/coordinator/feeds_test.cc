@@ -43,6 +43,7 @@ class FeedsTest : public testing::Test {
     if (!feeds.take_batch(now, member, batch)) return false;
     cursors_[member] = batch.next();
     for (int n : records) feeds.on_genuine(now, member, record(n));
+    feeds.check();
     return true;
   }
   // Both say every second that there is nothing new.

@@ -92,7 +92,10 @@ class Journal {
     return feeds_.was_member(machine);
   }
 
-  void check() const { outbox_.check(); }
+  void check() const {
+    outbox_.check();
+    feeds_.check();
+  }
 
  private:
   void hurry_if_there_is_news();
