@@ -109,7 +109,7 @@ void Mailer::keep(Instant now, Effects& effects) {
 }
 
 void Mailer::look(Instant now, Effects& effects) {
-  if (is_looking_ || in_hand_.size() >= kMostInHand) return;
+  if (is_looking_ || in_hand_.size() >= kMostInHand || settling_.size() >= kMostSettling) return;
   const Instant due = std::max(look_due_, paused_until_);
   if (due > now) return effects.wake_by(due);
   is_looking_ = true;

@@ -33,10 +33,11 @@ struct MailerOptions {
 // operators are told, once a day. How long it lay in the outbox does not count. While there is no
 // server to talk to nothing is held against any mail, and nothing is taken.
 //
-// Bounds: kMostInHand letters are being sent; what is not taken stays in the outbox.
+// Bounds: kMostInHand letters are being sent, and nothing is taken while it cannot be written what
+// became of kMostSettling; what is not taken stays in the outbox.
 class Mailer final : public Role {
  public:
-  static constexpr size_t kMostInHand = 4;
+  static constexpr size_t kMostInHand = 4, kMostSettling = 256;
   static constexpr Duration kLookEvery = seconds(2);
   static constexpr int64_t kTakenForMs = 900'000;  // More than kMostInHand letters may take.
   static constexpr int64_t kGivenUpAfterMs = 3 * Rush::kDayMs;
@@ -77,7 +78,7 @@ class Mailer final : public Role {
   Instant started_;
   Rush rush_;
   std::map<std::string, Letter> in_hand_;  // By the id of the letter: that of its first mail.
-  std::map<WriteId, Settling> settling_;
+  std::map<WriteId, Settling> settling_;   // kMostSettling, and what was taken until then.
   WriteId next_write_ = 1;
   uint64_t call_ = 0;  // Of the last look.
   bool is_looking_ = false, outbox_is_away_ = false;

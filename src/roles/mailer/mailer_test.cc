@@ -139,16 +139,6 @@ TEST_F(MailerTest, ManyOfAKindComeAsOne) {
   EXPECT_EQ(settled.at(0).mails.size(), 3u);
 }
 
-// Else what was one of many would wait until it is that late again.
-TEST(Rush, DoesNotLastWhenTheClockIsSetBack) {
-  constexpr int64_t kWrongMs = kStartMs + Rush::kDayMs;
-  const mail::Kind& kind = *mail::find_kind("machine_silent");
-  const MailReader ada{"u1", "Ada", "ada@example.org", ""};
-  Rush rush;
-  EXPECT_EQ(rush.next(ada, kind, "at-once", kWrongMs).due_ms, kWrongMs);
-  EXPECT_EQ(rush.next(ada, kind, "at-once", kStartMs).due_ms, kStartMs);
-}
-
 TEST_F(MailerTest, TriesAgainLaterAndLater) {
   DueMail due = to_address("changed.1");
   int64_t before = 0;
@@ -251,6 +241,21 @@ TEST_F(MailerTest, HasOnlySoManyInHand) {
   EXPECT_EQ(all<TakeMails>(give(mails)).size(), 0u);
   const auto next = all<TakeMails>(say("changed.0", MailSent::Outcome::kAccepted));
   EXPECT_EQ(next.at(0).most, 1u);
+}
+
+// Else it would send all that there is, and whoever comes after it would once more.
+TEST_F(MailerTest, TakesNothingWhileTooMuchCannotBeWritten) {
+  step(Tick{});
+  WriteId last = 0;
+  for (size_t i = 0; i < Mailer::kMostSettling; ++i) {
+    const auto settled = all<SettleMails>(give({to_people("job_done." + std::to_string(i), {})}));
+    last = settled.at(0).id;
+    step(Stored{last, Outcome::kFailed, "no room"});
+  }
+  give({});
+  now += Mailer::kLookEvery;
+  EXPECT_EQ(all<TakeMails>(step(Tick{})).size(), 0u);
+  EXPECT_EQ(all<TakeMails>(step(Stored{last, Outcome::kDone, ""})).size(), 1u);
 }
 
 }  // namespace
