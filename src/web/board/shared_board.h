@@ -33,7 +33,8 @@ class SharedBoard {
     return look(std::shared_ptr<Board>(board_));
   }
   [[nodiscard]] uint64_t revision() const;
-  // Runs that came since this was called last; none of those that were there at the first refresh.
+  // Runs that came since this was called last, the first kMostNews; none of those that were there
+  // at the first refresh.
   [[nodiscard]] std::vector<pb::JobRow> take_news();
 
  private:
@@ -47,7 +48,7 @@ class SharedBoard {
 
   mutable std::mutex mutex_;  // Guards what follows.
   std::shared_ptr<Board> board_ = std::make_shared<Board>();
-  std::vector<pb::JobRow> news_;
+  std::vector<pb::JobRow> news_;  // kMostNews; further ones are on the board, and no news.
   bool is_read_ = false;
 
   // Of the thread that refreshes.

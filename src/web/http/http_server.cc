@@ -275,6 +275,8 @@ class HttpServer::Running {
     Running& running_;
     const std::string client_;
     asio::steady_timer news_;
+    // One body at most: a worker never waits for a reader. While kUnsentBytes wait in all of these,
+    // no other large answer begins.
     std::deque<Piece> pieces_;
     bool is_over_ = false, is_whole_ = false, is_left_ = false;
   };
