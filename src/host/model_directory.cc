@@ -3,32 +3,21 @@
 #include <algorithm>
 
 #include "base/digest.h"
+#include "base/model_file.h"
 
 namespace muster::host {
 
-bool is_model_file(const std::string& name) {
-  static const std::vector<std::string> exact = {"config.json",
-                                                 "tokenizer.json",
-                                                 "tokenizer_config.json",
-                                                 "added_tokens.json",
-                                                 "special_tokens_map.json",
-                                                 kWeightsIndex,
-                                                 kAdapter};
-  return name.ends_with(".safetensors") ||
-         std::find(exact.begin(), exact.end(), name) != exact.end();
-}
-
 Result<std::vector<Path>> model_files(const Path& directory) {
   std::error_code error;
-  if (!std::filesystem::exists(directory / "config.json", error)) {
-    return fail(Code::kNotFound, (directory / "config.json").string() +
+  if (!std::filesystem::exists(directory / model_file::kConfig, error)) {
+    return fail(Code::kNotFound, (directory / model_file::kConfig).string() +
                                      ": no such file; a model is a directory with config.json, "
                                      "tokenizer.json and safetensors");
   }
   std::vector<Path> files;
   std::filesystem::directory_iterator entry(directory, error);
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-    if (is_model_file(entry->path().filename().string())) files.push_back(entry->path());
+    if (model_file::is_one(entry->path().filename().string())) files.push_back(entry->path());
   }
   if (error) return fail(Code::kDisk, directory.string() + ": " + error.message());
   std::sort(files.begin(), files.end());

@@ -14,6 +14,7 @@
 
 #include "base/digest.h"
 #include "base/hex.h"
+#include "base/model_file.h"
 #include "base/printable.h"
 #include "eval/model_family.h"
 #include "eval/model_size.h"
@@ -170,7 +171,8 @@ void Hub::note_ref(const std::string& name, const std::string& revision,
                    const std::string& commit) {
   std::error_code error;
   const Path top = folder(name), ref = top / "refs" / revision;
-  const bool here = std::filesystem::exists(top / "snapshots" / commit / "config.json", error);
+  const bool here =
+      std::filesystem::exists(top / "snapshots" / commit / model_file::kConfig, error);
   if (!here || eval::is_commit(revision) || read_file(ref, 100).value_or("") == commit) return;
   std::filesystem::create_directories(ref.parent_path(), error);
   if (!error) (void)write_file_atomically(ref, commit, FileAccess::kUmask);
@@ -186,7 +188,7 @@ void Hub::note_main(const pb::ModelPin& model, const std::function<bool()>& stop
 Result<Path> Hub::obtain_offline(const pb::ModelPin& model) {
   Path snapshot = folder(model.name()) / "snapshots" / model.commit();
   std::error_code error;
-  if (!std::filesystem::exists(snapshot / "config.json", error)) {
+  if (!std::filesystem::exists(snapshot / model_file::kConfig, error)) {
     return fail(Code::kNotFound, "model not here: " + in_cache(snapshot) +
                                      " is not in the Hub's cache, and HF_HUB_OFFLINE is set");
   }
@@ -282,7 +284,7 @@ Result<Path> Hub::obtain(const pb::ModelPin& model, const Fetch& wanted) {
   // the snapshot for whole.
   std::vector<HubFile> files, last;
   for (const HubFile& file : listing.files) {
-    (file.name == "config.json" ? last : files).push_back(file);
+    (file.name == model_file::kConfig ? last : files).push_back(file);
   }
   MUSTER_TRY_STATUS(fetch_all(files));
   MUSTER_TRY(const auto shards, used_shards(model.name(), snapshot, listing));
@@ -297,7 +299,7 @@ Result<Path> Hub::obtain(const pb::ModelPin& model, const Fetch& wanted) {
 Result<std::vector<HubFile>> Hub::used_shards(const std::string& name, const Path& snapshot,
                                               const HubListing& listing) {
   if (listing.shards.empty()) return std::vector<HubFile>();
-  MUSTER_TRY(const auto index, read_file(snapshot / host::kWeightsIndex, kMaxListingBytes));
+  MUSTER_TRY(const auto index, read_file(snapshot / model_file::kWeightsIndex, kMaxListingBytes));
   return shards_in_index(name, index, listing);
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/hex.h"
+#include "base/model_file.h"
 #include "base/printable.h"
 #include "host/model_directory.h"
 
@@ -51,7 +52,7 @@ uint64_t HubListing::bytes() const {
 
 bool is_fetched(const std::string& name) {
   const bool is_other = name.ends_with(".safetensors") && !name.starts_with("model");
-  return host::is_model_file(name) && !is_other && name.find('/') == std::string::npos;
+  return model_file::is_one(name) && !is_other && name.find('/') == std::string::npos;
 }
 
 Result<HubRevision> read_hub_revision(const std::string& model, const Json& answer) {
@@ -77,7 +78,7 @@ Result<HubListing> read_hub_tree(const std::string& model, const Json& tree) {
   for (const Json& entry : tree) {
     const std::string name = get_string(entry, "path").value_or("");
     // transformers loads the base that it names, and not the weights beside it.
-    if (name == host::kAdapter) {
+    if (name == model_file::kAdapter) {
       return fail(Code::kUnsupported, model + ": the repository has an adapter (" + name +
                                           "), and none is applied; merge it into the weights with "
                                           "PEFT's merge_and_unload()");
@@ -87,14 +88,14 @@ Result<HubListing> read_hub_tree(const std::string& model, const Json& tree) {
       return fail(Code::kTryLater, model + ": the Hub lists " + name + " twice");
     }
     MUSTER_TRY(HubFile file, read_file_entry(model, name, entry));
-    const bool is_shard = name.ends_with(".safetensors") && name != host::kWeights;
+    const bool is_shard = name.ends_with(".safetensors") && name != model_file::kWeights;
     (is_shard ? listing.shards : listing.files).push_back(std::move(file));
   }
   // One whole file counts before shards, as it does for transformers.
-  if (names.contains(host::kWeights)) {
+  if (names.contains(model_file::kWeights)) {
     listing.shards.clear();
-  } else if (!names.contains(host::kWeightsIndex) || listing.shards.empty()) {
-    return fail(Code::kUnsupported, model + ": the repository has neither " + host::kWeights +
+  } else if (!names.contains(model_file::kWeightsIndex) || listing.shards.empty()) {
+    return fail(Code::kUnsupported, model + ": the repository has neither " + model_file::kWeights +
                                         " nor shards with their index, and pickled weights are "
                                         "not read");
   }
@@ -104,7 +105,7 @@ Result<HubListing> read_hub_tree(const std::string& model, const Json& tree) {
 Result<std::vector<HubFile>> shards_in_index(const std::string& model, std::string_view text,
                                              const HubListing& listing) {
   auto index = parse_json(text, kMaxListingBytes);
-  if (!index) return fail(index.error().in(model + ": " + host::kWeightsIndex));
+  if (!index) return fail(index.error().in(model + ": " + model_file::kWeightsIndex));
   std::set<std::string> wanted;
   for (const Json& shard : get_or_null(*index, "weight_map")) {
     if (shard.is_string()) wanted.insert(shard.get<std::string>());
@@ -114,7 +115,7 @@ Result<std::vector<HubFile>> shards_in_index(const std::string& model, std::stri
     if (wanted.erase(shard.name) > 0) used.push_back(shard);
   }
   if (wanted.empty()) return used;
-  return fail(Code::kUnsupported, model + ": " + host::kWeightsIndex + " names " +
+  return fail(Code::kUnsupported, model + ": " + model_file::kWeightsIndex + " names " +
                                       printable(*wanted.begin(), 200) +
                                       ", which the repository does not have");
 }

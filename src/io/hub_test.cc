@@ -7,6 +7,7 @@
 #include <atomic>
 
 #include "base/digest.h"
+#include "base/model_file.h"
 #include "dial/listener_for_test.h"
 #include "host/model_directory.h"
 #include "io/local_models.h"
@@ -148,7 +149,7 @@ class HubThatGoesAway : public OfflineHub {
     if (path.find("/revision/") != std::string::npos) return Json{{"sha", kCommit}}.dump();
     if (path.find("/tree/") == std::string::npos) return path.substr(path.rfind('/') + 1);
     Json tree = Json::array();
-    for (const char* name : {"config.json", "tokenizer.json", host::kWeights}) {
+    for (const char* name : {"config.json", "tokenizer.json", model_file::kWeights}) {
       tree.push_back(entry(name));
     }
     return tree.dump();

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/json_shape.h"
+#include "base/model_file.h"
 
 namespace muster::engine {
 namespace {
@@ -296,14 +297,14 @@ Result<DecoderSpec> decoder_spec_from(const Json& config) {
   }
   MUSTER_TRY_STATUS(refuse_what_changes_all(config));
   if (auto unused = check_unused(config, llama); !unused) {
-    return fail(unused.error().in("config.json"));
+    return fail(unused.error().in(model_file::kConfig));
   }
   MUSTER_TRY_STATUS(llama ? read_llama(config, spec) : read_gpt_neox(config, spec));
   return spec;
 }
 
 Result<DecoderSpec> read_decoder_spec(const Path& directory) {
-  const Path path = directory / "config.json";
+  const Path path = directory / model_file::kConfig;
   auto text = read_file(path, kMaxConfigBytes);
   if (!text && text.error().code == Code::kNotFound) {
     return fail(Code::kNotFound,

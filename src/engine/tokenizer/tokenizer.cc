@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/json.h"
+#include "base/model_file.h"
 #include "base/printable.h"
 #include "engine/tokenizer/tokenizer_files.h"
 
@@ -52,7 +53,7 @@ Result<Tokenizer> Tokenizer::load(const Path& directory) {
     return tokenizer;
   };
   auto loaded = load();
-  if (!loaded) return fail(loaded.error().in((directory / "tokenizer.json").string()));
+  if (!loaded) return fail(loaded.error().in((directory / model_file::kTokenizer).string()));
   return loaded;
 }
 

@@ -5,14 +5,13 @@
 #include <optional>
 #include <vector>
 
+#include "base/model_file.h"
 #include "engine/tokenizer/tokenizer_shape.h"
 
 namespace muster::engine {
 namespace {
 
 constexpr size_t kMaxBytes = 64u << 20;
-constexpr char kConfig[] = "tokenizer_config.json", kMap[] = "special_tokens_map.json",
-               kAdded[] = "added_tokens.json";
 // The names of special tokens, in the order in which those that are new get their ids.
 constexpr const char* kNames[] = {"bos_token", "eos_token", "unk_token", "sep_token",
                                   "pad_token", "cls_token", "mask_token"};
@@ -62,23 +61,23 @@ class Reader {
  public:
   static Result<TokenizerFiles> read(const Path& directory) {
     Reader reader;
-    const Path path = directory / "tokenizer.json";
+    const Path path = directory / model_file::kTokenizer;
     MUSTER_TRY(const auto text, read_file(path, kMaxBytes));
     auto settings = parse_json(text, kMaxBytes);
-    if (!settings) return fail(settings.error().in("tokenizer.json"));
+    if (!settings) return fail(settings.error().in(model_file::kTokenizer));
     if (auto shape = check_tokenizer_shape(*settings); !shape) {
-      return fail(shape.error().in("tokenizer.json"));
+      return fail(shape.error().in(model_file::kTokenizer));
     }
     reader.settings_ = *std::move(settings);
     Hasher hasher;
     hasher.add_field(text);
-    MUSTER_TRY(reader.config_, read_object(directory / kConfig, hasher));
+    MUSTER_TRY(reader.config_, read_object(directory / model_file::kTokenizerConfig, hasher));
     if (auto shape = check_tokenizer_config_shape(reader.config_); !shape) {
-      return fail(shape.error().in(kConfig));
+      return fail(shape.error().in(model_file::kTokenizerConfig));
     }
-    MUSTER_TRY(reader.map_, read_object(directory / kMap, hasher));
-    MUSTER_TRY(reader.added_, read_object(directory / kAdded, hasher));
-    MUSTER_TRY(const Json model, read_object(directory / "config.json", hasher));
+    MUSTER_TRY(reader.map_, read_object(directory / model_file::kSpecialTokens, hasher));
+    MUSTER_TRY(reader.added_, read_object(directory / model_file::kAddedTokens, hasher));
+    MUSTER_TRY(const Json model, read_object(directory / model_file::kConfig, hasher));
     MUSTER_TRY_STATUS(reader.refuse_what_changes_all());
     MUSTER_TRY_STATUS(reader.apply_class(model));
     MUSTER_TRY_STATUS(reader.apply_decoder());
@@ -91,17 +90,17 @@ class Reader {
  private:
   Status refuse_what_changes_all() const {
     if (const Json& own = get_or_null(config_, "auto_map"); !own.is_null()) {
-      return fail(unsupported(kConfig, "auto_map", own));
+      return fail(unsupported(model_file::kTokenizerConfig, "auto_map", own));
     }
     // One of fast_tokenizer_files is read instead of tokenizer.json.
     for (const char* key :
          {"model_specific_special_tokens", "init_inputs", "fast_tokenizer_files"}) {
       const Json& value = get_or_null(config_, key);
-      if (!value.empty()) return fail(unsupported(kConfig, key, value));
+      if (!value.empty()) return fail(unsupported(model_file::kTokenizerConfig, key, value));
     }
     const Json& split = get_or_null(config_, "split_special_tokens");
     if (!split.is_null() && split != false) {
-      return fail(unsupported(kConfig, "split_special_tokens", split));
+      return fail(unsupported(model_file::kTokenizerConfig, "split_special_tokens", split));
     }
     return {};
   }
@@ -109,15 +108,15 @@ class Reader {
   // Which class reads tokenizer.json: by tokenizer_config.json, else by config.json, else by the
   // family.
   Status apply_class(const Json& model) {
-    const char* file = kConfig;
+    const char* file = model_file::kTokenizerConfig;
     Json name = get_or_null(config_, "tokenizer_class");
     if (name.is_null()) {
-      file = "config.json";
+      file = model_file::kConfig;
       name = get_or_null(model, "tokenizer_class");
     }
     const Json& family = get_or_null(model, "model_type");
     if (!family.is_null() && !family.is_string()) {
-      return fail(unsupported("config.json", "model_type", family));
+      return fail(unsupported(model_file::kConfig, "model_type", family));
     }
     if (name.is_null()) name = family == "gpt_neox" ? "GPTNeoXTokenizer" : "";
     if (!name.is_string()) return fail(unsupported(file, "tokenizer_class", name));
@@ -135,11 +134,11 @@ class Reader {
   Status rebuild(const Rebuilt& rebuilt) {
     const Json& space = get_or_null(config_, "add_prefix_space");
     if (!space.is_null() && !space.is_boolean()) {
-      return fail(unsupported(kConfig, "add_prefix_space", space));
+      return fail(unsupported(model_file::kTokenizerConfig, "add_prefix_space", space));
     }
     const Json& processor = get_or_null(settings_, "post_processor");
     if (rebuilt.composes && !adds_nothing(processor)) {
-      return fail(unsupported("tokenizer.json", "post_processor under this tokenizer_class",
+      return fail(unsupported(model_file::kTokenizer, "post_processor under this tokenizer_class",
                               get_or_null(processor, "type")));
     }
     settings_["normalizer"] = rebuilt.composes ? Json{{"type", "NFC"}} : Json();
@@ -204,7 +203,8 @@ class Reader {
           !id.empty() && id.size() < 10 && id.find_first_not_of("0123456789") == std::string::npos;
       bool is_whole = is_number && get_or_null(token, "content").is_string();
       for (const char* flag : kFlags) is_whole &= get_or_null(token, flag).is_boolean();
-      if (!is_whole) return fail(unsupported(kConfig, "added_tokens_decoder." + id, token));
+      if (!is_whole)
+        return fail(unsupported(model_file::kTokenizerConfig, "added_tokens_decoder." + id, token));
       by_id[std::stoll(id)] = &token;
     }
     for (const auto& [id, token] : by_id) {
@@ -218,8 +218,9 @@ class Reader {
     if (value.is_null()) return std::string();
     if (value.is_string()) return value.get<std::string>();
     const Json& content = get_or_null(value, "content");
-    const bool is_token = content.is_string() && (std::string_view(file) != kConfig ||
-                                                  get_or_null(value, "__type") == "AddedToken");
+    const bool is_token =
+        content.is_string() && (std::string_view(file) != model_file::kTokenizerConfig ||
+                                get_or_null(value, "__type") == "AddedToken");
     Json* known = is_token ? find_token(content.get<std::string>()) : nullptr;
     if (known == nullptr) return fail(unsupported(file, key, value));
     for (const char* flag : kFlags) {
@@ -233,10 +234,10 @@ class Reader {
   Status apply_names() {
     for (const char* name : kNames) {
       const Json &here = get_or_null(config_, name), &there = get_or_null(map_, name);
-      MUSTER_TRY(std::string text, text_of(kConfig, name, here));
-      MUSTER_TRY(const std::string mapped, text_of(kMap, name, there));
+      MUSTER_TRY(std::string text, text_of(model_file::kTokenizerConfig, name, here));
+      MUSTER_TRY(const std::string mapped, text_of(model_file::kSpecialTokens, name, there));
       if (!mapped.empty() && !text.empty() && mapped != text) {
-        return fail(unsupported(kMap, name, there));
+        return fail(unsupported(model_file::kSpecialTokens, name, there));
       }
       if (text.empty()) text = mapped;
       if (text.empty() && !config_.contains(name)) text = defaults_[name];
@@ -247,8 +248,8 @@ class Reader {
       const Json& padding = get_or_null(settings_, "padding");
       names_["pad_token"] = get_string(padding, "pad_token").value_or("");
     }
-    MUSTER_TRY_STATUS(refuse_new_names(kConfig, config_));
-    MUSTER_TRY_STATUS(refuse_new_names(kMap, map_));
+    MUSTER_TRY_STATUS(refuse_new_names(model_file::kTokenizerConfig, config_));
+    MUSTER_TRY_STATUS(refuse_new_names(model_file::kSpecialTokens, map_));
     for (const char* name : kNames) MUSTER_TRY_STATUS(name_token(names_[name]));
     return apply_more_names();
   }
@@ -263,15 +264,18 @@ class Reader {
     const bool has_list = !has_names && (config_.contains(kOlder) ||
                                          (config_.contains(kNewer) && !newer.is_object()));
     if (has_names) MUSTER_TRY_STATUS(refuse_unknown(kNewer, newer));
-    if (has_list) MUSTER_TRY_STATUS(name_all(kConfig, newer.empty() ? kOlder : kNewer, config_));
-    if (map_.contains(kNewer)) return name_all(kMap, kNewer, map_);
-    if (!has_list && map_.contains(kOlder)) return name_all(kMap, kOlder, map_);
-    return has_names ? name_all(kConfig, kOlder, config_) : Status();
+    if (has_list)
+      MUSTER_TRY_STATUS(
+          name_all(model_file::kTokenizerConfig, newer.empty() ? kOlder : kNewer, config_));
+    if (map_.contains(kNewer)) return name_all(model_file::kSpecialTokens, kNewer, map_);
+    if (!has_list && map_.contains(kOlder))
+      return name_all(model_file::kSpecialTokens, kOlder, map_);
+    return has_names ? name_all(model_file::kTokenizerConfig, kOlder, config_) : Status();
   }
 
   Status name_all(const char* file, const char* key, const Json& source) {
     const Json& list = get_or_null(source, key);
-    const bool is_none = list.is_null() && file == std::string_view(kConfig);
+    const bool is_none = list.is_null() && file == std::string_view(model_file::kTokenizerConfig);
     if (!is_none && !list.is_array()) return fail(unsupported(file, key, list));
     for (const Json& token : list) {
       MUSTER_TRY(const std::string text, text_of(file, key, token));
@@ -285,8 +289,9 @@ class Reader {
     for (const auto& [name, token] : named.items()) {
       const bool is_standard =
           std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
-      MUSTER_TRY(const std::string text, text_of(kConfig, key, token));
-      if (is_standard || find_token(text) == nullptr) return fail(unsupported(kConfig, key, named));
+      MUSTER_TRY(const std::string text, text_of(model_file::kTokenizerConfig, key, token));
+      if (is_standard || find_token(text) == nullptr)
+        return fail(unsupported(model_file::kTokenizerConfig, key, named));
     }
     return {};
   }
@@ -299,7 +304,8 @@ class Reader {
                                         [&name = key](const char* known) { return name == known; });
       const bool is_name = key.ends_with("_token") && (value.is_string() || value.is_object());
       const bool is_flag = key == "add_bos_token" || key == "add_eos_token";
-      if (is_flag && file == std::string_view(kMap)) return fail(unsupported(file, key, value));
+      if (is_flag && file == std::string_view(model_file::kSpecialTokens))
+        return fail(unsupported(file, key, value));
       if (is_known || is_flag || !is_name) continue;
       MUSTER_TRY(const std::string text, text_of(file, key, value));
       if (find_token(text) == nullptr) return fail(unsupported(file, key, value));
@@ -317,7 +323,7 @@ class Reader {
     for (const auto& [text, id] : added_.items()) {
       const Json* token = find_token(text);
       if (token == nullptr || get_or_null(*token, "id") != id) {
-        return fail(unsupported(kAdded, "'" + text + "'", id));
+        return fail(unsupported(model_file::kAddedTokens, "'" + text + "'", id));
       }
     }
     return {};

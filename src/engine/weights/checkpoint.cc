@@ -1,12 +1,12 @@
 #include "engine/weights/checkpoint.h"
 
 #include "base/json.h"
+#include "base/model_file.h"
 #include "base/printable.h"
 
 namespace muster::engine {
 namespace {
 
-constexpr char kWhole[] = "model.safetensors", kIndex[] = "model.safetensors.index.json";
 constexpr size_t kMaxIndexBytes = 100u << 20;
 constexpr size_t kMostShown = 100;  // Bytes of a name that a person is shown.
 
@@ -31,7 +31,7 @@ std::vector<std::string> names_in(const Path& directory) {
 Status refuse_what_changes_all(const Path& directory) {
   for (const std::string& name : names_in(directory)) {
     const std::string path = (directory / name).string();
-    if (name == "adapter_config.json") {
+    if (name == model_file::kAdapter) {
       return fail(Code::kUnsupported,
                   path +
                       ": adapters are not applied. Merge this one into the weights with PEFT's "
@@ -87,13 +87,14 @@ Result<std::vector<CheckpointFile>> read_checkpoint_index(std::string_view text)
 Result<std::vector<CheckpointFile>> checkpoint_files(const Path& directory) {
   MUSTER_TRY_STATUS(refuse_what_changes_all(directory));
   std::error_code error;
-  if (std::filesystem::exists(directory / kWhole, error)) return {{{kWhole, {}}}};
-  const Path path = directory / kIndex;
+  if (std::filesystem::exists(directory / model_file::kWeights, error))
+    return {{{model_file::kWeights, {}}}};
+  const Path path = directory / model_file::kWeightsIndex;
   auto text = read_file(path, kMaxIndexBytes);
   if (!text && text.error().code == Code::kNotFound) {
     MUSTER_TRY_STATUS(refuse_pickle(directory));
-    return fail(Code::kNotFound,
-                (directory / kWhole).string() + ": no such file; a model needs safetensors");
+    return fail(Code::kNotFound, (directory / model_file::kWeights).string() +
+                                     ": no such file; a model needs safetensors");
   }
   if (!text) return fail(text.error());
   auto files = read_checkpoint_index(*text);
@@ -109,7 +110,7 @@ Status Checkpoint::add(const Path& directory, const CheckpointFile& file) {
   for (const std::string& name : file.tensors) {
     if (tensors->contains(name)) continue;
     return fail(Code::kDataLoss, path.string() + ": has no tensor " + name + ", which " +
-                                     std::string(kIndex) + " says is in it");
+                                     std::string(model_file::kWeightsIndex) + " says is in it");
   }
   for (auto& [name, tensor] : *tensors) {
     if (file.tensors.empty() || file.tensors.contains(name)) tensors_.emplace(name, tensor);
