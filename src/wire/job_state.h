@@ -1,6 +1,8 @@
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "wire/pb.h"
 
@@ -26,6 +28,16 @@ constexpr std::string_view to_word(pb::JobState state) {
     default:
       return "unknown";
   }
+}
+
+// Of the states that are over, in their order.
+inline std::vector<std::string> words_of_what_is_over() {
+  std::vector<std::string> words;
+  for (int number = pb::JobState_MIN; number <= pb::JobState_MAX; ++number) {
+    const auto state = static_cast<pb::JobState>(number);
+    if (is_over(state)) words.emplace_back(to_word(state));
+  }
+  return words;
 }
 
 }  // namespace muster::wire

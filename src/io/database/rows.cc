@@ -49,12 +49,10 @@ void write_result(soci::session& sql, const pb::JobRow& row, const pb::TaskResul
 
 }  // namespace
 
-std::string words_of_what_is_over() {
+std::string list_of_what_is_over() {
   std::string list;
-  for (int state = pb::JobState_MIN; state <= pb::JobState_MAX; ++state) {
-    if (!pb::JobState_IsValid(state) || !wire::is_over(static_cast<pb::JobState>(state))) continue;
-    list += list.empty() ? "('" : ", '";
-    list.append(wire::to_word(static_cast<pb::JobState>(state))) += '\'';
+  for (const std::string& word : wire::words_of_what_is_over()) {
+    list.append(list.empty() ? "('" : ", '").append(word) += '\'';
   }
   return list + ")";
 }

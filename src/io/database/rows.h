@@ -45,6 +45,6 @@ class JobRows {
 };
 
 // "('done', 'failed', 'cancelled')": nothing comes after them but another run.
-std::string words_of_what_is_over();
+std::string list_of_what_is_over();
 
 }  // namespace muster::io

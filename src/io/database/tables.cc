@@ -66,7 +66,7 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
   state.pool_epoch = static_cast<uint64_t>(epoch_);
   MUSTER_TRY(state.pool, identity());
   MUSTER_TRY(state.view, view());
-  const std::string goes_on = "state NOT IN " + words_of_what_is_over();
+  const std::string goes_on = "state NOT IN " + list_of_what_is_over();
   MUSTER_TRY(state.live, read<pb::JobRow>({goes_on + " AND " + kLatest, "job", {}}));
   MUSTER_TRY_STATUS(visit<pb::JobRow>({"ended_ms > 0 AND " + kLatest, "ended_ms DESC, job", {}},
                                       [&](const pb::JobRow& row) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "eval/task.h"
+#include "wire/job_state.h"
 
 namespace muster::io {
 namespace {
@@ -104,7 +105,7 @@ void add_server(Page& page, const Reading::Refused& refused) {
   page.add_machines();
   page.add_jobs();
   page.add_counts("muster_jobs_ended_total", "Jobs that ended since this process began.",
-                  Count::What::kJobEnded, "state", {"done", "failed", "cancelled"});
+                  Count::What::kJobEnded, "state", wire::words_of_what_is_over());
   page.add_counts("muster_database_commits_total",
                   "Commits that the database was asked for, by what became of them.",
                   Count::What::kCommitOutcome, "outcome", {"done", "failed", "unknown"});

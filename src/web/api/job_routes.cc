@@ -62,11 +62,12 @@ struct JobQuery {
 };
 
 void read_job_states(Parameters& parameters, JobQuery& query) {
+  const auto over = wire::words_of_what_is_over();
   query.states = parameters.list("state", 5);
   for (const std::string& state : query.states) {
     if (state == "waiting" || state == "running") {
       query.filter.states.emplace_back("running");
-    } else if (state == "done" || state == "failed" || state == "cancelled") {
+    } else if (std::find(over.begin(), over.end(), state) != over.end()) {
       query.filter.states.push_back(state);
     } else {
       parameters.refuse("state", "no job is called that: " + state);
