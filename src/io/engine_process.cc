@@ -13,6 +13,7 @@
 
 #include "base/frame.h"
 #include "base/guarded.h"
+#include "base/overloaded.h"
 #include "base/printable.h"
 #include "eval/text.h"
 #include "wire/failure.h"
@@ -123,8 +124,9 @@ void EngineProcess::end_if_killed() {
 
 void EngineProcess::run() {
   while (const auto work = next()) {
-    if (const auto* load = std::get_if<roles::LoadModel>(&work->what)) do_load(work->owner, *load);
-    if (const auto* item = std::get_if<roles::ScoreItem>(&work->what)) do_score(work->owner, *item);
+    std::visit(overloaded{[&](const roles::LoadModel& load) { do_load(work->owner, load); },
+                          [&](const roles::ScoreItem& item) { do_score(work->owner, item); }},
+               work->what);
   }
 }
 
