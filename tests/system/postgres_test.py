@@ -119,6 +119,18 @@ class ComesAndGoes(PostgresTest):
         self.assertEqual(again.wait(60), 74)
         self.assertIn("read-only transaction", "\n".join(again.lines))
 
+    def test_full_it_refuses_until_there_is_room(self):
+        server = self.serve()
+        self.start("coordinator").wait_for("connected to")
+        self.postgres.sql("CREATE FUNCTION no_room() RETURNS trigger LANGUAGE plpgsql AS "
+                          "$$BEGIN RAISE 'No space left on device' USING ERRCODE = 'disk_full'; END$$")
+        self.postgres.sql("CREATE TRIGGER no_room BEFORE INSERT ON jobs EXECUTE FUNCTION no_room()")
+        self.assert_refused(1)
+        server.wait_for("No space left on device")
+        self.postgres.sql("DROP TRIGGER no_room ON jobs")
+        job = self.assert_accepted(1)
+        self.assertEqual(self.postgres.sql("SELECT job FROM jobs"), [job])
+
 
 class Commits(PostgresTest):
     """The words for a lost connection are the same before and after."""

@@ -13,8 +13,8 @@ const std::string kSum =
     "CAST(COALESCE(SUM(charged), 0) AS BIGINT)";
 
 // By one column of machine_owners.
-std::vector<MachineArchive::Known> known_by(soci::session& sql, const std::string& column,
-                                            const std::string& value) {
+Result<std::vector<MachineArchive::Known>> known_by(soci::session& sql, const std::string& column,
+                                                    const std::string& value) {
   std::vector<MachineArchive::Known> all;
   std::string text, numeric_class;
   long long first = 0, last = 0;
@@ -30,7 +30,9 @@ std::vector<MachineArchive::Known> known_by(soci::session& sql, const std::strin
   rows.execute();
   while (rows.fetch()) {
     pb::MachineRow row;  // It says how its owner was spelt.
-    if (!from_text(text, row)) continue;
+    if (!from_text(text, row)) {
+      return fail(Code::kDisk, "a row of table machines cannot be read: " + text.substr(0, 60));
+    }
     all.push_back(
         {row.machine(), row.owner(), row.removed_at_ms() != 0, numeric_class, first, last});
   }
@@ -232,7 +234,7 @@ Result<MachineArchive::Sum> MachineArchive::sum(const Machines& machines, int64_
 
 Result<std::optional<MachineArchive::Known>> MachineArchive::find(const std::string& machine) {
   return connection_.read([&](soci::session& sql) -> Result<std::optional<Known>> {
-    auto found = known_by(sql, "machine", machine);
+    MUSTER_TRY(auto found, known_by(sql, "machine", machine));
     return found.empty() ? std::nullopt : std::optional(std::move(found.front()));
   });
 }

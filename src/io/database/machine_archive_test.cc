@@ -155,6 +155,11 @@ TEST_P(MachineArchiveTest, SaysWhenAMachineWasHere) {
   EXPECT_EQ((*known)[0].last_ms, 4 * kDay);
   EXPECT_EQ((*known)[0].numeric_class, "exact");
   EXPECT_EQ((*known)[1].first_ms, 0) << "an earlier release wrote nothing of that";
+
+  run_sql("UPDATE machines SET row = 'zz' WHERE machine = 'm2'");
+  const auto unreadable = archive.owned_by("ada");
+  ASSERT_FALSE(unreadable) << "else he is shown a machine less, without a word";
+  EXPECT_EQ(unreadable.error().code, Code::kDisk);
 }
 
 TEST_P(MachineArchiveTest, MachinesAreCalledSomething) {
