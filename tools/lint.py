@@ -3,6 +3,7 @@
 has one place, and that containers are of this version.
 
 Prints one line a finding and exits 1 when there is one."""
+import doctest
 import os
 import re
 import sys
@@ -87,7 +88,21 @@ def check(path):
 
 
 # The head of a method that is defined outside its class: it begins a line.
-METHOD = re.compile(r"^[A-Za-z][^;=()]*?\b(\w+)::~?\w+\(", re.MULTILINE)
+METHOD = re.compile(r"^(?=[A-Za-z[])(?:[^;=(){}]|\([^()]*\)>)*?\b(\w+)::(?:~?\w+|operator(?:\(\)|[^\w(]+| \w+))\((?![^()]*\)>)", re.MULTILINE)
+
+
+def classes_of(text):
+    """Whose methods are defined in it.
+
+    >>> heads = ["bool Job::f() {", "Job::Job(int a) {", "Job::~Job() = default;", "[[nodiscard]] int Job::f() {",
+    ...          "bool Job::operator==(const Job& o) {", "void Job::operator()() {", "Job::operator bool() {",
+    ...          "std::function<Job::Id(int)> Job::f() {", "Result<Long>\\nJob::f() {"]
+    >>> [head for head in heads if classes_of(head) != ["Job"]]
+    []
+    >>> classes_of("int a = Job::f();\\nvoid g() { Job::f(); }\\n  Job::f();\\nstatic_assert(Job::f());")
+    []
+    """
+    return METHOD.findall(text)
 
 
 def scattered_classes():
@@ -97,7 +112,7 @@ def scattered_classes():
         if not path.endswith(".cc") or path.endswith("_test.cc"):
             continue
         with open(path) as file:
-            for name in METHOD.findall(file.read()):
+            for name in classes_of(file.read()):
                 homes.setdefault((os.path.dirname(path), name), set()).add(os.path.basename(path))
     for (folder, name), files in sorted(homes.items()):
         if name[0].isupper() and len(files) > 2:
@@ -121,6 +136,8 @@ def main():
     findings = [finding for path in sources() for finding in check(path)]
     findings += scattered_classes()
     findings += other_versions()
+    if doctest.testmod().failed:
+        findings.append("tools/lint.py does not find what its own examples say")
     print("\n".join(findings) if findings else "arrows, purity, versions: nothing found")
     return 1 if findings else 0
 
