@@ -59,8 +59,12 @@ std::string_view name_in_hello(std::string_view hello) {
 
 }  // namespace
 
+bool may_be_tls(std::string_view bytes) {
+  return bytes.empty() || static_cast<unsigned char>(bytes[0]) == kHandshakeRecord;
+}
+
 std::optional<std::string> read_server_name(std::string_view bytes) {
-  if (!bytes.empty() && static_cast<unsigned char>(bytes[0]) != kHandshakeRecord) return "";
+  if (!may_be_tls(bytes)) return "";
   if (bytes.size() < kRecordHeader) return std::nullopt;
   Reader record(bytes);
   record.take(3);  // Its kind, and a version.

@@ -58,6 +58,7 @@ class Strangers(PoolTest):
         stranger = self.connect()
         stranger.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0")
         self.assert_closed(stranger)
+        self.server.wait_for("1 came without TLS lately .* from 127.0.0.1: .*--insecure")
         self.assert_lives()
 
     def test_nothing_below_tls_1_3(self):
@@ -74,6 +75,7 @@ class Strangers(PoolTest):
             except (ssl.SSLError, ConnectionError):
                 pass
         self.assert_lives()
+        self.assertEqual(self.server.count("came without TLS"), 0)
 
     def test_the_door_hears_one_small_request(self):
         for words in (b"", b"\0\0\0\4junk", struct.pack(">I", 1 << 31), struct.pack(">I", 16384) + b"x" * 16384):
@@ -202,6 +204,12 @@ class TokensOfAnOperator(PoolTest):
         self.assert_fails(self.muster("status", env=self.by(token)), 77, "spent")
         self.assertEqual(self.rows()[token["token"]]["state"], "spent")
         self.assertNotIn(token["token"], self.muster("token", "ls").stdout)
+
+    def test_one_that_has_expired_lets_nobody_in(self):
+        token = self.make("worker", "--ttl", "1s")
+        eventually(lambda: self.rows()[token["token"]]["state"] == "expired", "it does not expire")
+        self.assert_sent_away(self.lend(token), 77, "expired")
+        self.server.wait_for("refused a certificate .*expired")
 
     def test_a_machine_is_not_of_the_owner_that_it_says(self):
         self.lend(self.make("worker", "--owner", "lab"), "worker", "--owner", "other").wait_for("connected to")

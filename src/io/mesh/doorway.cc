@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "identity/application.h"
 #include "identity/greeting.h"
+#include "io/mesh/listener.h"
 
 namespace muster::io {
 namespace {
@@ -82,7 +83,17 @@ void Doorway::look(int fd) {
   const auto heard = static_cast<size_t>(count);
   const auto name = identity::read_server_name({bytes.data(), heard});
   if (!name) return heard == bytes.size() ? let_go(fd, close) : void();
+  if (!identity::may_be_tls({bytes.data(), heard})) note_plain(fd);
   let_go(fd, *name == identity::kDoorName ? doors_.join : doors_.pool);
+}
+
+// gRPC closes it without a word.
+void Doorway::note_plain(int fd) {
+  if (const auto count = plain_.count()) {
+    doors_.on_news(std::to_string(count) +
+                   " came without TLS lately and were refused, the last from " + host_of_peer(fd) +
+                   ": a muster there has to do without --insecure");
+  }
 }
 
 void Doorway::let_go(int fd, const std::function<void(int fd)>& door) {

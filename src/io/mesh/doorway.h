@@ -4,7 +4,10 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <string>
 #include <thread>
+
+#include "io/mesh/seldom.h"
 
 namespace muster::io {
 
@@ -17,9 +20,10 @@ class Doorway {
  public:
   static constexpr std::chrono::seconds kWait{8};
 
-  // Each takes over a connected socket. The doorway's thread calls them.
+  // The doorway's thread calls them.
   struct Doors {
-    std::function<void(int fd)> join, pool;
+    std::function<void(int fd)> join, pool;           // Each takes over a connected socket.
+    std::function<void(const std::string&)> on_news;  // Now and then: who comes without TLS.
   };
   explicit Doorway(Doors doors);
   ~Doorway();
@@ -33,13 +37,16 @@ class Doorway {
   using Instant = std::chrono::steady_clock::time_point;
   void run();
   void look(int fd);
+  void note_plain(int fd);
   void let_go(int fd, const std::function<void(int fd)>& door);
   void close_the_silent(Instant now);
 
   const Doors doors_;
   int poll_, wake_;
+  Seldom plain_;
   std::mutex mutex_;
-  std::map<int, Instant> waiting_;  // Since when. Guarded.
+  // Since when. Guarded. No more than the Listener lets be open: it closes who comes beyond.
+  std::map<int, Instant> waiting_;
   std::thread thread_;
 };
 

@@ -33,13 +33,6 @@ std::string refusal(const Error& error) {
   return answer.SerializeAsString();
 }
 
-std::string host_of_peer(int fd) {
-  sockaddr_storage peer{};
-  socklen_t bytes = sizeof peer;
-  getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &bytes);
-  return host_of(peer, bytes);
-}
-
 }  // namespace
 
 // Somebody at the door. The server's role answers on a thread of its own.

@@ -60,6 +60,7 @@ class JoinDoor {
   Seldom full_, refused_;
   std::mutex mutex_;
   identity::tls::Context context_;  // These are guarded.
+  // Until the thread looks. No more than the Listener lets be open: it closes who comes beyond.
   std::vector<int> arrived_;
   bool stopped_ = false;
   std::thread thread_;

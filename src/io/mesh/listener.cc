@@ -32,6 +32,13 @@ std::string host_of(const sockaddr_storage& address, socklen_t bytes) {
   return plain_address(host);
 }
 
+std::string host_of_peer(int fd) {
+  sockaddr_storage peer{};
+  socklen_t bytes = sizeof peer;
+  getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &bytes);
+  return host_of(peer, bytes);
+}
+
 Listener::Limits Listener::limits_for(size_t descriptors) {
   const size_t in_all = descriptors - std::min(kReserve, descriptors / 2);
   return {in_all, std::min(in_all / 4 * 3, kMaxOfOneAddress)};

@@ -18,6 +18,8 @@ namespace muster::io {
 
 // A socket's address as people write it, without its port.
 std::string host_of(const sockaddr_storage& address, socklen_t bytes);
+// The same of the other end of a connected socket.
+std::string host_of_peer(int fd);
 
 // Accepts connections on a thread of its own. gRPC 1.51 has a loop of its own, which gives its
 // socket up for good when accept() once finds no descriptor free; this one waits a moment and goes

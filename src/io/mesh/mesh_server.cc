@@ -140,7 +140,7 @@ Status MeshServer::listen(const std::string& host, int port, const identity::Aut
   };
   if (authority != nullptr) {
     running_->secure.doorway = std::make_unique<Doorway>(
-        Doorway::Doors{[this](int fd) { running_->secure.join->take(fd); }, accept});
+        Doorway::Doors{[this](int fd) { running_->secure.join->take(fd); }, accept, on_news});
     accept = [this](int fd) { running_->secure.doorway->take(fd); };
   }
   running_->listener.start(Listener::limits_for(descriptor_limit()), {accept, on_news});
