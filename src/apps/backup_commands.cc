@@ -3,6 +3,7 @@
 #include "apps/commands.h"
 #include "apps/pool_state.h"
 #include "base/json.h"
+#include "cli/times.h"
 #include "io/database/backup.h"
 #include "io/state_dir.h"
 #include "io/unix_time.h"
@@ -30,6 +31,7 @@ void say(const BackupOptions& options, const std::string& done, const io::Backup
          const std::string& more) {
   if (options.json) {
     std::cout << Json{{"file", options.file},
+                      {"taken_ms", contents.taken_ms},
                       {"rows", contents.rows},
                       {"key_is_sealed", contents.key == io::BackupContents::Key::kSealed}}
                      .dump()
@@ -60,7 +62,11 @@ Status restore(const BackupOptions& options) {
   MUSTER_TRY(const auto key, options.state.key());
   MUSTER_TRY(const auto contents, io::restore_backup(expanded(options.file), address,
                                                      state_dir.path(), {key, options.replace}));
-  say(options, "restored", contents, " are in " + address.text());
+  say(options, "restored", contents,
+      " are in " + address.text() + "\nThe pool is as it was on " +
+          cli::local_time(contents.taken_ms) +
+          ". Later jobs and tokens are forgotten, and whoever was revoked or removed since may "
+          "come again: say that anew.");
   return {};
 }
 

@@ -3,9 +3,11 @@ import json
 import os
 import signal
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from pool.programs import NEOX  # noqa: E402
 from pool.test_cases import PostgresTest  # noqa: E402
 
 
@@ -35,6 +37,20 @@ class Backup(PostgresTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         again = self.start("server", "--pool_key", self.key, state=self.path("third"))
         again.wait_for("worker .* joined", 3)
+
+    def test_an_older_one_says_when_it_is_of_and_what_is_forgotten(self):
+        self.start_pool([["--role", "storage"], ["--role", "compute"], ["--role", "compute"]])
+        kept, file = self.assert_accepted(1), self.path("pool.backup")
+        taken = json.loads(self.muster("backup", file, "--state_dir", self.server.state, "--json").stdout)["taken_ms"]
+        self.assertAlmostEqual(taken / 1000, os.stat(file).st_mtime, delta=600)
+        self.assert_accepted(2)
+        self.server.kill()
+        done = self.muster("restore", file, "--state_dir", self.server.state, "--replace")
+        self.assertIn(time.strftime("as it was on %Y-%m-%d %H:%M:%S", time.localtime(taken // 1000)), done.stdout, done.stderr)
+        self.assertIn("revoked or removed since may come again", done.stdout)
+        self.start("server", state=self.server.state).wait_for("coordinator .* joined")
+        self.assertEqual([job["job"] for job in self.jobs()], [kept])
+        self.run_job("--tasks", "tinyHellaswag", "--limit", "2", model=NEOX)
 
     def test_what_is_wrong_is_said(self):
         self.assert_fails(self.muster("backup", self.path("b"), "--state_dir", self.path("nothing")), 78, "no pool there")

@@ -200,6 +200,7 @@ Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& 
       return write_all(*connection, folder, now_ms, writer, contents);
     });
   }));
+  contents.taken_ms = now_ms;
   return contents;
 }
 
@@ -209,11 +210,12 @@ Result<BackupContents> restore_backup(const Path& file, const DatabaseAddress& a
   MUSTER_TRY(const auto reader, BackupReader::open(mapped.bytes(), file.string(), kSchema));
   const auto connection = Connection::to(address);
   MUSTER_TRY_STATUS(connection->open());
-  MUSTER_TRY(const Restored restored,
+  MUSTER_TRY(Restored restored,
              said(*connection, [&] { return restore_in(*connection, reader, folder, options); }));
   if (restored.contents.key == BackupContents::Key::kPlain) {
     MUSTER_TRY_STATUS(write_authority(folder, {restored.certificate, restored.plain_key}));
   }
+  restored.contents.taken_ms = reader.taken_ms();
   return restored.contents;
 }
 

@@ -19,6 +19,7 @@ namespace muster::io {
 struct BackupContents {
   std::map<std::string, uint64_t> rows;  // Of each table.
   enum class Key { kPlain, kSealed, kNone } key = Key::kNone;
+  int64_t taken_ms = 0;  // Unix time.
 };
 
 // As it was at one moment, whatever the server does meanwhile. `folder`: the server's, where the

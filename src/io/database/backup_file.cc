@@ -85,7 +85,7 @@ Result<BackupReader> BackupReader::open(std::string_view bytes, std::string name
                                         std::to_string(schema) + ", and this one knows " +
                                         std::to_string(newest) + "): upgrade this one");
   }
-  return BackupReader(lines, std::move(name), schema);
+  return BackupReader(lines, std::move(name), schema, get_int(head, "taken_ms").value_or(0));
 }
 
 Status BackupReader::visit(const std::function<Status(const BackupLine&)>& take) const {

@@ -54,17 +54,19 @@ class BackupReader {
   static Result<BackupReader> open(std::string_view bytes, std::string name, long long newest);
 
   [[nodiscard]] long long schema() const { return schema_; }
+  [[nodiscard]] int64_t taken_ms() const { return taken_ms_; }  // Unix time.
   // In order, one in memory at a time, until the first error, which gets the line's number.
   // kDataLoss: a line is none of a backup.
   Status visit(const std::function<Status(const BackupLine&)>& take) const;
 
  private:
-  BackupReader(std::string_view lines, std::string name, long long schema)
-      : lines_(lines), name_(std::move(name)), schema_(schema) {}
+  BackupReader(std::string_view lines, std::string name, long long schema, int64_t taken_ms)
+      : lines_(lines), name_(std::move(name)), schema_(schema), taken_ms_(taken_ms) {}
 
   std::string_view lines_;  // All but the first and the last, each with its line break.
   std::string name_;
   long long schema_;
+  int64_t taken_ms_;
 };
 
 }  // namespace muster::io
