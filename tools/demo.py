@@ -21,8 +21,8 @@ from pool.waiting import until  # noqa: E402
 class DemoPool(Pool):
     """A pool whose processes have names, and tell what they do with these instead of ids."""
 
-    def __init__(self, bin_dir, threads):
-        super().__init__(bin_dir, "demo")
+    def __init__(self, bin_dir, threads, insecure):
+        super().__init__(bin_dir, "demo", insecure)
         self.threads, self.started = threads, time.monotonic()
         self.named, self.names = {}, {}  # Processes by name; names by the first half of a machine's id.
         self.printing, self.seen, self.stopping = threading.Lock(), set(), False
@@ -98,7 +98,9 @@ def flags():
     parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag")
     parser.add_argument("--workers", type=int, default=6)
     parser.add_argument("--faults", action="store_true", help="scenario 2 too: the run through three failures")
-    parser.add_argument("--keep", action="store_true", help="leave the pool up, with its website")
+    either = parser.add_mutually_exclusive_group()
+    either.add_argument("--keep", action="store_true", help="leave the pool up, with its website")
+    either.add_argument("--insecure", action="store_true", help="without TLS and tokens, to see what they cost")
     return parser.parse_args()
 
 
@@ -185,7 +187,7 @@ def faults(args, threads):
 
     def fresh_pool(title):
         print(f"---- {title}")
-        pools.append(DemoPool(args.bin, threads))
+        pools.append(DemoPool(args.bin, threads, args.insecure))
         return pools[-1]
 
     try:
@@ -226,12 +228,12 @@ def open_website(pool):
 
 def flawless(args, threads):
     begun = time.monotonic()
-    pool, keep = DemoPool(args.bin, threads), False
+    pool, keep = DemoPool(args.bin, threads, args.insecure), False
     try:
         gather(pool, args.workers)
         pages = open_website(pool) if args.keep else ""
         # At this terminal, and in its session: an interrupt reaches it, too.
-        code = subprocess.call([pool.program, "run", *ask(pool, args)], env={**os.environ, **pool.address()})
+        code = subprocess.call([pool.program, "run", *pool.insecure, *ask(pool, args)], env={**os.environ, **pool.address()})
         pool.say("storage", f"{pool.stored_answers()} records were stored, counting every copy")
         print(f"the demo took {time.monotonic() - begun:.0f} s")
         keep = args.keep and code == 0
