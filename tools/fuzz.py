@@ -107,7 +107,7 @@ class Fuzzer:
 
     def search(self, inputs, seconds, seed):
         """Adds the seeds to the folder `inputs`, and what reaches further. Returns the Totals of this alone."""
-        self._run("--seeds", inputs)
+        self._write_seeds(inputs)
         said, cpu = self._run(inputs, f"-dict={inputs}.dict", f"-max_total_time={seconds}", f"-seed={seed}", "-len_control=20",
                               "-max_len=16384", "-reload=0", "-print_final_stats=1", *self._flags())
         return Totals(int(cpu), int(re.search(r"number_of_executed_units: *(\d+)", said)[1]), int(re.findall(r" cov: (\d+)", said)[-1]))
@@ -115,6 +115,14 @@ class Fuzzer:
     def reduce(self, inputs, fewer):
         """Into `fewer`: small ones of the inputs that together reach what all of them do."""
         self._run("-merge=1", fewer, inputs, *self._flags())
+
+    def _write_seeds(self, inputs):
+        """Twice, and they are named by what they hold: what is good for one process has to be for the next."""
+        self._run("--seeds", inputs)
+        once = set(inputs.iterdir())
+        self._run("--seeds", inputs)
+        if set(inputs.iterdir()) != once:
+            raise Finding("its seeds differ from process to process, so the search would not begin with good ones")
 
     def _flags(self):
         return [f"-artifact_prefix={self.findings}/", *LIMITS]

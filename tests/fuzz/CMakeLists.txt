@@ -1,6 +1,7 @@
 # A file a target; at its top stands what holds for whatever the parser lets in. In the preset `fuzz` they
 # are libFuzzer's, for `./dev fuzz`; else each is a test of its seeds and a
-# fixed number of mutations, chosen so that it takes some seconds, and one of its corpus (docs/fuzzing.md).
+# fixed number of mutations, chosen so that it takes some seconds (ten for the parsers of models, frames and
+# messages), and one of its corpus (docs/fuzzing.md).
 add_custom_target(fuzz)
 add_library(fuzz_changes STATIC json_changes.cc message_changes.cc)
 target_link_libraries(fuzz_changes PUBLIC muster_base)
@@ -50,7 +51,7 @@ muster_fuzz_target(http_request 1500000)
 muster_fuzz_target(request_target 100000 SOURCES "${CMAKE_SOURCE_DIR}/src/web/http/request.cc")
 muster_fuzz_target(frame_cbor 50000)
 muster_fuzz_target(names 300000 LIBS muster_eval)
-muster_fuzz_target(safetensors 100000 LIBS muster_engine_weights)
+muster_fuzz_target(safetensors 550000 LIBS muster_engine_weights)
 muster_fuzz_target(checkpoint_index 100000 LIBS muster_engine_weights)
 # Of libraries that are not built here, for LibTorch's and gRPC's sake, these files need neither.
 muster_fuzz_target(hub_listing 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/hub_listing.cc"
@@ -59,16 +60,18 @@ pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 muster_fuzz_target(database_address 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/database/address.cc"
   LIBS PkgConfig::PQ)
 muster_fuzz_target(backup_file 20000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/database/backup_file.cc")
-muster_fuzz_target(config_json 100000 SOURCES "${CMAKE_SOURCE_DIR}/src/engine/model/decoder_spec.cc")
-muster_fuzz_target(tokenizer_json 10000 LIBS fuzz_tokenizers)
+muster_fuzz_target(config_json 380000 SOURCES "${CMAKE_SOURCE_DIR}/src/engine/model/decoder_spec.cc")
+muster_fuzz_target(tokenizer_json 22000 LIBS fuzz_tokenizers)
 muster_fuzz_target(tokenizer_text 20000 LIBS fuzz_tokenizers)
 muster_fuzz_target(pattern 20000 LIBS muster_engine_tokenizer onig)
-muster_fuzz_target(envelope 200000 LIBS muster_wire)
-muster_fuzz_target(record 20000 LIBS muster_roles sodium)
+muster_fuzz_target(envelope 500000 LIBS muster_wire)
+muster_fuzz_target(record 66000 LIBS muster_roles sodium)
 muster_fuzz_target(greeting 400000 LIBS muster_identity)
 muster_fuzz_target(proxy_answer 200000 LIBS muster_dial)
-muster_fuzz_target(join_request 20000 LIBS muster_identity sodium)
-muster_fuzz_target(certificate 20000 LIBS muster_identity sodium)
-muster_fuzz_target(login 20000 LIBS muster_identity sodium)
-muster_fuzz_target(token 2000000 LIBS muster_identity)
+muster_fuzz_target(join_request 20000 LIBS muster_identity sodium crypto)
+muster_fuzz_target(certificate 20000 LIBS muster_identity sodium crypto)
+muster_fuzz_target(login 20000 LIBS muster_identity sodium crypto)
+muster_fuzz_target(settings 200000 SOURCES "${CMAKE_SOURCE_DIR}/src/cli/duration.cc"
+  LIBS muster_identity)
+muster_fuzz_target(token 200000 LIBS muster_identity)
 muster_fuzz_target(signing_request 20000 LIBS muster_identity sodium)

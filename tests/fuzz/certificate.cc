@@ -4,10 +4,10 @@
 #include <sodium.h>
 
 #include "base/check.h"
-#include "identity/authority.h"
 #include "identity/certificate.h"
 #include "input.h"
 #include "known_key.h"
+#include "known_pool.h"
 #include "target.h"
 #include "wire/bounds.h"
 #include "wire/keys.h"
@@ -15,17 +15,14 @@
 namespace muster::fuzz {
 namespace {
 
-constexpr int64_t kNow = 1'800'000'000;
-
-struct Pool {
+struct Pool : KnownPool {
   Pool() {
     const KnownKey key;
     good = *authority.issue(
         key.public_key, wire::make_holder(pb::POOL_ROLE_RESEARCHER, "alice", "0123456789abcdef"),
         kNow, 3600);
   }
-  identity::Authority authority = *identity::Authority::make(kNow);
-  std::string pem = authority.certificate(), good;
+  std::string good;
 };
 
 const Pool& pool() {

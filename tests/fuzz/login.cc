@@ -6,24 +6,23 @@
 
 #include "base/address.h"
 #include "base/check.h"
-#include "identity/authority.h"
 #include "identity/certificate.h"
 #include "known_key.h"
+#include "known_pool.h"
 #include "target.h"
 
 namespace muster::fuzz {
 namespace {
 
-constexpr int64_t kNow = 1'800'000'000;
-
 identity::Login good() {
-  static const auto authority = *identity::Authority::make(kNow);
+  static const KnownPool pool;
   const KnownKey key;
   return {.server = "pool.example:30000",
           .secret_key = key.secret,
-          .certificate = *authority.issue(
-              key.public_key, wire::make_holder(pb::POOL_ROLE_RESEARCHER, "alice"), kNow, 3600),
-          .authority = authority.certificate()};
+          .certificate = *pool.authority.issue(key.public_key,
+                                               wire::make_holder(pb::POOL_ROLE_RESEARCHER, "alice"),
+                                               KnownPool::kNow, 3600),
+          .authority = pool.pem};
 }
 
 }  // namespace
