@@ -1,4 +1,4 @@
-"""The table that every deployment has to give, that of ./dev demo; and what is told on the way there."""
+"""The table that every deployment has to give, that of ./dev demo --model SMOL; and what is told on the way there."""
 import os
 import sys
 
