@@ -5,6 +5,7 @@
 #include "identity/greeting.h"
 #include "base/check.h"
 #include "identity/greeting_for_test.h"
+#include "known_chance.h"
 #include "target.h"
 
 namespace muster::fuzz {
@@ -23,6 +24,7 @@ void run(std::string_view input) {
 }
 
 std::vector<std::string> seeds() {
+  make_chance_known();
   return {greeting_for_test("join.muster"), greeting_for_test("server.muster"),
           greeting_for_test(nullptr), "GET / HTTP/1.1", std::string("\x16\x03\x01\x00\x05\x01", 6)};
 }
