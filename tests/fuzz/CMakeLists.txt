@@ -73,5 +73,5 @@ muster_fuzz_target(certificate 20000 LIBS muster_identity sodium crypto)
 muster_fuzz_target(login 20000 LIBS muster_identity sodium crypto)
 muster_fuzz_target(settings 200000 SOURCES "${CMAKE_SOURCE_DIR}/src/cli/duration.cc"
   LIBS muster_identity)
-muster_fuzz_target(token 200000 LIBS muster_identity)
+muster_fuzz_target(token 2000000 LIBS muster_identity)
 muster_fuzz_target(signing_request 20000 LIBS muster_identity sodium)
