@@ -6,7 +6,6 @@
 #include "base/hex.h"
 #include "base/model_file.h"
 #include "base/printable.h"
-#include "host/model_directory.h"
 
 namespace muster::io {
 namespace {

@@ -203,8 +203,9 @@ class Reader {
           !id.empty() && id.size() < 10 && id.find_first_not_of("0123456789") == std::string::npos;
       bool is_whole = is_number && get_or_null(token, "content").is_string();
       for (const char* flag : kFlags) is_whole &= get_or_null(token, flag).is_boolean();
-      if (!is_whole)
+      if (!is_whole) {
         return fail(unsupported(model_file::kTokenizerConfig, "added_tokens_decoder." + id, token));
+      }
       by_id[std::stoll(id)] = &token;
     }
     for (const auto& [id, token] : by_id) {
@@ -264,12 +265,14 @@ class Reader {
     const bool has_list = !has_names && (config_.contains(kOlder) ||
                                          (config_.contains(kNewer) && !newer.is_object()));
     if (has_names) MUSTER_TRY_STATUS(refuse_unknown(kNewer, newer));
-    if (has_list)
+    if (has_list) {
       MUSTER_TRY_STATUS(
           name_all(model_file::kTokenizerConfig, newer.empty() ? kOlder : kNewer, config_));
+    }
     if (map_.contains(kNewer)) return name_all(model_file::kSpecialTokens, kNewer, map_);
-    if (!has_list && map_.contains(kOlder))
+    if (!has_list && map_.contains(kOlder)) {
       return name_all(model_file::kSpecialTokens, kOlder, map_);
+    }
     return has_names ? name_all(model_file::kTokenizerConfig, kOlder, config_) : Status();
   }
 
@@ -290,8 +293,9 @@ class Reader {
       const bool is_standard =
           std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
       MUSTER_TRY(const std::string text, text_of(model_file::kTokenizerConfig, key, token));
-      if (is_standard || find_token(text) == nullptr)
+      if (is_standard || find_token(text) == nullptr) {
         return fail(unsupported(model_file::kTokenizerConfig, key, named));
+      }
     }
     return {};
   }
@@ -304,8 +308,9 @@ class Reader {
                                         [&name = key](const char* known) { return name == known; });
       const bool is_name = key.ends_with("_token") && (value.is_string() || value.is_object());
       const bool is_flag = key == "add_bos_token" || key == "add_eos_token";
-      if (is_flag && file == std::string_view(model_file::kSpecialTokens))
+      if (is_flag && file == std::string_view(model_file::kSpecialTokens)) {
         return fail(unsupported(file, key, value));
+      }
       if (is_known || is_flag || !is_name) continue;
       MUSTER_TRY(const std::string text, text_of(file, key, value));
       if (find_token(text) == nullptr) return fail(unsupported(file, key, value));

@@ -87,8 +87,9 @@ Result<std::vector<CheckpointFile>> read_checkpoint_index(std::string_view text)
 Result<std::vector<CheckpointFile>> checkpoint_files(const Path& directory) {
   MUSTER_TRY_STATUS(refuse_what_changes_all(directory));
   std::error_code error;
-  if (std::filesystem::exists(directory / model_file::kWeights, error))
+  if (std::filesystem::exists(directory / model_file::kWeights, error)) {
     return {{{model_file::kWeights, {}}}};
+  }
   const Path path = directory / model_file::kWeightsIndex;
   auto text = read_file(path, kMaxIndexBytes);
   if (!text && text.error().code == Code::kNotFound) {

@@ -221,8 +221,9 @@ void Feeds::check() const {
     MUSTER_CHECK(reader.fed.size() <= known_.size() && reader.strangers <= most_strangers_);
   }
   for (const auto& [record, incomplete] : incomplete_) {
-    for (const std::string& member : incomplete.acknowledged_by)
+    for (const std::string& member : incomplete.acknowledged_by) {
       MUSTER_CHECK(ever_.contains(member));
+    }
   }
 }
 
