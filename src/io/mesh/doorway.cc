@@ -92,7 +92,7 @@ void Doorway::note_plain(int fd) {
   if (const auto count = plain_.count()) {
     doors_.on_news(std::to_string(count) +
                    " came without TLS lately and were refused, the last from " + host_of_peer(fd) +
-                   ": a muster there has to do without --insecure");
+                   ": if that is a muster, start it without --insecure");
   }
 }
 
