@@ -101,6 +101,11 @@ std::string Hasher::finish() {
   return {reinterpret_cast<char*>(out), size};
 }
 
-Digest Hasher::finish_sha256() { return *Digest::from_bytes(finish()); }
+Digest Hasher::finish_sha256() {
+  Digest digest;
+  MUSTER_CHECK(EVP_MD_CTX_get0_md(state_->context) == algorithm_of(Kind::kSha256));
+  MUSTER_CHECK(EVP_DigestFinal_ex(state_->context, digest.bytes.data(), nullptr) == 1);
+  return digest;
+}
 
 }  // namespace muster

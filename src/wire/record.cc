@@ -7,7 +7,11 @@ namespace {
 
 // What a record's signature is over: nothing else that a machine signs begins like this.
 std::string signed_bytes(const Digest& digest) {
-  return "muster record" + std::string(digest.view());
+  constexpr std::string_view kWords = "muster record";
+  std::string bytes;
+  bytes.reserve(kWords.size() + digest.bytes.size());
+  bytes.append(kWords).append(digest.view());
+  return bytes;
 }
 
 }  // namespace

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "wire/lease_id.h"
-
 namespace muster::roles::coordinator {
 
 void Owners::on_arrival(Instant now, const std::string& owner) {
@@ -43,14 +41,15 @@ std::vector<std::string_view> Owners::able_now(Instant now, const Machines& mach
                                                const Leases& leases,
                                                const Standings& standings) const {
   std::vector<std::string_view> owners;
+  owners.reserve(others_.size() + machines.lent().size() + may_return_.size());
   if (waits_for_others_) owners.assign(others_.begin(), others_.end());
+  std::set<std::string_view> lingering;
+  for (const auto& [id, lease] : leases.all()) {
+    if (now - lease.granted >= kPatience) lingering.insert(lease.machine);
+  }
   for (const auto& [name, machine] : machines.lent()) {
-    const std::set<LeaseId>& its = leases.of(name);
-    const bool lingers = std::any_of(its.begin(), its.end(), [&](const LeaseId& id) {
-      return now - leases.find(id)->granted >= kPatience;
-    });
     const bool counts = machines.may_serve(name) && !standings.is_quarantined(name);
-    if (counts && !lingers) owners.emplace_back(*machines.owner(name));
+    if (counts && !lingering.contains(name)) owners.emplace_back(*machines.owner(name));
   }
   for (const auto& [owner, machines] : may_return_) owners.emplace_back(owner);
   std::sort(owners.begin(), owners.end());

@@ -56,23 +56,23 @@ bool is_excluded(const Situation& s, const std::string& owner, const Item& item)
 
 bool may_vote(const Situation& s, const std::string& machine, const Item& item) {
   if (item.excludes(machine) || item.votes.has(machine)) return false;
-  if (s.holders(item).contains(machine)) return false;
-  const bool other_class = s.machines.class_of(machine) != nullptr && !s.is_reference(machine);
-  if (other_class && item.votes.lacks_candidate() && item.needed < 2) return false;
   const bool any_owner =
       !s.items.rules().distinct_owners || item.by_machine || item.votes.disputed();
-  return any_owner || brings_an_owner(s, machine, item);
+  if (!any_owner && !brings_an_owner(s, machine, item)) return false;
+  if (s.holders(item).contains(machine)) return false;
+  const bool wants_reference = item.needed < 2 && item.votes.lacks_candidate();
+  return !wants_reference || s.machines.class_of(machine) == nullptr || s.is_reference(machine);
 }
 
 bool brings_an_owner(const Situation& s, const std::string& machine, const Item& item) {
   const std::string* owner = s.machines.owner(machine);
   if (owner == nullptr) return true;
+  if (item.votes.has_owner(*owner)) return false;
   const auto& at_it = s.holders(item);
-  return !item.votes.has_owner(*owner) &&
-         std::none_of(at_it.begin(), at_it.end(), [&](const std::string& other) {
-           const std::string* its = s.machines.owner(other);
-           return its != nullptr && *its == *owner;
-         });
+  return std::none_of(at_it.begin(), at_it.end(), [&](const std::string& other) {
+    const std::string* its = s.machines.owner(other);
+    return its != nullptr && *its == *owner;
+  });
 }
 
 bool may_be_drawn(const Situation& s, const std::string& machine, const Item& item) {

@@ -141,9 +141,11 @@ Instant Nodes::due_at(const Node& node) {
 }
 
 void Nodes::set_timer(const std::string& machine, Node& node) {
+  const Instant due = due_at(node);
+  if (due == node.timer) return;
   timers_.erase({node.timer, machine});
-  node.timer = due_at(node);
-  timers_.insert({node.timer, machine});
+  node.timer = due;
+  timers_.insert(timers_.end(), {due, machine});  // Who was heard just now is due last.
 }
 
 void Nodes::check() const {

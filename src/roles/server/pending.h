@@ -85,7 +85,8 @@ class Pending {
   };
   void write(Attempt attempt, Effects& effects) {
     const WriteId id = ids_.next();
-    effects.commits.push_back({id, {to_change(attempt.row)}});
+    effects.commits.push_back({id, {}});
+    effects.commits.back().changes.emplace_back(to_change(attempt.row));  // A list would copy it.
     on_their_way_.emplace(id, std::move(attempt));
   }
 

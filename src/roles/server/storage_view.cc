@@ -196,8 +196,24 @@ bool StorageView::may_change(Instant now, Effects& effects) {
   return true;
 }
 
+// So many members as are wanted, all there and staying, and nobody else.
+bool StorageView::is_whole(Instant now) const {
+  const auto& members = view_.members();
+  return !members.empty() && static_cast<uint32_t>(members.size()) == wanted_ &&
+         view_.joiners().empty() && gone_since_.empty() &&
+         std::all_of(members.begin(), members.end(), [&](const pb::Member& member) {
+           return is_there(now, member) && !is_leaving(member.machine());
+         });
+}
+
 std::string StorageView::keep(Instant now, Effects& effects) {
   if (!may_change(now, effects)) return "";
+  if (is_whole(now)) {  // So it is at nearly every step.
+    last_copy_.note_back(now);
+    short_since_.reset();
+    retiring_.clear();
+    return "";
+  }
   watch_joiner(now, effects);
   std::string lost;
   pb::View next = still_there(now, lost);

@@ -104,6 +104,7 @@ class StorageView {
   enum class Among { kIdle, kLent };
   [[nodiscard]] bool is_joining(const std::string& machine) const;
   [[nodiscard]] bool is_there(Instant now, const pb::Member& member) const;
+  [[nodiscard]] bool is_whole(Instant now) const;
   [[nodiscard]] pb::View still_there(Instant now, std::string& lost) const;
   [[nodiscard]] bool may_store(const std::string& machine, const Nodes::Node& node) const;
   [[nodiscard]] std::string best(Instant now, Among among, bool even_lapsed = false) const;
