@@ -39,8 +39,9 @@ bool Checker::is_held(const pb::View& view, const Digest& digest) const {
          std::any_of(view.joiners().begin(), view.joiners().end(), holds);
 }
 
-std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger, const Plan& plan) {
-  AllCheckers all{world, ledger, plan, {}};
+std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger, const Plan& plan,
+                                                   std::string& found) {
+  AllCheckers all{world, ledger, plan, found, {}};
   add_checkers_of_jobs(all);
   add_checkers_of_stores(all);
   add_checkers_of_leases(all);

@@ -16,14 +16,13 @@ namespace muster::sim {
 using wire::RunKey;
 
 // One promise of the pool that is looked at from outside, after every step that could break it.
-// Says what is wrong through `wrong`, once at most.
+// Says what is wrong through `wrong`.
 class Checker : public Observer {
  public:
-  // All outlive the object.
-  Checker(const char* name, World& world, Ledger& ledger, const Plan& plan)
-      : name_(name), world_(world), ledger_(ledger), plan_(plan) {}
+  // `found` gets the first thing that any of them finds wrong. All outlive the object.
+  Checker(const char* name, World& world, Ledger& ledger, const Plan& plan, std::string& found)
+      : name_(name), world_(world), ledger_(ledger), plan_(plan), found_(found) {}
 
-  [[nodiscard]] const std::string& found() const { return found_; }  // Empty: nothing wrong.
   // A record is acknowledged, possibly not for the first time.
   virtual void on_acknowledged(const KnownRecord&) {}
   // The pool was healed, every job is over, and some time has passed.
@@ -49,18 +48,19 @@ class Checker : public Observer {
   const Plan& plan_;
 
  private:
-  std::string found_;
+  std::string& found_;
 };
 
 // Makes the checkers, each by its name.
 struct AllCheckers {
   template <typename T>
   void add(const char* name) {
-    list.push_back(std::make_unique<T>(name, world, ledger, plan));
+    list.push_back(std::make_unique<T>(name, world, ledger, plan, found));
   }
   World& world;
   Ledger& ledger;
   const Plan& plan;
+  std::string& found;
   std::vector<std::unique_ptr<Checker>> list;
 };
 void add_checkers_of_jobs(AllCheckers& all);
@@ -72,6 +72,7 @@ void add_checkers_of_shares(AllCheckers& all);
 void add_checkers_of_mail(AllCheckers& all);
 
 // Every checker there is.
-std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger, const Plan& plan);
+std::vector<std::unique_ptr<Checker>> all_checkers(World& world, Ledger& ledger, const Plan& plan,
+                                                   std::string& found);
 
 }  // namespace muster::sim

@@ -100,7 +100,7 @@ class NobodyIsAskedTwice final : public Checker {
     const pb::Grant& grant = envelope.grant();
     const auto& read = read_[{grant.key().job(), grant.key().run(), grant.key().epoch()}];
     for (const auto& item : grant.items()) {
-      if (epochs_repeat_ || !read.contains({envelope.to().machine(), item.item()})) continue;
+      if (epochs_repeat_ || !read.contains({item.item(), envelope.to().machine()})) continue;
       wrong(world_.find(envelope.to().machine())->name + " is asked for item " +
             std::to_string(item.item()) + ", which it has answered");
     }
@@ -108,7 +108,7 @@ class NobodyIsAskedTwice final : public Checker {
   void on_database_lost() override { epochs_repeat_ = true; }
 
  private:
-  using Answered = std::set<std::pair<std::string, uint32_t>>;  // {machine, item}
+  using Answered = std::set<std::pair<uint32_t, std::string_view>>;  // {item, the ledger's author}
   void on_feed(const Node& store, const pb::Feed& feed) {
     if (feed.records().empty() || feed.epoch() == 0) return;  // Stores copy from each other.
     Answered answered;
@@ -116,7 +116,7 @@ class NobodyIsAskedTwice final : public Checker {
       const KnownRecord* known = ledger_.find(record);
       if (known == nullptr || !known->record.has_answer()) continue;  // Altered, or no answer.
       if (!is_remembered(known->record)) continue;
-      answered.emplace(known->author, known->record.answer().item());
+      answered.emplace(known->record.answer().item(), known->author);
     }
     const FeedKey key{feed.next(), store.machine, {feed.job(), feed.run(), feed.epoch()}};
     auto [entry, is_new] = sent_.try_emplace(key, answered);

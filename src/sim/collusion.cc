@@ -49,7 +49,7 @@ class Collusion::Colluder final : public Insider {
     std::for_each(last, kept_.end(), [this](const pb::Envelope& envelope) {
       show_again(envelope);
       world_.agenda.in(Duration(), [this, envelope] {
-        world_.in_process(node_, node_.life, [&](Process& process) {
+        world_.in_process(node_, node_.life, [this, envelope](Process& process) {
           process.driver().receive(node_.local(world_.now()), envelope);
         });
       });

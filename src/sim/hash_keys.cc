@@ -12,16 +12,18 @@ uint64_t mix(std::string_view text, uint64_t seed) {
   return Rng(hash ^ text.size()).next();
 }
 
-std::string HashKeys::sign(std::string_view bytes) const {
-  const uint64_t signature = mix(bytes, mix(key_));
+static std::string signature_by(std::string_view key, std::string_view bytes) {
+  const uint64_t signature = mix(bytes, mix(key));
   std::string out(sizeof signature, '\0');
   std::memcpy(out.data(), &signature, sizeof signature);
   return out;
 }
 
+std::string HashKeys::sign(std::string_view bytes) const { return signature_by(key_, bytes); }
+
 bool HashKeys::verify(std::string_view public_key, std::string_view bytes,
                       std::string_view signature) const {
-  return HashKeys(std::string(public_key)).sign(bytes) == signature;
+  return signature_by(public_key, bytes) == signature;
 }
 
 }  // namespace muster::sim

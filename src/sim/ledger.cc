@@ -80,7 +80,9 @@ void Ledger::learn(const Digest& digest, const pb::SignedRecord& signed_record) 
 }
 
 void Ledger::on_records(const google::protobuf::RepeatedPtrField<pb::SignedRecord>& records) {
-  for (const auto& record : records) learn(wire::record_digest(record), record);
+  for (const auto& record : records) {
+    if (find_by_signature(record) == nullptr) learn(wire::record_digest(record), record);
+  }
 }
 
 void Ledger::note_view(const pb::View& view) {
@@ -128,11 +130,12 @@ std::vector<KnownRecord*> Ledger::on_put_done(const Node& store, const pb::PutDo
     const auto digest = Digest::from_bytes(bytes);
     if (!digest) continue;
     auto& said = said_[{done.view(), *digest}];
-    said.insert(store.machine);
-    const bool all = !stores.empty() &&
-                     std::all_of(stores.begin(), stores.end(), [&](const std::string& machine) {
-                       return said.contains(machine);
-                     });
+    const auto has_said = [&](const std::string& machine) {
+      return std::any_of(said.begin(), said.end(),
+                         [&](const Node* one) { return one->machine == machine; });
+    };
+    if (!has_said(store.machine)) said.push_back(&store);
+    const bool all = !stores.empty() && std::all_of(stores.begin(), stores.end(), has_said);
     KnownRecord* known = find(*digest);
     if (!all || known == nullptr || !is_genuine(*known)) continue;
     if (!std::exchange(known->acknowledged, true)) acknowledged_.push_back(known);
@@ -141,13 +144,18 @@ std::vector<KnownRecord*> Ledger::on_put_done(const Node& store, const pb::PutDo
   return acknowledged;
 }
 
-KnownRecord* Ledger::find(const pb::SignedRecord& record) {
+KnownRecord* Ledger::find_by_signature(const pb::SignedRecord& record) {
   const auto found = by_signature_.find(mix(record.signature()));
-  if (found == by_signature_.end()) return find(wire::record_digest(record));
+  if (found == by_signature_.end()) return nullptr;
   const pb::SignedRecord& known = found->second->as_signed;
   const bool is_the_same =
       known.body() == record.body() && known.public_key() == record.public_key();
-  return is_the_same ? found->second : find(wire::record_digest(record));
+  return is_the_same ? found->second : nullptr;
+}
+
+KnownRecord* Ledger::find(const pb::SignedRecord& record) {
+  KnownRecord* known = find_by_signature(record);
+  return known != nullptr ? known : find(wire::record_digest(record));
 }
 
 KnownRecord* Ledger::find(const Digest& digest) {

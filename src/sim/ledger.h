@@ -20,7 +20,6 @@ struct KnownRecord {
   std::string author;
   pb::Record record;
   uint64_t lease = 0;  // An answer's, hashed with whose it is; 0: it names none that can be.
-  std::set<std::string> held_by;  // Machines that were told to be durable, per acknowledgement.
   bool acknowledged = false;
 };
 
@@ -68,6 +67,7 @@ class Ledger {
              static_cast<size_t>(digest.bytes[3]) << 24;
     }
   };
+  KnownRecord* find_by_signature(const pb::SignedRecord& record);
   void note_view(const pb::View& view);
   void learn(const Digest& digest, const pb::SignedRecord& signed_record);
   bool database_lost_ = false;
@@ -75,7 +75,8 @@ class Ledger {
   std::map<uint64_t, std::set<std::string>> stores_of_view_;  // Members and joiners.
   std::unordered_map<Digest, KnownRecord, DigestHash> records_;
   std::unordered_map<uint64_t, KnownRecord*> by_signature_;  // Hashed; the first that had it.
-  std::map<std::pair<uint64_t, Digest>, std::set<std::string>> said_;  // By view number.
+  // By view number and record: the stores that have said that they have it.
+  std::map<std::pair<uint64_t, Digest>, std::vector<const Node*>> said_;
   std::vector<KnownRecord*> acknowledged_;
   std::set<std::tuple<std::string, uint32_t, uint64_t, std::string>> assigned_;
   std::set<std::string> stores_;        // Of any view.

@@ -42,12 +42,13 @@ void NodeStore::find(pb::Role owner, const roles::FindJobs& find) {
   }
   const bool away = node_.disk.away || node_.disk.hangs;
   const Duration latency = node_.disk.latency;
-  later(away ? latency + seconds(5) : in_turn() + latency / 2,
-        [this, owner, find, away](Process& p) {
-          roles::JobsFound found{find.call, node_.database.find(find)};
-          if (away) found.found = fail(Code::kTryLater, "the database does not answer");
-          p.driver().deliver(node_.local(world_.now()), owner, std::move(found));
-        });
+  world_.in_process_after(node_, away ? latency + seconds(5) : in_turn() + latency / 2,
+                          [this, owner, find, away](Process& p) {
+                            roles::JobsFound found{find.call, node_.database.find(find)};
+                            if (away)
+                              found.found = fail(Code::kTryLater, "the database does not answer");
+                            p.driver().deliver(node_.local(world_.now()), owner, std::move(found));
+                          });
 }
 
 void NodeStore::write(pb::Role owner, roles::RecordWrite write) {
@@ -81,12 +82,12 @@ void NodeStore::change(WriteState state, std::function<void()> apply) {
            unknown ? roles::Outcome::kUnknown : roles::Outcome::kDone, "");
   };
   if (node_.disk.latency == Duration()) return carry_out(*node_.process);
-  later(in_turn(), std::move(carry_out));
+  world_.in_process_after(node_, in_turn(), std::move(carry_out));
 }
 
 void NodeStore::read(pb::Role owner, const roles::ReadRecords& read) {
   if (node_.disk.hangs) return stall([this, owner, read] { this->read(owner, read); });
-  later(in_turn(), [this, owner, read](Process& process) {
+  world_.in_process_after(node_, in_turn(), [this, owner, read](Process& process) {
     auto answer = node_.records.read(read);
     if (node_.disk.lies) alter(*answer.feed);
     process.driver().deliver(node_.local(world_.now()), owner, std::move(answer));
@@ -95,7 +96,7 @@ void NodeStore::read(pb::Role owner, const roles::ReadRecords& read) {
 
 void NodeStore::read_digests(pb::Role owner, const roles::ReadDigests& read) {
   if (node_.disk.hangs) return stall([this, owner, read] { read_digests(owner, read); });
-  later(in_turn(), [this, owner, read](Process& process) {
+  world_.in_process_after(node_, in_turn(), [this, owner, read](Process& process) {
     process.driver().deliver(node_.local(world_.now()), owner,
                              roles::DigestsRead{read.about, node_.records.digests_of(read.run)});
   });
@@ -115,14 +116,11 @@ Duration NodeStore::in_turn() {
 }
 
 void NodeStore::answer(WriteState state, Duration delay, roles::Outcome outcome, std::string why) {
-  later(delay, [this, state, outcome, why = std::move(why)](Process& process) {
-    process.driver().deliver(node_.local(world_.now()), state.owner,
-                             roles::Stored{state.id, outcome, why});
-  });
-}
-
-void NodeStore::later(Duration delay, std::function<void(Process&)> what) {
-  world_.in_process_after(node_, delay, std::move(what));
+  world_.in_process_after(node_, delay,
+                          [this, state, outcome, why = std::move(why)](Process& process) {
+                            process.driver().deliver(node_.local(world_.now()), state.owner,
+                                                     roles::Stored{state.id, outcome, why});
+                          });
 }
 
 }  // namespace muster::sim

@@ -31,7 +31,6 @@ class NodeStore final : public host::Database, public host::Records {
   void stall(std::function<void()> what);
   Duration in_turn();
   void answer(WriteState state, Duration delay, roles::Outcome outcome, std::string why);
-  void later(Duration delay, std::function<void(Process&)> what);
 
   World& world_;
   Node& node_;

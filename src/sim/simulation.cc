@@ -25,7 +25,7 @@ Simulation::Simulation(Plan plan, std::string* trace)
       world_(plan_.seed, *this),
       faults_(world_, plan_),
       begun_(world_.now()) {
-  checkers_ = all_checkers(world_, ledger_, plan_);
+  checkers_ = all_checkers(world_, ledger_, plan_, why_);
   world_.freeze = stand_in_tasks;
   world_.lines.weather = plan_.weather;
   world_.server_options.retain = plan_.retain;
@@ -177,19 +177,6 @@ bool Simulation::all_over() const {
                      [](const auto& researcher) { return researcher->done(); });
 }
 
-std::string Simulation::first_wrong() const {
-  if (!why_.empty()) return why_;
-  for (const auto& checker : checkers_) {
-    if (!checker->found().empty()) return checker->found();
-  }
-  return "";
-}
-
-Simulation::Verdict Simulation::wrong_or(Verdict otherwise) {
-  why_ = first_wrong();
-  return why_.empty() ? otherwise : Verdict::kWrong;
-}
-
 Simulation::Verdict Simulation::stuck() {
   for (const auto& researcher : researchers_) {
     if (researcher->done()) continue;
@@ -244,7 +231,7 @@ Simulation::Verdict Simulation::run() {
     over = world_.now() > plan_.healed && all_over();
     if (instant != std::exchange(instant, world_.now())) steps = 0;
     if (steps > kMostAtOnce) return spins();
-    if (!first_wrong().empty()) return wrong_or(Verdict::kPassed);
+    if (!why_.empty()) return Verdict::kWrong;
   }
   if (!over) return stuck();
   for (const auto& researcher : researchers_) {
@@ -282,7 +269,7 @@ Simulation::Verdict Simulation::run() {
     why_ = "nothing leaks: " + name + " still keeps " +
            std::to_string(node->process->driver().pending()) + " things";
   }
-  return wrong_or(Verdict::kPassed);
+  return why_.empty() ? Verdict::kPassed : Verdict::kWrong;
 }
 
 void Simulation::note_digest(const Node& node, uint64_t what) {

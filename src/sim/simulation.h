@@ -63,15 +63,14 @@ class Simulation final : private Observer {
   [[nodiscard]] bool may_fail() const;
   [[nodiscard]] bool was_without_model(const Researcher& researcher) const;
   [[nodiscard]] Duration ends_within() const;
-  [[nodiscard]] std::string first_wrong() const;
   Verdict stuck();
   Verdict spins();
-  Verdict wrong_or(Verdict otherwise);
   void note_digest(const Node& node, uint64_t what);
   void trace(const Node& node, const std::string& text);
 
   Plan plan_;
   std::string* trace_;
+  std::string why_;
   World world_;
   Faults faults_;
   Ledger ledger_;
@@ -84,7 +83,6 @@ class Simulation final : private Observer {
   uint64_t digest_ = 0;
   Instant said_since_{};
   uint64_t said_ = 0, said_bytes_ = 0;  // Since then.
-  std::string why_;
 };
 
 }  // namespace muster::sim

@@ -143,20 +143,9 @@ void World::resume(Node& node) {
   for (auto& what : std::exchange(node.backlog, {})) what();
 }
 
-void World::in_process(Node& node, uint64_t life, std::function<void(Process&)> what) {
-  if (!node.process || node.life != life) return;
-  if (node.paused) {
-    node.backlog.push_back([this, &node, life, what = std::move(what)]() mutable {
-      in_process(node, life, std::move(what));
-    });
-    return;
-  }
-  around_step ? around_step(node, [&] { what(*node.process); }) : what(*node.process);
-  schedule_wake(node);
-}
-
-void World::in_process_after(Node& node, Duration delay, std::function<void(Process&)> what) {
-  agenda.in(delay, [this, &node, life = node.life, what = std::move(what)]() mutable {
+// Until the process is resumed.
+void World::put_off(Node& node, std::function<void(Process&)> what) {
+  node.backlog.push_back([this, &node, life = node.life, what = std::move(what)]() mutable {
     in_process(node, life, std::move(what));
   });
 }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/rng.h"
@@ -156,12 +157,16 @@ class World {
 
   // For the ports and the process. A role of this node, or an insider, says it.
   void send(Node& from, pb::Envelope envelope);
-  // Runs `what` in the node's process, if it still is the same, and looks after its wake-ups.
-  void in_process(Node& node, uint64_t life, std::function<void(Process&)> what);
-  void in_process_after(Node& node, Duration delay, std::function<void(Process&)> what);
+  // Runs `what(Process&)` in the node's process, if it still is the same, and looks after its
+  // wake-ups. Nearly every step comes this way: `what` is put on the heap only where it must wait.
+  template <typename What>
+  void in_process(Node& node, uint64_t life, What what);
+  template <typename What>
+  void in_process_after(Node& node, Duration delay, What what);
   Observer& observer() { return observer_; }
 
  private:
+  void put_off(Node& node, std::function<void(Process&)> what);
   void schedule_wake(Node& node);
 
   Observer& observer_;
@@ -170,5 +175,20 @@ class World {
   Node* server_ = nullptr;
   pb::PoolStatus server_status_;  // The last one it was asked for by the world itself.
 };
+
+template <typename What>
+void World::in_process(Node& node, uint64_t life, What what) {
+  if (!node.process || node.life != life) return;
+  if (node.paused) return put_off(node, std::move(what));
+  around_step ? around_step(node, [&] { what(*node.process); }) : what(*node.process);
+  schedule_wake(node);
+}
+
+template <typename What>
+void World::in_process_after(Node& node, Duration delay, What what) {
+  agenda.in(delay, [this, &node, life = node.life, what = std::move(what)]() mutable {
+    in_process(node, life, std::move(what));
+  });
+}
 
 }  // namespace muster::sim
