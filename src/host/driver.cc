@@ -1,5 +1,7 @@
 #include "host/driver.h"
 
+#include <iterator>
+
 #include "base/overloaded.h"
 #include "wire/authority.h"
 #include "wire/bounds.h"
@@ -157,7 +159,12 @@ void Driver::route_local(pb::Envelope envelope) {
     queue_.push_back({to, roles::Received{std::move(envelope)}});
     return;
   }
-  for (const auto& [name, hosted] : roles_) queue_.push_back({name, roles::Received{envelope}});
+  if (roles_.empty()) return;
+  const auto last = std::prev(roles_.end());
+  for (auto it = roles_.begin(); it != last; ++it) {
+    queue_.push_back({it->first, roles::Received{envelope}});
+  }
+  queue_.push_back({last->first, roles::Received{std::move(envelope)}});
 }
 
 // Else the server would say it again.

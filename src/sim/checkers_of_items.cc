@@ -8,7 +8,6 @@
 #include "roles/coordinator/votes.h"
 #include "sim/stand_in_tasks.h"
 #include "wire/item_marks.h"
-#include "wire/owner.h"
 #include "wire/short_id.h"
 
 namespace muster::sim {
@@ -107,7 +106,7 @@ class VotesAreSound final : public Checker {
       if (!is_vote) return wrong(name_of(key) + " counts something that is no vote on it");
       if (!ledger_.was_asked(*vote))
         return wrong(name_of(key) + " counts a vote that nobody asked for");
-      owners.insert(owner_of(*vote));
+      owners.insert(vote->owner);
       if (const auto& model = vote->record.answer().model_digest(); !model.empty()) {
         models.insert(model);
       }
@@ -143,26 +142,19 @@ class VotesAreSound final : public Checker {
     for (const std::string& vote : record.settled().votes()) verdict += vote;
     return verdict;
   }
-  // Whose machine it was by the terms that asked for the answer: what it says itself counts for
-  // nothing, and two processes with one key may say different things.
-  static std::string owner_of(const KnownRecord& answer) {
-    pb::Record terms;
-    terms.ParseFromString(answer.record.answer().grant().body());
-    return wire::owner_of(answer.author, terms.grant().owner());
-  }
   // The server had told so for long enough that whoever settled had heard it.
   bool has_many_owners(const std::string& job, Instant then) const {
     auto since = many_since_.find(job);
     return since != many_since_.end() && then - since->second > seconds(10);
   }
   void note_answer(const KnownRecord& known) {
-    answered_[wire::run_key(known.record)][known.author] = {owner_of(known), world_.now()};
+    answered_[wire::run_key(known.record)][known.author] = {known.owner, world_.now()};
     note_vote(known);
   }
   void note_vote(const KnownRecord& known) {
     auto& votes = voted_[item_key(known.record, known.record.answer().item())];
     const auto [vote, is_new] = votes.try_emplace(known.author);
-    if (is_new) vote->second = owner_of(known);
+    if (is_new) vote->second = known.owner;
   }
   // Some machine of an owner who has not voted was at work for this run just then. An intruder may
   // have said that it cannot. For a full item nobody else is asked: an owner who was outvoted on it

@@ -4,6 +4,7 @@
 
 #include "roles/grants.h"
 #include "wire/keys.h"
+#include "wire/owner.h"
 #include "wire/record.h"
 
 namespace muster::sim {
@@ -15,13 +16,14 @@ uint64_t lease_hash(const std::string& job, uint32_t run, uint64_t epoch, uint64
 }
 uint64_t item_hash(uint64_t lease, uint32_t item) { return Rng(lease ^ item).next(); }
 
-uint64_t lease_named_by(const KnownRecord& answer) {
+void read_terms(KnownRecord& answer) {
   const pb::Record& record = answer.record;
   pb::Record terms;
-  if (!terms.ParseFromString(record.answer().grant().body())) return 0;
-  if (terms.epoch() != record.epoch()) return 0;
-  return lease_hash(record.job(), record.run(), record.epoch(), terms.grant().lease(),
-                    answer.author);
+  const bool can_be_read = terms.ParseFromString(record.answer().grant().body());
+  answer.owner = wire::owner_of(answer.author, terms.grant().owner());
+  if (!can_be_read || terms.epoch() != record.epoch()) return;
+  answer.lease =
+      lease_hash(record.job(), record.run(), record.epoch(), terms.grant().lease(), answer.author);
 }
 
 }  // namespace
@@ -76,7 +78,7 @@ void Ledger::learn(const Digest& digest, const pb::SignedRecord& signed_record) 
   by_signature_.emplace(mix(signed_record.signature()), &known);
   known.author = wire::machine_id(signed_record.public_key());
   known.record.ParseFromString(signed_record.body());
-  if (known.record.has_answer()) known.lease = lease_named_by(known);
+  if (known.record.has_answer()) read_terms(known);
 }
 
 void Ledger::on_records(const google::protobuf::RepeatedPtrField<pb::SignedRecord>& records) {

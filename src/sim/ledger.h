@@ -20,6 +20,9 @@ struct KnownRecord {
   std::string author;
   pb::Record record;
   uint64_t lease = 0;  // An answer's, hashed with whose it is; 0: it names none that can be.
+  // Whose machine answered, by the terms that asked it: what it says itself counts for nothing, and
+  // two processes with one key may say different things.
+  std::string owner;
   bool acknowledged = false;
 };
 

@@ -34,6 +34,20 @@ std::set<std::string> owners_of(const ItemVotes::Candidate& votes) {
   return owners;
 }
 
+// How many of them have a vote that `counts`. Votes are few: each is held against those before it.
+size_t count_owners(
+    const std::vector<const Vote*>& votes,
+    bool (*counts)(const Vote*) = [](const Vote*) { return true; }) {
+  size_t owners = 0;
+  for (auto vote = votes.begin(); vote != votes.end(); ++vote) {
+    const auto is_his = [&](const Vote* one) {
+      return counts(one) && one->owner == (*vote)->owner;
+    };
+    owners += counts(*vote) && std::none_of(votes.begin(), vote, is_his) ? 1 : 0;
+  }
+  return owners;
+}
+
 }  // namespace
 
 // float32 against float32 of another machine; 16-bit types will bring their own.
@@ -116,7 +130,7 @@ bool ItemVotes::distrust(const std::string& machine, const VotingRules& rules) {
 void ItemVotes::recount(const VotingRules& rules) {
   most_owners_ = 0;
   for (const Vote& vote : votes_) {
-    most_owners_ = std::max(most_owners_, owners_of(agreeing_with(vote)).size());
+    most_owners_ = std::max(most_owners_, count_owners(agreeing_with(vote)));
   }
   verdict_ = counted(rules);
 }
@@ -132,19 +146,16 @@ bool ItemVotes::has_owner(const std::string& owner) const {
 }
 
 size_t ItemVotes::count(const Candidate& votes, const VotingRules& rules) const {
-  std::set<std::string> owners;
-  size_t in_time = 0;
-  for (const Vote* vote : votes) {
-    if (vote->is_late) continue;
-    owners.insert(vote->owner);
-    ++in_time;
-  }
-  const bool by_owner = rules.distinct_owners || owners_of(votes).size() < most_owners_;
-  return by_owner ? owners.size() : in_time;
+  const auto is_in_time = [](const Vote* vote) { return !vote->is_late; };
+  const bool by_owner = rules.distinct_owners || count_owners(votes) < most_owners_;
+  if (by_owner) return count_owners(votes, is_in_time);
+  return static_cast<size_t>(std::count_if(votes.begin(), votes.end(), is_in_time));
 }
 
 ItemVotes::Candidate ItemVotes::agreeing_with(const Vote& candidate) const {
-  Candidate with = {&candidate};
+  Candidate with;
+  with.reserve(votes_.size());
+  with.push_back(&candidate);
   for (const Vote& vote : votes_) {
     if (&vote != &candidate && agree(candidate, vote)) with.push_back(&vote);
   }

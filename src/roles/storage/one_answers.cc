@@ -14,7 +14,8 @@ uint64_t prefix(const Digest& digest) {
 uint64_t question_of(const OpenedRecord& answer) {
   Hasher hasher;
   hasher.add_field(answer.machine);
-  hasher.add_field(record_digest(answer.record.answer().grant()).view());
+  hasher.add_field(answer.record.answer().grant().body());
+  hasher.add_field(answer.record.answer().grant().public_key());
   hasher.add_field(std::to_string(answer.record.answer().item()));
   return prefix(hasher.finish_sha256());
 }
