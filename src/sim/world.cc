@@ -39,6 +39,13 @@ Instant Node::local(Instant now) const {
   return Instant(Duration(since + since * clock_drift_ppm / 1'000'000));  // It never goes back.
 }
 
+Instant Node::goes_off(Instant due) const {
+  const int64_t since = due.time_since_epoch().count();
+  Instant at(Duration(since - since * clock_drift_ppm / (1'000'000 + clock_drift_ppm)));
+  while (local(at) < due) at += Duration(1);
+  return at + Duration(std::max<int64_t>(clock_drift_ppm, 0));
+}
+
 World::World(uint64_t seed, Observer& observer)
     : rng(seed), freeze(host::freeze_tasks), observer_(observer) {}
 World::~World() = default;
@@ -152,11 +159,9 @@ void World::put_off(Node& node, std::function<void(Process&)> what) {
 
 void World::schedule_wake(Node& node) {
   if (!node.process) return;
-  const auto local = node.process->driver().wake_at();
-  if (!local) return;
-  // Clocks drift by a few per cent at most: looking again a little late is soon enough.
-  const Duration ahead = std::max(Duration(0), *local - node.local(now()));
-  const Instant at = now() + ahead;
+  const auto due = node.process->driver().wake_at();
+  if (!due) return;
+  const Instant at = *due <= node.local(now()) ? now() : node.goes_off(*due);
   if (node.wake && *node.wake <= at) return;
   node.wake = at;
   agenda.at(at, [this, &node, life = node.life, at] {

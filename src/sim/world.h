@@ -68,6 +68,9 @@ struct Node {
   [[nodiscard]] bool stores() const;
   [[nodiscard]] bool computes() const;
   [[nodiscard]] Instant local(Instant now) const;
+  // When a timer that is set to this time of its clock goes off: never early, on a fast clock up
+  // to 20 ms late.
+  [[nodiscard]] Instant goes_off(Instant due) const;
 
   std::string name, machine, owner;
   std::string version = "test";      // "newer" puts unknown fields into all it says.
