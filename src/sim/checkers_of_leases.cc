@@ -6,11 +6,16 @@
 namespace muster::sim {
 namespace {
 
-using EpochKey = std::tuple<std::string, uint32_t, uint64_t>;  // {job, run, epoch}
+// These are made of every third message: names are in them as hashes (mix).
+using EpochKey = std::tuple<uint64_t, uint32_t, uint64_t>;  // {job, run, epoch}
 
-struct FeedKey {  // What differs most stands first.
-  uint64_t next;
-  std::string store;
+template <typename Message>
+EpochKey epoch_key(const Message& message) {
+  return {mix(message.job()), message.run(), message.epoch()};
+}
+
+struct FeedKey {
+  uint64_t next, store;
   EpochKey reader;
   auto operator<=>(const FeedKey&) const = default;
 };
@@ -98,7 +103,7 @@ class NobodyIsAskedTwice final : public Checker {
     if (envelope.has_subscribe()) return on_subscribe(envelope);
     if (!envelope.has_grant()) return;
     const pb::Grant& grant = envelope.grant();
-    const auto& read = read_[{grant.key().job(), grant.key().run(), grant.key().epoch()}];
+    const auto& read = read_[epoch_key(grant.key())];
     for (const auto& item : grant.items()) {
       if (epochs_repeat_ || !read.contains({item.item(), envelope.to().machine()})) continue;
       wrong(world_.find(envelope.to().machine())->name + " is asked for item " +
@@ -118,15 +123,15 @@ class NobodyIsAskedTwice final : public Checker {
       if (!is_remembered(known->record)) continue;
       answered.emplace(known->record.answer().item(), known->author);
     }
-    const FeedKey key{feed.next(), store.machine, {feed.job(), feed.run(), feed.epoch()}};
+    const FeedKey key{feed.next(), mix(store.machine), epoch_key(feed)};
     auto [entry, is_new] = sent_.try_emplace(key, answered);
     // Sent again, altered or not this time: only one of the two is read.
     if (!is_new) std::erase_if(entry->second, [&](const auto& a) { return !answered.contains(a); });
   }
   void on_subscribe(const pb::Envelope& envelope) {
     const pb::Subscribe& ask = envelope.subscribe();
-    const EpochKey reader{ask.job(), ask.run(), ask.epoch()};
-    auto sent = sent_.find({ask.cursor(), envelope.to().machine(), reader});
+    const EpochKey reader = epoch_key(ask);
+    auto sent = sent_.find({ask.cursor(), mix(envelope.to().machine()), reader});
     if (sent == sent_.end()) return;
     read_[reader].insert(sent->second.begin(), sent->second.end());
   }
@@ -145,12 +150,12 @@ class ReadUnderItsEpoch final : public Checker {
   void on_send(const Node& node, const pb::Envelope& envelope) override {
     if (envelope.has_feed()) {
       const pb::Feed& feed = envelope.feed();
-      sent_.insert({feed.next(), node.machine, {feed.job(), feed.run(), feed.epoch()}});
+      sent_.insert({feed.next(), mix(node.machine), epoch_key(feed)});
     }
     if (!envelope.has_subscribe() || envelope.from().role() != pb::ROLE_COORDINATOR) return;
     const pb::Subscribe& ask = envelope.subscribe();
-    const EpochKey reader{ask.job(), ask.run(), ask.epoch()};
-    if (ask.cursor() == 0 || sent_.contains({ask.cursor(), envelope.to().machine(), reader}))
+    const EpochKey reader = epoch_key(ask);
+    if (ask.cursor() == 0 || sent_.contains({ask.cursor(), mix(envelope.to().machine()), reader}))
       return;
     wrong(node.name + " reads on under epoch " + std::to_string(ask.epoch()) +
           " from where no feed of that epoch ended");
