@@ -111,7 +111,8 @@ bool may_change_lending(const Event& event) {
   if (received == nullptr) return !std::holds_alternative<Tick>(event);
   const auto body = received->envelope.body_case();
   return body != pb::Envelope::kHeartbeat && body != pb::Envelope::kPoolStateSeen &&
-         body != pb::Envelope::kJobProgress && body != pb::Envelope::kWantWorkers;
+         body != pb::Envelope::kJobProgress && body != pb::Envelope::kWantWorkers &&
+         body != pb::Envelope::kCommitItems;
 }
 
 bool may_compute(const Situation& pool, const std::string& machine, const Nodes::Node& node) {

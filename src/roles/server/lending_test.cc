@@ -140,6 +140,7 @@ TEST(MayChangeLending, SignsOfLifeDoNot) {
   EXPECT_FALSE(may_change_lending(received([](auto& e) { e.mutable_pool_state_seen(); })));
   EXPECT_FALSE(may_change_lending(received([](auto& e) { e.mutable_job_progress(); })));
   EXPECT_FALSE(may_change_lending(received([](auto& e) { e.mutable_want_workers(); })));
+  EXPECT_FALSE(may_change_lending(received([](auto& e) { e.mutable_commit_items(); })));
   EXPECT_TRUE(may_change_lending(received([](auto& e) { e.mutable_holding(); })));
   EXPECT_TRUE(may_change_lending(NodeLeft{}));
   EXPECT_TRUE(may_change_lending(Stored{}));
