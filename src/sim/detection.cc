@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <fstream>
 #include <map>
+#include <memory>
 
 #include "base/digest.h"
 #include "sim/history.h"
@@ -19,6 +20,7 @@ namespace muster::sim {
 namespace {
 
 constexpr int kStruck = 100;  // Of each kind.
+constexpr Duration kWatched = seconds(30), kTurn = milliseconds(100);
 // Jobs that go on. Their coordinator builds their requests until the end: what they cost is the
 // server's part of them alone.
 constexpr int kGoingOn = 50;
@@ -55,7 +57,8 @@ class DetectionRun final : private Observer {
     start();
   }
 
-  Detection run() {
+  // The pool comes together, and it is drawn when machines will be struck.
+  void prepare() {
     world_.lines.reconnect = false;
     world_.agenda.run_until(world_.now() + seconds(40));
     world_.around_step = [this](const Node& node, const auto& step) { time(node, step); };
@@ -64,10 +67,9 @@ class DetectionRun final : private Observer {
       const auto wait = Duration(static_cast<int64_t>(world_.rng.below(10'000'000)));
       world_.agenda.in(wait, [this, &node, closes = i % 2 == 0] { strike(node, closes); });
     }
-    world_.agenda.run_until(world_.now() + seconds(30));
-    outcome_.mib_at_end = memory_mib();
-    return outcome_;
   }
+  void run_for(Duration turn) { world_.agenda.run_until(world_.now() + turn); }
+  [[nodiscard]] const Detection& outcome() const { return outcome_; }
 
  private:
   struct Strike {
@@ -93,9 +95,9 @@ class DetectionRun final : private Observer {
   }
 
   void start() {
-    outcome_.mib_before = memory_mib();
+    const double mib_before = memory_mib();
     world_.start(world_.node("server"));
-    outcome_.mib_started = memory_mib();
+    outcome_.server_mib = memory_mib() - mib_before;
     for (auto& [name, node] : world_.nodes()) {
       if (!node->is_server()) world_.start(*node);
     }
@@ -234,18 +236,22 @@ void print_cost_of_jobs(const DetectionOptions& options, const Detection& d) {
               d.server_seconds * 1e6 / static_cast<double>(std::max<uint64_t>(1, d.heartbeats)),
               static_cast<unsigned long>(d.heartbeats));
   std::printf("%d nodes, %d jobs over, %d going on: ", options.nodes, *options.jobs_over, kGoingOn);
-  std::printf("%.0f MiB with the database, %.0f MiB with a server on it, %.0f MiB at the end\n",
-              d.mib_before, d.mib_started, d.mib_at_end);
+  std::printf("the server's start takes %.0f MiB\n", d.server_mib);
 }
 
 bool print_detected(const DetectionOptions& options) {
-  const Detection d = measure_detection(options);
+  std::vector<DetectionOptions> pools = {options};
+  if (options.jobs_over > 0) pools.push_back({options.nodes, options.seed, 0});
+  const std::vector<Detection> measured = measure_detection(pools);
+  const Detection& d = measured.front();
   std::printf("%d nodes: %d of %d closed lines noticed, the last after %.3f s (limit 1 s)\n",
               options.nodes, d.noticed_closed, d.lines_closed, to_seconds(d.longest_closed));
   std::printf("%d nodes: %d of %d silences noticed, the last after %.3f s (limit 10 s)\n",
               options.nodes, d.noticed_silent, d.silent, to_seconds(d.longest_silence));
   std::printf("%d nodes: %d healthy ones taken for lost\n", options.nodes, d.wrongly);
-  if (options.jobs_over) print_cost_of_jobs(options, d);
+  for (size_t i = 0; options.jobs_over && i < pools.size(); ++i) {
+    print_cost_of_jobs(pools[i], measured[i]);
+  }
   std::fflush(stdout);
   return d.noticed_closed == d.lines_closed && d.noticed_silent == d.silent &&
          d.longest_closed <= seconds(1) && d.longest_silence <= seconds(10) && d.wrongly == 0;
@@ -257,7 +263,19 @@ LargePoolCost measure_large_pool(int nodes, int history, uint64_t seed) {
   return JobRun(nodes, history, seed).run();
 }
 
-Detection measure_detection(const DetectionOptions& options) { return DetectionRun(options).run(); }
+std::vector<Detection> measure_detection(const std::vector<DetectionOptions>& options) {
+  std::vector<std::unique_ptr<DetectionRun>> runs;
+  runs.reserve(options.size());
+  for (const DetectionOptions& one : options) runs.push_back(std::make_unique<DetectionRun>(one));
+  for (const auto& run : runs) run->prepare();
+  for (Duration done{}; done < kWatched; done += kTurn) {
+    for (const auto& run : runs) run->run_for(kTurn);
+  }
+  std::vector<Detection> outcomes;
+  outcomes.reserve(runs.size());
+  for (const auto& run : runs) outcomes.push_back(run->outcome());
+  return outcomes;
+}
 
 int print_detection(const DetectionOptions& options) {
   bool good = print_detected(options);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/time.h"
 
@@ -22,8 +23,7 @@ struct Detection {
   int wrongly = 0;                               // Healthy ones it said were gone.
   uint64_t heartbeats = 0;                       // That nodes said while they were struck.
   double server_seconds = 0;                     // CPU time of the server's process meanwhile.
-  // Of this process: all nodes and the database are there; a server has started on it; at the end.
-  double mib_before = 0, mib_started = 0, mib_at_end = 0;
+  double server_mib = 0;  // By which this process grew when the server started on its database.
 };
 
 // How soon a server with so many nodes notices that a process was killed (its line closes) and that
@@ -31,8 +31,9 @@ struct Detection {
 // drift by up to 2 %, envelopes take up to half a second.
 //
 // What a heartbeat costs is all that the server's process does, divided by the heartbeats that it
-// hears: sending its own is in it, and whatever it finds to do beside.
-Detection measure_detection(const DetectionOptions& options);
+// hears: whatever it finds to do beside is in it. The pools of `options` take turns, a tenth of a
+// second each: what slows this machine slows them alike.
+std::vector<Detection> measure_detection(const std::vector<DetectionOptions>& options);
 
 // What it costs a server to have so many nodes and a job, or a history.
 struct LargePoolCost {
@@ -47,7 +48,7 @@ LargePoolCost measure_large_pool(int nodes, int history, uint64_t seed);
 
 // Prints both; 0 when every closed line was noticed within 1 s and every silence within 10 s and
 // the job was done, else 1. What time and memory it costs is printed, not judged: it depends on
-// this machine.
+// this machine. With jobs that are over there is the same pool without them, to compare.
 int print_detection(const DetectionOptions& options);
 
 }  // namespace muster::sim
