@@ -96,11 +96,12 @@ class MachinesAreShared final : public Checker {
     return false;
   }
   // There are two researchers: what one is to give back goes to the other, but for a machine that
-  // is to become a store where one is missing.
+  // is to become a store where one is missing. That one is his until it has worked off its lease.
   [[nodiscard]] bool is_unfair(const Side& rich, const Side& poor) const {
     const size_t to_store = poor.promised > 0 && members().size() < 2 ? 1 : 0;
-    const size_t of_rich = rich.has - rich.promised + poor.promised - to_store,
-                 of_poor = poor.has - poor.promised + rich.promised;
+    const size_t to_rich = poor.promised - to_store;
+    const size_t of_rich = rich.has - rich.promised + to_rich,
+                 of_poor = poor.has - to_rich + rich.promised;
     return of_rich >= of_poor + 2 && poor.lacks > rich.promised && has_for(rich, poor);
   }
   void look() {
