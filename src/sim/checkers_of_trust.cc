@@ -42,13 +42,16 @@ class OnlyWhatWasAskedFor final : public Checker {
   }
 };
 
-// No honest role repeats a word without end. It is measured here, and not by wire/bounds.h, which
-// is what keeps such words from them.
+// No honest role is told a word without end, or repeats one. It is measured here, and not by
+// wire/bounds.h, which is what keeps such words from them.
 class LongWordsAreNotRepeated final : public Checker {
  public:
   using Checker::Checker;
   void on_send(const Node& node, const pb::Envelope& envelope) override {
     if (!node.insider && envelope.GetCachedSize() > kLong) look_at(node, envelope);
+  }
+  void on_let_through(const Node& node, const pb::Envelope& envelope) override {
+    if (envelope.GetCachedSize() > kLong) look_at(node, envelope);
   }
 
  private:

@@ -257,6 +257,7 @@ void Lines::arrive_at_server(Node& from, Travelling envelope) {
   if (!server.process) return;
   envelope->mutable_from()->set_machine(from.machine);  // The transport vouches for it.
   const wire::Verdict verdict = wire::judge(*envelope, said_flag(from));
+  if (verdict.passes && from.insider) world_.observer().on_let_through(from, *envelope);
   if (verdict.passes) return relay(std::move(envelope));
   if (verdict.why.empty()) return;
   world_.in_process(

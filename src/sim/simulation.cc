@@ -321,6 +321,10 @@ void Simulation::note_objection(const Node& node, const pb::Envelope& envelope) 
   objectors_[key.job()].insert(node.machine);
 }
 
+void Simulation::on_let_through(const Node& node, const pb::Envelope& envelope) {
+  for (auto& checker : checkers_) checker->on_let_through(node, envelope);
+}
+
 void Simulation::on_note(const Node& node, const roles::Note& note) { trace(node, note.text); }
 
 void Simulation::on_committed(const Node& node, const roles::Change& change) {

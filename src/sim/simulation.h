@@ -42,6 +42,7 @@ class Simulation final : private Observer {
 
  private:
   void on_send(const Node& node, const pb::Envelope& envelope) override;
+  void on_let_through(const Node& node, const pb::Envelope& envelope) override;
   void on_note(const Node& node, const roles::Note& note) override;
   void on_committed(const Node& node, const roles::Change& change) override;
   void on_stored(const Node& node, const roles::RecordChange& change) override;

@@ -102,6 +102,8 @@ class Observer {
   virtual ~Observer() = default;
   // A role says something; it may yet be lost on the way.
   virtual void on_send(const Node&, const pb::Envelope&) {}
+  // What an intruder has said is let through at the server's end of its line.
+  virtual void on_let_through(const Node&, const pb::Envelope&) {}
   virtual void on_note(const Node&, const roles::Note&) {}
   // A change was applied, to the server's database or to a store's records: it is durable, though
   // nobody was told yet.
