@@ -245,6 +245,11 @@ class NumbersAreRight final : public Checker {
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
     const pb::JobRow& row = save->row;
+    for (const KnownRecord* known : ledger_.acknowledged_across_a_loss()) {
+      if (!known->record.has_settled()) continue;
+      const ItemKey key = item_key(known->record, known->record.settled().item());
+      known_.try_emplace(key, 1, known);
+    }
     const JobItems items(row.request());
     std::vector<std::vector<eval::ItemScore>> scores(row.result().tasks_size());
     for (size_t i = 0; i < items.size(); ++i) {
@@ -314,6 +319,11 @@ class ItemsAreKept final : public Checker {
   void on_committed(const Node& server, const roles::Change& change) override {
     const auto* save = std::get_if<roles::SaveJob>(&change);
     if (save == nullptr || save->row.state() != pb::JOB_STATE_DONE) return;
+    for (const KnownRecord* known : ledger_.acknowledged_across_a_loss()) {
+      if (!known->record.has_settled()) continue;
+      const ItemKey key = item_key(known->record, known->record.settled().item());
+      settled_.try_emplace({known->record.epoch(), key}, known);
+    }
     const JobItems items(save->row.request());
     const auto kept = kept_items(server, save->row);
     if (kept.size() != items.size()) {

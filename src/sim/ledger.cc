@@ -16,6 +16,11 @@ uint64_t lease_hash(const std::string& job, uint32_t run, uint64_t epoch, uint64
 }
 uint64_t item_hash(uint64_t lease, uint32_t item) { return Rng(lease ^ item).next(); }
 
+bool is_among(const std::vector<const Node*>& nodes, const std::string& machine) {
+  return std::any_of(nodes.begin(), nodes.end(),
+                     [&](const Node* node) { return node->machine == machine; });
+}
+
 void read_terms(KnownRecord& answer) {
   const pb::Record& record = answer.record;
   pb::Record terms;
@@ -98,7 +103,10 @@ void Ledger::note_view(const pb::View& view) {
 void Ledger::on_database_lost(const pb::View& view) {
   database_lost_ = true;
   stores_of_view_.clear();
-  said_.clear();
+  for (const auto& [key, stores] : std::exchange(said_, {})) {
+    auto& before = said_before_[key];
+    before.insert(before.end(), stores.begin(), stores.end());
+  }
   for (KnownRecord* known : std::exchange(acknowledged_, {})) known->acknowledged = false;
   note_view(view);
 }
@@ -132,14 +140,20 @@ std::vector<KnownRecord*> Ledger::on_put_done(const Node& store, const pb::PutDo
     const auto digest = Digest::from_bytes(bytes);
     if (!digest) continue;
     auto& said = said_[{done.view(), *digest}];
-    const auto has_said = [&](const std::string& machine) {
-      return std::any_of(said.begin(), said.end(),
-                         [&](const Node* one) { return one->machine == machine; });
+    const auto before = said_before_.find({done.view(), *digest});
+    const auto has_said = [&](const std::string& machine) { return is_among(said, machine); };
+    const auto has_said_ever = [&](const std::string& machine) {
+      return has_said(machine) ||
+             (before != said_before_.end() && is_among(before->second, machine));
     };
     if (!has_said(store.machine)) said.push_back(&store);
-    const bool all = !stores.empty() && std::all_of(stores.begin(), stores.end(), has_said);
+    if (stores.empty() || !std::all_of(stores.begin(), stores.end(), has_said_ever)) continue;
     KnownRecord* known = find(*digest);
-    if (!all || known == nullptr || !is_genuine(*known)) continue;
+    if (known == nullptr || !is_genuine(*known)) continue;
+    if (!std::all_of(stores.begin(), stores.end(), has_said)) {
+      across_a_loss_.push_back(known);
+      continue;
+    }
     if (!std::exchange(known->acknowledged, true)) acknowledged_.push_back(known);
     acknowledged.push_back(known);
   }

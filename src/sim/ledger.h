@@ -61,6 +61,11 @@ class Ledger {
                                   const std::string& machine) const;
   // In the order in which they were acknowledged.
   [[nodiscard]] const std::vector<KnownRecord*>& acknowledged() const { return acknowledged_; }
+  // Those of which some stores of a view said it before a database was lost, and the rest since:
+  // their author takes them for acknowledged, though nobody is held to keep them.
+  [[nodiscard]] const std::vector<KnownRecord*>& acknowledged_across_a_loss() const {
+    return across_a_loss_;
+  }
 
  private:
   struct DigestHash {
@@ -79,8 +84,9 @@ class Ledger {
   std::unordered_map<Digest, KnownRecord, DigestHash> records_;
   std::unordered_map<uint64_t, KnownRecord*> by_signature_;  // Hashed; the first that had it.
   // By view number and record: the stores that have said that they have it.
-  std::map<std::pair<uint64_t, Digest>, std::vector<const Node*>> said_;
-  std::vector<KnownRecord*> acknowledged_;
+  using Said = std::map<std::pair<uint64_t, Digest>, std::vector<const Node*>>;
+  Said said_, said_before_;  // Since the last loss of a database; before it.
+  std::vector<KnownRecord*> acknowledged_, across_a_loss_;
   std::set<std::tuple<std::string, uint32_t, uint64_t, std::string>> assigned_;
   std::set<std::string> stores_;        // Of any view.
   std::unordered_set<uint64_t> asked_;  // Hashes of {lease, machine, item}.
