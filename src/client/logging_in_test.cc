@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <csignal>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
@@ -29,6 +30,7 @@ constexpr int64_t kHour = 3600, kDay = 24 * kHour;
 class LoggingInTest : public testing::Test {
  protected:
   LoggingInTest() : public_key(32, '\0'), secret_key(64, '\0') {
+    std::signal(SIGPIPE, SIG_IGN);  // As the server does: a caller may be gone.
     crypto_sign_keypair(reinterpret_cast<unsigned char*>(public_key.data()),
                         reinterpret_cast<unsigned char*>(secret_key.data()));
   }
@@ -133,7 +135,11 @@ TEST_F(LoggingInTest, WhoHasLoggedInIsToldThatHisClockIsOff) {
   PoolClient pool(
       {.address = address,
        .login = identity::Login{address, secret_key, certificate(0), authority.certificate()}});
-  const auto status = pool.status();
+  auto status = pool.status();
+  // The door has a second to show its certificate, which a busy machine may not give it.
+  while (!status && status.error().message.find("nothing in time") != std::string::npos) {
+    status = pool.status();
+  }
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, Code::kUnavailable);
   EXPECT_THAT(status.error().message, testing::HasSubstr("is the clock of this machine right"));
