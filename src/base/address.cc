@@ -34,8 +34,8 @@ bool is_v6(const std::string& host) {
   const std::string plain = host.substr(0, percent), zone = host.substr(percent);
   const bool has_zone = zone.size() > 1 && is_of(zone.substr(1), kLetters);
   in6_addr address{};
-  return plain.find('\0') == std::string::npos && (zone.empty() || has_zone) &&
-         ::inet_pton(AF_INET6, plain.c_str(), &address) == 1;
+  return host.size() <= kMostHostBytes && plain.find('\0') == std::string::npos &&
+         (zone.empty() || has_zone) && ::inet_pton(AF_INET6, plain.c_str(), &address) == 1;
 }
 
 // Numbers and dots are an address; a name has letters.

@@ -93,5 +93,10 @@ TEST(Address, OnlyThisMachineIsLoopback) {
   }
 }
 
+TEST(Address, AZoneHasAnEnd) {
+  EXPECT_TRUE(parse_address("::1%" + std::string(251, 'm')));
+  EXPECT_FALSE(parse_address("::1%" + std::string(252, 'm')));
+}
+
 }  // namespace
 }  // namespace muster
