@@ -236,7 +236,7 @@ void print_cost_of_jobs(const DetectionOptions& options, const Detection& d) {
               d.server_seconds * 1e6 / static_cast<double>(std::max<uint64_t>(1, d.heartbeats)),
               static_cast<unsigned long>(d.heartbeats));
   std::printf("%d nodes, %d jobs over, %d going on: ", options.nodes, *options.jobs_over, kGoingOn);
-  std::printf("the server's start takes %.0f MiB\n", d.server_mib);
+  std::printf("the server's start takes %.1f MiB\n", d.server_mib);
 }
 
 bool print_detected(const DetectionOptions& options) {

@@ -182,16 +182,12 @@ roles::server::ServerState ServerDisk::state() const {
                                    .machines = {},
                                    .reasons = {},
                                    .tokens = {}};
-  std::vector<const pb::JobRow*> over;
   for (const auto& [id, row] : rows) {
-    wire::is_over(row.state()) ? over.push_back(&row) : state.live.push_back(row);
-  }
-  std::stable_sort(over.begin(), over.end(), [](const auto* a, const auto* b) {
-    return a->ended_at_ms() > b->ended_at_ms();
-  });
-  for (const pb::JobRow* row : over) {
-    if (state.kept.size() >= roles::server::kMostKept) break;
-    if (auto run = roles::server::kept_run(*row)) state.kept.push_back(std::move(*run));
+    if (!wire::is_over(row.state())) {
+      state.live.push_back(row);
+    } else if (const auto run = roles::server::kept_run(row)) {
+      state.kept.add(*run);
+    }
   }
   for (const auto& [id, row] : machines) state.machines.push_back(row);
   for (const auto& [id, row] : sightings) state.sightings.push_back(row);

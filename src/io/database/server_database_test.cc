@@ -234,10 +234,11 @@ TEST_P(ServerDatabaseTest, AServerBeginsWithWhatGoesOnAndWhatIsKept) {
   database = open();
   const auto state = database->take_state();
   EXPECT_EQ(names(state.live), "ab/1 ");
-  ASSERT_EQ(state.kept.size(), 2u);
-  EXPECT_EQ(state.kept[0].run.job(), "b") << "what ended last first";
-  EXPECT_EQ(state.kept[1].ended_at_ms, 60);
-  EXPECT_EQ(state.kept[1].run.run(), 2u);
+  const auto kept = state.kept.list(59);
+  ASSERT_EQ(kept.size(), 2u);
+  EXPECT_EQ(kept[0].job(), "b") << "what ended last first";
+  EXPECT_EQ(kept[1].run(), 2u);
+  EXPECT_EQ(state.kept.list(60).size(), 1u) << "the other one ended then";
   EXPECT_EQ(state.reasons.size(), 2u) << "of what goes on alone";
 }
 

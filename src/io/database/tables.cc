@@ -71,8 +71,8 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
   MUSTER_TRY_STATUS(visit<pb::JobRow>({"ended_ms > 0 AND " + kLatest, "ended_ms DESC, job", {}},
                                       [&](const pb::JobRow& row) {
                                         if (auto run = roles::server::kept_run(row))
-                                          state.kept.push_back(std::move(*run));
-                                        return state.kept.size() < roles::server::kMostKept;
+                                          state.kept.add(*run);
+                                        return !state.kept.has_overflowed();
                                       }));
   MUSTER_TRY(state.machines, read<pb::MachineRow>({"", "machine", {}}));
   MUSTER_TRY(state.sightings, read<pb::Sighting>({"", "machine", {}}));

@@ -1,61 +1,78 @@
 #include "roles/server/kept_runs.h"
 
+#include <algorithm>
+#include <set>
+
 #include "base/check.h"
 
 namespace muster::roles::server {
 namespace {
 
-// In a message, with what names it there.
-size_t bytes_of(const std::string& run) { return run.size() + 4; }
+size_t hash_of(const std::string& job) { return std::hash<std::string>{}(job); }
 
 }  // namespace
 
+pb::LiveJob KeptRuns::Packed::run() const {
+  pb::LiveJob run;
+  run.ParseFromString(bytes);
+  return run;
+}
+
+bool KeptRuns::Packed::operator<(const Packed& other) const {
+  if (ended_at_ms != other.ended_at_ms) return ended_at_ms < other.ended_at_ms;
+  return run().job() < other.run().job();
+}
+
 void KeptRuns::add(const KeptRun& over) {
-  const std::string& job = over.run.job();
-  drop(job);
-  std::string run = over.run.SerializeAsString();
-  bytes_ += bytes_of(run);
-  ended_at_ms_[job] = over.ended_at_ms;
-  runs_[{over.ended_at_ms, job}] = std::move(run);
+  drop(over.run.job());
+  Packed run{over.ended_at_ms, hash_of(over.run.job()), over.run.SerializeAsString()};
+  bytes_ += run.room();
+  const auto place = std::upper_bound(runs_.begin(), runs_.end(), run);
+  runs_.insert(place, std::move(run));
+  has_overflowed_ |= bytes_ > kMostFound;
   while (bytes_ > kMostFound) erase(runs_.begin());
 }
 
 void KeptRuns::drop(const std::string& job) {
-  const auto ended = ended_at_ms_.find(job);
-  if (ended != ended_at_ms_.end()) erase(runs_.find({ended->second, job}));
+  const size_t hash = hash_of(job);
+  const auto found = std::find_if(runs_.begin(), runs_.end(), [&](const Packed& kept) {
+    return kept.hash_of_job == hash && kept.run().job() == job;
+  });
+  if (found != runs_.end()) erase(found);
 }
 
-void KeptRuns::erase(std::map<Key, std::string>::iterator run) {
-  bytes_ -= bytes_of(run->second);
-  ended_at_ms_.erase(run->first.second);
+void KeptRuns::erase(const std::deque<Packed>::iterator& run) {
+  bytes_ -= run->room();
   runs_.erase(run);
 }
 
 std::vector<pb::LiveJob> KeptRuns::list(int64_t now_ms) const {
   std::vector<pb::LiveJob> runs;
   for (auto it = runs_.rbegin(); it != runs_.rend(); ++it) {
-    if (it->first.first + retain_ms_ <= now_ms) break;
-    runs.emplace_back().ParseFromString(it->second);
+    if (it->ended_at_ms + retain_ms_ <= now_ms) break;
+    runs.push_back(it->run());
   }
   return runs;
 }
 
 bool KeptRuns::expire(Instant now, int64_t now_ms, Effects& effects) {
   const size_t before = runs_.size();
-  while (!runs_.empty() && runs_.begin()->first.first + retain_ms_ <= now_ms) erase(runs_.begin());
+  while (!runs_.empty() && runs_.front().ended_at_ms + retain_ms_ <= now_ms) erase(runs_.begin());
   if (!runs_.empty()) {
-    effects.wake_by(now + milliseconds(runs_.begin()->first.first + retain_ms_ - now_ms));
+    effects.wake_by(now + milliseconds(runs_.front().ended_at_ms + retain_ms_ - now_ms));
   }
   return runs_.size() < before;
 }
 
 void KeptRuns::check() const {
   size_t bytes = 0;
-  for (const auto& [key, run] : runs_) {
-    MUSTER_CHECK(ended_at_ms_.at(key.second) == key.first);
-    bytes += bytes_of(run);
+  std::set<std::string> jobs;
+  for (const Packed& kept : runs_) {
+    const std::string job = kept.run().job();
+    MUSTER_CHECK(kept.hash_of_job == hash_of(job) && jobs.insert(job).second);
+    bytes += kept.room();
   }
-  MUSTER_CHECK(ended_at_ms_.size() == runs_.size());
+  MUSTER_CHECK(std::is_sorted(runs_.begin(), runs_.end()));
   MUSTER_CHECK(bytes == bytes_ && bytes <= kMostFound);
 }
 

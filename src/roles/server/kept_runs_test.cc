@@ -76,8 +76,22 @@ TEST_F(KeptRunsTest, AsManyAsAMessageHasRoomForTheLatest) {
   for (int i = 0; i < 12; ++i) {
     kept_.add(ended("j" + std::to_string(10 + i), kNowMs - 12 + i, long_name));
     kept_.check();
+    EXPECT_EQ(kept_.has_overflowed(), i >= 8);
   }
   EXPECT_EQ(names(), "j21 j20 j19 j18 j17 j16 j15 j14 ");
+}
+
+TEST_F(KeptRunsTest, WhatEndedAtOnceIsInOneOrderHoweverItCame) {
+  for (const char* job : {"b", "c", "a"}) kept_.add(ended(job, kNowMs));
+  EXPECT_EQ(names(), "c b a ");
+}
+
+TEST_F(KeptRunsTest, WhatADatabaseHadIsKeptAsLongAsTheServerSays) {
+  KeptRuns gathered;
+  gathered.add(ended("j", kNowMs - 60'000));
+  kept_ = KeptRuns(kRetain, std::move(gathered));
+  EXPECT_EQ(names(kNowMs + 39'999), "j ");
+  EXPECT_EQ(names(kNowMs + 40'000), "");
 }
 
 TEST(KeptRun, IsOneThatHasRecords) {

@@ -51,7 +51,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
       view_(std::move(state.view), options_.storage_nodes, start_.grace_until,
             {nodes_, loans_, standings_, kept_, jobs_, start_}, write_ids_),
       jobs_(write_ids_),
-      kept_(options_.retain),
+      kept_(options_.retain, std::move(state.kept)),
       lender_(start_, situation(), nodes_, loans_, jobs_),
       runs_(start_,
             {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, limits_, watchers_,
@@ -65,7 +65,6 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
   for (CountedRun& run : state.counted) limits_.restore(std::move(run));
   for (pb::TokenRow& row : state.tokens) tokens_.restore(std::move(row));
   for (pb::JobRow& row : state.live) jobs_.restore(std::move(row));
-  for (const KeptRun& run : state.kept) kept_.add(run);
   for (pb::Reason& reason : state.reasons) {
     if (jobs_.find(reason.job()) != nullptr) reasons_.restore(std::move(reason));
   }

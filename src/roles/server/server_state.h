@@ -1,11 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/time.h"
+#include "roles/server/kept_runs.h"
 #include "roles/server/limits.h"
 #include "roles/server/local_token.h"
 #include "roles/server/release_check.h"
@@ -29,23 +29,13 @@ struct ServerOptions {
   LimitOptions limits;
 };
 
-// A run that is over, whose records may be kept yet.
-struct KeptRun {
-  int64_t ended_at_ms = 0;  // Unix time.
-  pb::LiveJob run;
-};
-// None: nobody has frozen it, so that it has no records.
-[[nodiscard]] std::optional<KeptRun> kept_run(const pb::JobRow& row);
-
-constexpr size_t kMostKept = 20'000;  // More have no room in what stores are told.
-
 // What the server had written when it stopped. A new pool starts with nothing.
 struct ServerState {
   uint64_t pool_epoch = 0;  // Higher than that of every server before it.
   pb::PoolRow pool;
   pb::View view;
   std::vector<pb::JobRow> live;  // Runs that go on.
-  std::vector<KeptRun> kept;     // Of jobs whose latest run is over: kMostKept that ended last.
+  KeptRuns kept;                 // Of jobs whose latest run is over.
   std::vector<pb::MachineRow> machines;
   std::vector<pb::Sighting> sightings;
   std::vector<pb::Reason> reasons;  // Of the runs that go on, each job's in order.

@@ -223,8 +223,9 @@ TEST(ServerTest, AClockThatLeapsAheadEndsNoRetention) {
   ServerState state;
   state.view.set_number(1);
   state.view.add_members()->set_machine("a");
-  state.kept.emplace_back().ended_at_ms = 1000;
-  state.kept.back().run.set_job("j");
+  KeptRun over{1000, {}};
+  over.run.set_job("j");
+  state.kept.add(over);
   Server server({.started_at_ms = 2000, .retain = seconds(100)}, std::move(state), kStart);
   (void)server.step(kStart, ClockSet{40 * int64_t{86'400'000}});
   int kept = 0;
