@@ -14,6 +14,7 @@
 #include "io/mesh/desk_for_test.h"
 #include "io/mesh/mesh_client.h"
 #include "io/mesh/mesh_server.h"
+#include "io/mesh/node_line.h"
 #include "io/mesh/read_budget.h"
 #include "muster/v1/pool.grpc.pb.h"
 #include "wire/envelope.h"
@@ -117,6 +118,12 @@ class MeshTest : public testing::Test {
       if (envelope.has_preparing()) return envelope.preparing().what();
     }
   }
+  std::string next_problem() {
+    while (true) {
+      const auto envelope = desk_.take();
+      if (!envelope.has_heartbeat()) return envelope.store_state().problem();
+    }
+  }
 
   const int port_ = free_port();
   const std::string address_ = "127.0.0.1:" + std::to_string(port_);
@@ -130,14 +137,32 @@ TEST_F(MeshTest, AFloodNeitherClosesTheVictimsLineNorShutsOthersOut) {
   auto victim = join(), flood = join(), honest = join();
   for (int i = 0; i < 100; ++i) flood->say(bulk(victim->machine(), 1000 << 10));
   flood->say(to_server("flooded"));
-  EXPECT_EQ(desk_.take().store_state().problem(), "flooded");
+  EXPECT_EQ(next_problem(), "flooded");
   honest->say(word(to(victim->machine()), "from a peer"));
   honest->say(to_server("said"));
-  EXPECT_EQ(desk_.take().store_state().problem(), "said");
+  EXPECT_EQ(next_problem(), "said");
   mesh_.send(word(to(victim->machine()), "from the server"));
   EXPECT_EQ(next_word(*victim), "from the server");
   EXPECT_EQ(next_word(*victim), "from a peer");
   EXPECT_EQ(desk_.count<roles::NodeLeft>(), 0u);
+}
+
+TEST_F(MeshTest, WhoSpeaksOnlyToOtherNodesIsHeardByTheServer) {
+  const auto began = std::chrono::steady_clock::now();
+  auto node = join(), other = join();
+  for (int i = 0; i < 3; ++i) {
+    if (i == 1) std::this_thread::sleep_for(NodeLine::kVouchEvery);  // It is about time.
+    node->say(word(to(other->machine()), "busy"));
+    EXPECT_EQ(next_word(*other), "busy");
+  }
+  node->say(to_server("that is all"));
+  int beats = 0;
+  for (auto heard = desk_.take(); heard.has_heartbeat(); heard = desk_.take(), ++beats) {
+    EXPECT_EQ(heard.from().machine(), node->machine());
+    EXPECT_FALSE(heard.heartbeat().leaving());
+  }
+  EXPECT_GE(beats, 1);
+  EXPECT_LE(beats, (std::chrono::steady_clock::now() - began) / NodeLine::kVouchEvery);
 }
 
 TEST_F(MeshTest, ALineIsReadAsFastAsTheLoopTakes) {

@@ -2,6 +2,7 @@
 
 #include "io/machine_keys.h"
 #include "wire/bounds.h"
+#include "wire/envelope.h"
 #include "wire/keys.h"
 #include "wire/line_rules.h"
 
@@ -129,8 +130,17 @@ void NodeLine::take_envelope() {
   envelope.clear_holder();
   const wire::Verdict verdict = wire::judge(envelope, speaker_.flag);
   if (!verdict.passes) return refuse(verdict.why);
-  envelope.to().role() == pb::ROLE_SERVER ? give_to_server(std::move(envelope))
-                                          : lines_.relay(std::move(envelope));
+  if (envelope.to().role() == pb::ROLE_SERVER) return give_to_server(std::move(envelope));
+  lines_.relay(std::move(envelope));
+  if (Clock::now() - given_at_ >= kVouchEvery) vouch();
+}
+
+// Any traffic is a sign of life, and the server's role sees none of what is relayed.
+void NodeLine::vouch() {
+  pb::Envelope beat = wire::envelope_to_server();
+  beat.mutable_from()->set_machine(speaker_.machine);
+  beat.mutable_heartbeat();
+  give_to_server(std::move(beat));
 }
 
 // What a later version says more is held against nobody.
@@ -147,6 +157,7 @@ void NodeLine::refuse(const std::string& why) {
 
 void NodeLine::give_to_server(pb::Envelope envelope) {
   const size_t bytes = envelope.ByteSizeLong();
+  given_at_ = Clock::now();
   {
     std::lock_guard lock(mutex_);
     budget_.put(bytes);

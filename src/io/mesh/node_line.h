@@ -28,6 +28,8 @@ class NodeLine final : public grpc::ServerBidiReactor<pb::Envelope, pb::Envelope
                        public std::enable_shared_from_this<NodeLine> {
  public:
   static constexpr std::chrono::seconds kHelloWait{8};
+  // While a node speaks only to other nodes, the server's role gets a heartbeat for it so often.
+  static constexpr std::chrono::seconds kVouchEvery{1};
 
   // `lines` outlives every callback of the stream, and keeps it. `peer`: whose connection it is.
   NodeLine(Lines& lines, Peer peer, std::shared_ptr<HalfSaid::Connection> connection);
@@ -49,6 +51,7 @@ class NodeLine final : public grpc::ServerBidiReactor<pb::Envelope, pb::Envelope
   [[nodiscard]] bool is_ending();
   void take_hello();
   void take_envelope();
+  void vouch();
   void refuse(const std::string& why);
   void give_to_server(pb::Envelope envelope);
   void taken(size_t bytes);
@@ -62,7 +65,8 @@ class NodeLine final : public grpc::ServerBidiReactor<pb::Envelope, pb::Envelope
   const Lines::Instant begun_;
   const std::string nonce_;
   // Only callbacks of reading touch these.
-  Speaker speaker_;  // Of nobody until the Hello.
+  Speaker speaker_;                   // Of nobody until the Hello.
+  Lines::Instant given_at_ = begun_;  // When the server's role last got something of it.
   Lines::Instant refused_since_{};
   int refused_ = 0;  // Told to the server's role since then.
   pb::Envelope incoming_, outgoing_;
