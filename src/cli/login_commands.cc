@@ -1,5 +1,6 @@
 // login, logout: a person at a pool.
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <memory>
 
@@ -32,6 +33,9 @@ Status log_in(const LoginOptions& options) {
   }
   MUSTER_TRY(const auto login, client::log_in_for_good(access, false));
   MUSTER_TRY(const auto certificate, identity::read_certificate(login.certificate));
+  if (const auto warning = identity::clock_warning(certificate, std::time(nullptr))) {
+    std::fprintf(stderr, "muster: %s\n", warning->c_str());
+  }
   const pb::Holder& holder = certificate.holder;
   std::string who(wire::to_word(holder.role()));
   if (!holder.owner().empty()) who = holder.owner() + ", " + who;

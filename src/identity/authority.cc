@@ -7,13 +7,14 @@
 #include <array>
 
 #include "base/digest.h"
+#include "identity/certificate.h"
 #include "identity/openssl.h"
 #include "wire/keys.h"
 
 namespace muster::identity {
 namespace {
 
-constexpr int64_t kDay = 86'400, kYear = kDay * 365, kClockSlack = kDay * 2;
+constexpr int64_t kDay = 86'400, kYear = kDay * 365;
 constexpr int64_t kAuthorityBefore = 20 * kYear, kAuthorityLasts = 100 * kYear;
 
 // What a certificate says; `issuer` null: it is its own.

@@ -5,6 +5,7 @@
 #include <openssl/x509v3.h>
 
 #include <array>
+#include <cstdlib>
 #include <ctime>
 #include <map>
 #include <memory>
@@ -17,6 +18,7 @@ namespace muster::identity {
 namespace {
 
 constexpr std::string_view kNamePrefix = "muster:";
+constexpr int64_t kMinute = 60, kLeastOff = 5 * kMinute;
 
 int64_t seconds_of(const ASN1_TIME* time) {
   std::tm parts{};
@@ -101,6 +103,14 @@ Status check_time(const Certificate& certificate, int64_t now) {
                                        ", and the clock here says " + time_text(now));
   }
   return {};
+}
+
+std::optional<std::string> clock_warning(const Certificate& fresh, int64_t now) {
+  const int64_t there = fresh.not_before + kClockSlack, off = std::abs(now - there);
+  if (off < kLeastOff) return std::nullopt;
+  return "the clock of this machine is " + std::to_string((off + kMinute / 2) / kMinute) +
+         (now < there ? " minutes behind" : " minutes ahead of") + " the server's (" +
+         time_text(now) + " here, " + time_text(there) + " there): set the one that is wrong";
 }
 
 bool is_renewal_due(const Certificate& certificate, int64_t now) {

@@ -101,6 +101,18 @@ TEST_F(CertificateTest, HoldsForItsTimeAndSaysWhatTheClockSays) {
             "2027-02-14 08:00:00 UTC");
 }
 
+TEST_F(CertificateTest, ThatIsFreshTellsWhetherTheClocksDiffer) {
+  const Certificate fresh = *read_certificate(issue(pb::POOL_ROLE_WORKER));
+  for (const int64_t off : {-299, 0, 299}) EXPECT_FALSE(clock_warning(fresh, kNow + off)) << off;
+  for (const int64_t off : {-300, 300}) EXPECT_TRUE(clock_warning(fresh, kNow + off)) << off;
+  EXPECT_EQ(clock_warning(fresh, kNow - kHour + 1),
+            "the clock of this machine is 60 minutes behind the server's (2027-01-15 07:00:01 UTC "
+            "here, 2027-01-15 08:00:00 UTC there): set the one that is wrong");
+  EXPECT_EQ(clock_warning(fresh, kNow + kHour),
+            "the clock of this machine is 60 minutes ahead of the server's (2027-01-15 09:00:00 "
+            "UTC here, 2027-01-15 08:00:00 UTC there): set the one that is wrong");
+}
+
 TEST_F(CertificateTest, IsToBeRenewedWhenAThirdIsLeft) {
   const Certificate certificate = *read_certificate(issue(pb::POOL_ROLE_WORKER));
   const int64_t third = (kMonth + 2 * kDay) / 3;

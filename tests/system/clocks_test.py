@@ -94,11 +94,16 @@ class Clocks(ClocksTest, PagesTest):
         self.start("server", state=self.server.state).wait_for("serving on")
         website.wait_for("the pool is heard again", seconds=BY_ITSELF_S)
 
-    def test_an_hour_more_or_less_is_nothing(self):
+    def test_who_is_an_hour_off_is_told_and_comes_in(self):
         self.start_pool([], coordinator=False)
-        for number, offset in enumerate(("-1h", "+1h")):
-            self.set_clock(offset, f"other-{number}")
-            self.start_store(env=self.clock(f"other-{number}"))
+        self.assertEqual(self.start_store().count("the clock of this machine"), 0)
+        token = self.muster("token", "create", "--role", "researcher").stdout.strip()
+        for offset, words in (("-1h", "60 minutes behind the server's"), ("+1h", "60 minutes ahead of the server's")):
+            self.set_clock(offset, offset)
+            self.assertEqual(self.start_store(env=self.clock(offset)).count(words), 1)
+            login = self.muster("login", token, env={**self.clock(offset), "XDG_CONFIG_HOME": self.path("config" + offset)})
+            self.assertEqual(login.returncode, 0, login.stderr)
+            self.assertIn(words, login.stderr)
 
 
 if __name__ == "__main__":

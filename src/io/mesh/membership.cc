@@ -128,6 +128,9 @@ Status Membership::enter(const pb::JoinRequest& request, const Digest& authority
   MUSTER_TRY(auto pass,
              identity::knock_on(std::move(socket), access_.address, request, authority, patience));
   MUSTER_TRY_STATUS(write_file_atomically(file_, pass.certificate + pass.authority));
+  if (const auto fresh = identity::read_certificate(pass.certificate)) {
+    clock_warning_ = identity::clock_warning(*fresh, std::time(nullptr));
+  }
   pass_ = std::move(pass);
   return {};
 }

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/file.h"
 #include "dial/dialer.h"
@@ -37,6 +38,8 @@ class Membership {
   // What to connect with now. Blocks for 10 s at most. kPermission: trying again is of no use, and
   // says why; anything else may pass.
   Result<std::shared_ptr<grpc::ChannelCredentials>> credentials();
+  // Once after credentials() has got a new certificate, if by that the two clocks differ.
+  std::optional<std::string> take_clock_warning() { return std::exchange(clock_warning_, {}); }
   // The server's certificate does not hold by the authority that is known here: before anything
   // else credentials() asks at its door whether it is another pool's. That is kUnavailable for an
   // hour, in which the right one may be restored, then kPermission.
@@ -65,6 +68,7 @@ class Membership {
   bool loaded_ = false, tried_token_ = false, is_doubted_ = false;
   std::optional<std::chrono::steady_clock::time_point> foreign_since_;  // Another pool's is there.
   std::optional<identity::Pass> pass_;
+  std::optional<std::string> clock_warning_;
   std::atomic<bool> given_up_ = false;
 };
 
