@@ -79,10 +79,10 @@ class LocalTokens {
   }
   // The operator's in the state folder, where commands find it, and in `operator_dir`; the others
   // in `token_dir`. Unless these are empty. kDisk.
-  [[nodiscard]] Status leave(const Path& state_dir, int port, const std::string& token_dir,
-                             const std::string& operator_dir) const {
+  [[nodiscard]] Status leave(const Path& state_dir, const Address& address,
+                             const std::string& token_dir, const std::string& operator_dir) const {
     MUSTER_TRY_STATUS(leave_one(state_dir, "operator", operators_));
-    if (const Status linked = identity::link_local_token(state_dir, port); !linked) {
+    if (const Status linked = identity::link_local_token(state_dir, address); !linked) {
       spdlog::warn("{}; commands here need --token_file {}", linked.error().message,
                    (state_dir / "operator.token").string());
     }
@@ -192,7 +192,7 @@ Status serve_pool(const ServerOptions& options) {
     // the database took its time another pool's may have got the port, and left its own.
     MUSTER_TRY_STATUS(may_listen(address));
     MUSTER_TRY_STATUS(
-        tokens.leave(daemon->folder(), address.port, options.token_dir, options.operator_dir));
+        tokens.leave(daemon->folder(), address, options.token_dir, options.operator_dir));
   }
   MUSTER_TRY_STATUS(
       mesh.listen(address.host, address.port, options.insecure ? nullptr : &authority));

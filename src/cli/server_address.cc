@@ -13,6 +13,7 @@
 #include "base/network.h"
 #include "cli/flag_checks.h"
 #include "dial/proxy_rules.h"
+#include "identity/local_token.h"
 
 namespace muster::cli {
 
@@ -20,7 +21,7 @@ constexpr size_t kMostTokenFile = 4096;
 constexpr int kUsualPort = 30000;  // Of a server.
 
 void add_server_flags(CLI::App& command, ServerAddress& address) {
-  command.add_option("--ip", address.ip, "the server's address [MUSTER_SERVER, else 127.0.0.1]")
+  command.add_option("--ip", address.ip, "the server's address [MUSTER_SERVER, else this machine]")
       ->check(host_with_port());
   command.add_option("--port", address.port, "the server's port [MUSTER_SERVER, else 30000]")
       ->check(CLI::Range(1, 65535));
@@ -74,21 +75,19 @@ Result<std::optional<identity::Token>> given_token(const std::string& token_file
 
 }  // namespace
 
-Result<identity::Access> ServerAddress::access() const {
-  return access_from({"127.0.0.1", kUsualPort});
-}
+Result<identity::Access> ServerAddress::access() const { return access_from({"", kUsualPort}); }
 
 Result<identity::Access> ServerAddress::access_of_person() const {
   MUSTER_TRY(auto login, identity::read_login(identity::login_file()));
-  const Address fallback = login ? *parse_address(login->server) : Address{"127.0.0.1", kUsualPort};
+  const Address fallback = login ? *parse_address(login->server) : Address{"", kUsualPort};
   MUSTER_TRY(auto access, access_from(fallback));
   const bool is_there = login && login->server == access.address;
   if (is_there && !access.token && !access.insecure) access.login = std::move(login);
   return access;
 }
 
-Result<identity::Access> ServerAddress::access_from(Address address) const {
-  const std::string known = address.host;  // The port is that of a server there.
+Result<Address> ServerAddress::named(const Address& usual) const {
+  Address address = usual;
   bool has_port = port > 0;
   const auto take = [&](const std::string& text) -> Status {
     MUSTER_TRY(const Address given, parse_address(text));
@@ -105,13 +104,24 @@ Result<identity::Access> ServerAddress::access_from(Address address) const {
     MUSTER_TRY_STATUS(take(ip));
   }
   if (port > 0) address.port = port;
-  if (!has_port && address.host != known) address.port = kUsualPort;
+  if (!has_port && address.host != usual.host) address.port = kUsualPort;
+  return address;
+}
+
+Result<identity::Access> ServerAddress::access_from(const Address& usual) const {
+  MUSTER_TRY(Address address, named(usual));
+  const bool is_here = address.host.empty() || is_on_this_machine(address.host);
+  if (address.host.empty()) {
+    // A server without TLS leaves nothing: what is there is of another.
+    const auto left = insecure ? std::nullopt : identity::find_local_host(address.port);
+    address.host = left.value_or("127.0.0.1");
+  }
   if (insecure && !is_loopback(address.host)) {
     return fail(Code::kPermission,
                 "--insecure is for a server on this machine alone: leave it out");
   }
   identity::Access access{.address = address.text(), .insecure = insecure};
-  if (is_on_this_machine(address.host)) {
+  if (is_here) {
     access.local_port = address.port;
   } else {
     MUSTER_TRY(access.proxy, dial::ProxyRules::from_environment(proxy).for_host(address.host));

@@ -10,9 +10,10 @@
 
 namespace muster::cli {
 
-// Where the server is: --ip and --port, else what MUSTER_SERVER says, else 127.0.0.1:30000. Both
-// --ip and MUSTER_SERVER may have a port; --port counts before either's. And what lets one in: the
-// token in --token_file, else in MUSTER_TOKEN, else what a server on this machine has left.
+// Where the server is: --ip and --port, else what MUSTER_SERVER says, else at port 30000 of this
+// machine: of the address at which it has said that it listens, else of 127.0.0.1. Both --ip and
+// MUSTER_SERVER may have a port; --port counts before either's. And what lets one in: the token in
+// --token_file, else in MUSTER_TOKEN, else what a server on this machine has left.
 //
 // A person who has logged in is at the pool where he did that, if he names no other. A proxy is
 // between where --proxy or a variable says so (dial/proxy_rules.h).
@@ -27,7 +28,9 @@ struct ServerAddress {
   [[nodiscard]] Result<identity::Access> access_of_person() const;
 
  private:
-  [[nodiscard]] Result<identity::Access> access_from(Address address) const;
+  // `usual`: where it is unless flags or the variable say otherwise; without a host: none is known.
+  [[nodiscard]] Result<Address> named(const Address& usual) const;
+  [[nodiscard]] Result<identity::Access> access_from(const Address& usual) const;
 };
 void add_server_flags(CLI::App& command, ServerAddress& address);
 

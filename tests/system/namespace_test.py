@@ -24,10 +24,10 @@ class AnotherNamespace(WireTest, PoolTest):
         self.server.wait_for("serving on")
 
     def address(self, port=None):
-        return {**self.environment, "MUSTER_SERVER": f"{self.here[0]}:{port or self.port}"}
+        return {**self.environment, "MUSTER_SERVER": ""}
 
     def join_command(self, *arguments):
-        done = self.muster("token", "create", "--print_join_command", *arguments)  # Here nobody needs one.
+        done = self.muster("token", "create", "--print_join_command", "--port", str(self.port), *arguments)  # Here nobody needs one, nor an address.
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.strip()
 
@@ -38,7 +38,7 @@ class AnotherNamespace(WireTest, PoolTest):
 
     def test_what_is_printed_is_all_that_it_takes(self):
         self.start_server(self.here[0])
-        self.start("coordinator", "--ip", self.here[0]).wait_for("connected to")
+        self.start("coordinator").wait_for("connected to")
         self.lend(self.join_command("--owner", "lab"))
         login = self.run_inside(self.join_command("--role", "researcher", "--owner", "ada"))
         self.assertEqual(login.returncode, 0, login.stderr)
@@ -48,6 +48,15 @@ class AnotherNamespace(WireTest, PoolTest):
         status = json.loads(self.run_inside("muster status --json").stdout)
         self.assertEqual([machine["owner"] for machine in status["machines"] if machine["role"] != "coordinator"],
                          ["lab", "lab"])
+
+    def test_commands_on_its_machine_find_a_server_wherever_it_listens(self):
+        for host, reached in ((self.here[0], self.here[0]), ("0.0.0.0", "127.0.0.1"), ("localhost", "localhost"), (self.here[1], self.here[1])):
+            self.start_server(host)
+            self.start("worker", "--role", "compute").wait_for(f"connected to the server at {reached}:")
+            self.assertEqual(self.muster("status", "--port", str(self.port)).returncode, 0)
+            self.forget_daemons()
+        self.start("server", "--insecure").wait_for("serving on")
+        self.assertEqual(self.muster("status", "--port", str(self.port), "--insecure").returncode, 0)
 
     def test_a_server_that_moves_is_found_under_its_name(self):
         self.hosts({NAME: self.here[0]})
