@@ -204,7 +204,10 @@ class WholePool(ContainerTest):
 
     def test_sigterm_ends_each_as_the_first_process(self):
         self.gather(slaves=3)
-        for name in ("slave-3", "master", "muster_server_1", "muster_sql_1"):
+        self.compose("up", "-d", "website", "email")
+        for name in ("muster_website_1", "muster_email_1"):
+            eventually(lambda name=name: docker.state(name, ".State.Health.Status") == "healthy", f"{name} is not healthy")
+        for name in ("slave-3", "master", "muster_website_1", "muster_email_1", "muster_server_1", "muster_sql_1"):
             began = time.monotonic()
             docker.do("docker", "stop", "-t", "10", name)  # Whoever needs longer is killed, which is 137.
             say(f"{name} stops in {time.monotonic() - began:.2f} s")
