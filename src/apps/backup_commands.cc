@@ -49,10 +49,9 @@ Status back_up(const BackupOptions& options) {
                                                    expanded(options.file), io::unix_ms_now()));
   const bool is_plain = contents.key == io::BackupContents::Key::kPlain;
   say(options, "backed up to", contents,
-      is_plain ? "\nThe key of the pool's authority is in it: whoever reads the file can let "
-                 "anybody in."
-               : "\nThe key of the pool's authority is in it under the seal of --pool_key: keep "
-                 "that, too.");
+      " of " + address.text() + "\nThe key of the pool's authority is in it" +
+          (is_plain ? ": whoever reads the file can let anybody in."
+                    : " under the seal of --pool_key: keep that, too."));
   return {};
 }
 

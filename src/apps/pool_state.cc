@@ -1,16 +1,50 @@
 #include "apps/pool_state.h"
 
+#include <filesystem>
+
 namespace muster::apps {
+namespace {
+
+constexpr const char *kOwnDatabase = "server.db", *kAddressFile = "database.address";
+constexpr size_t kMostBytes = 16u << 10;
+
+Result<io::DatabaseAddress> left_address(const Path& folder) {
+  const Path file = folder / kAddressFile;
+  auto text = read_file(file, kMostBytes);
+  if (!text && text.error().code == Code::kNotFound) {
+    return io::DatabaseAddress::of_file(folder / kOwnDatabase);
+  }
+  if (!text) return fail(text.error());
+  if (text->ends_with('\n')) text->pop_back();
+  auto address = io::DatabaseAddress::parse(*text);
+  if (!address) return fail(address.error().in(file.string()));
+  return address;
+}
+
+}  // namespace
 
 Result<io::DatabaseAddress> PoolStateFlags::address(const Path& folder) const {
-  if (database.empty()) return io::DatabaseAddress::of_file(folder / "server.db");
+  if (database.empty()) return left_address(folder);
   auto address = io::DatabaseAddress::parse(database);
   if (!address) return fail(address.error().in("--database"));
   return address;
 }
 
+Status PoolStateFlags::leave_address(const Path& folder) const {
+  if (database.empty()) return {};
+  MUSTER_TRY(const auto opened, address(folder));
+  const Path file = folder / kAddressFile;
+  if (opened.is_postgres()) return write_file_atomically(file, database + "\n");
+  std::error_code error;
+  if (!std::filesystem::equivalent(opened.file(), folder / kOwnDatabase, error)) {
+    return write_file_atomically(file, std::filesystem::absolute(opened.file()).string() + "\n");
+  }
+  std::filesystem::remove(file, error);  // A copy of the folder means its own file.
+  if (error) return fail(Code::kDisk, file.string() + ": " + error.message());
+  return {};
+}
+
 Result<std::optional<identity::PoolKey>> PoolStateFlags::key() const {
-  constexpr size_t kMostBytes = 16u << 10;
   if (pool_key.empty()) return std::optional<identity::PoolKey>();
   MUSTER_TRY(const auto text, read_input(expanded(pool_key), kMostBytes));
   auto key = identity::PoolKey::parse(text);
@@ -21,7 +55,8 @@ Result<std::optional<identity::PoolKey>> PoolStateFlags::key() const {
 void add_database_flag(CLI::App& command, PoolStateFlags& flags) {
   command.add_option("--database", flags.database,
                      "where the pool's state is kept: a file, or postgresql://USER@HOST:PORT/NAME "
-                     "(its password in PGPASSWORD or ~/.pgpass) [server.db in the state folder]");
+                     "(its password in PGPASSWORD or ~/.pgpass) [the one that the last server with "
+                     "this state folder had, else server.db in that]");
 }
 
 void add_pool_key_flag(CLI::App& command, PoolStateFlags& flags) {

@@ -12,10 +12,14 @@ namespace muster::apps {
 
 // Where a pool's state is, as the server's flags say it: of the commands that open it.
 struct PoolStateFlags {
-  std::string database;  // Empty: a file in the state folder.
+  std::string database;  // Empty: as the state folder says.
   std::string pool_key;  // A file; empty: none.
 
+  // The flag's; else that of the server that had this folder last, else server.db in it.
   [[nodiscard]] Result<io::DatabaseAddress> address(const Path& folder) const;
+  // Of the server that has opened it: whoever names no database means that one from now on, and not
+  // a file in which the pool was once. In database.address, for nobody else (0600). kDisk.
+  [[nodiscard]] Status leave_address(const Path& folder) const;
   // kInvalidArgument, kNotFound, ...: it names the file.
   [[nodiscard]] Result<std::optional<identity::PoolKey>> key() const;
 };

@@ -169,6 +169,8 @@ Status serve_pool(const ServerOptions& options) {
              }));
   if (!opened) return {};
   const auto& [authority, database] = *opened;
+  MUSTER_TRY_STATUS(options.state.leave_address(daemon->folder()));
+  spdlog::info("the pool's state is in {}", address_of_database.text());
   warn_of_clock(*database);
   const io::StopSignal::Ending ending_database(signal, "its database");
   MUSTER_TRY(const auto pool, identity::fingerprint(authority.certificate()));

@@ -1,6 +1,7 @@
 """A pool in a file: taken while it runs, restored into either kind of database."""
 import json
 import os
+import shutil
 import signal
 import sys
 import time
@@ -37,6 +38,28 @@ class Backup(PostgresTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         again = self.start("server", "--pool_key", self.key, state=self.path("third"))
         again.wait_for("worker .* joined", 3)
+
+    def tokens_in_backup(self, state):
+        done = self.muster("backup", self.path("counted.backup"), "--state_dir", state, "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return json.loads(done.stdout)["rows"]["join_tokens"]
+
+    def test_who_names_no_database_means_that_of_the_last_server(self):
+        """And not the file in which the pool was before it moved."""
+        state, file = self.path("server"), self.path("pool.backup")
+        for count, database in enumerate((self.postgres.url(), self.path("other.db"), os.path.join(state, "server.db")), 1):
+            server = self.start("server", state=state)
+            server.wait_for("serving on")
+            self.assertEqual(self.muster("backup", file, "--state_dir", state).returncode, 0)
+            server.stop()
+            self.assertEqual(self.muster("restore", file, "--state_dir", state, "--database", database, "--replace").returncode, 0)
+            server = self.start("server", "--database", database, state=state)
+            server.wait_for("serving on")
+            self.assertEqual(self.muster("token", "create").returncode, 0)
+            self.assertEqual(self.tokens_in_backup(state), count)
+            server.stop()
+        shutil.move(state, self.path("moved"))
+        self.assertEqual(self.tokens_in_backup(self.path("moved")), 3)
 
     def test_an_older_one_says_when_it_is_of_and_what_is_forgotten(self):
         self.start_pool([["--role", "storage"], ["--role", "compute"], ["--role", "compute"]])
