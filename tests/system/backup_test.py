@@ -75,6 +75,18 @@ class Backup(PostgresTest):
         self.assertEqual([job["job"] for job in self.jobs()], [kept])
         self.run_job("--tasks", "tinyHellaswag", "--limit", "2", model=NEOX)
 
+    def test_it_replaces_an_earlier_one_and_nothing_else(self):
+        server = self.start("server", "--pool_key", self.key)
+        server.wait_for("serving on")
+        for precious in (self.key, os.path.join(server.state, "server.db"), server.state):
+            before = os.stat(precious).st_ino
+            self.assert_fails(self.muster("backup", precious, "--state_dir", server.state), 2, precious, "is no backup")
+            self.assertEqual(os.stat(precious).st_ino, before)
+        file = self.path("made by mktemp")
+        open(file, "w").close()
+        for _ in range(2):
+            self.assertEqual(self.muster("backup", file, "--state_dir", server.state).returncode, 0)
+
     def test_what_is_wrong_is_said(self):
         self.assert_fails(self.muster("backup", self.path("b"), "--state_dir", self.path("nothing")), 78, "no pool there")
         with open(self.path("no"), "w") as file:

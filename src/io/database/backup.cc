@@ -183,6 +183,19 @@ auto said(Connection& connection, const Work& work) -> decltype(work()) {
   }
 }
 
+// The pool's key, or its database, is one slip of a finger from the name of a backup.
+Status may_replace(const Path& file) {
+  std::error_code error;
+  const auto status = std::filesystem::status(file, error);
+  if (!std::filesystem::exists(status)) return {};
+  if (std::filesystem::is_regular_file(status)) {
+    MUSTER_TRY(const auto there, MappedFile::open(file));
+    if (there.bytes().empty() || begins_as_backup(there.bytes())) return {};
+  }
+  return fail(Code::kInvalidArgument,
+              file.string() + " is there, and is no backup: name another file, or delete it");
+}
+
 }  // namespace
 
 Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& folder,
@@ -190,6 +203,7 @@ Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& 
   if (!address.is_postgres() && !std::filesystem::exists(address.file())) {
     return fail(Code::kNotFound, address.text() + ": there is no pool there");
   }
+  MUSTER_TRY_STATUS(may_replace(file));
   const auto connection = Connection::to(address);
   MUSTER_TRY_STATUS(connection->open());
   BackupContents contents;

@@ -24,7 +24,8 @@ struct BackupContents {
 
 // As it was at one moment, whatever the server does meanwhile. `folder`: the server's, where the
 // authority's key is unless it is sealed in the database. The file is for nobody else (0600).
-// kNotFound: there is no pool. kDataLoss: the key is not in that folder. kUnavailable, kDisk.
+// kNotFound: there is no pool. kDataLoss: the key is not in that folder. kInvalidArgument: the file
+// is there, and neither empty nor an earlier backup. kUnavailable, kDisk.
 Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& folder,
                                     const Path& file, int64_t now_ms);
 

@@ -71,6 +71,8 @@ Status BackupWriter::add(const Json& line) {
   return sink_(text);
 }
 
+bool begins_as_backup(std::string_view bytes) { return bytes.starts_with(R"({"muster_backup":)"); }
+
 Result<BackupReader> BackupReader::open(std::string_view bytes, std::string name,
                                         long long newest) {
   std::string_view lines = whole_lines(bytes).value_or("");

@@ -47,6 +47,9 @@ class BackupWriter {
   uint64_t lines_ = 0;
 };
 
+// Whether a file with these bytes was begun as a backup, be it whole or not.
+bool begins_as_backup(std::string_view bytes);
+
 class BackupReader {
  public:
   // `bytes` outlive the object; `name` is theirs in errors. kDataLoss: they are no backup, or not
