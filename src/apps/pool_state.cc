@@ -8,6 +8,12 @@ namespace {
 constexpr const char *kOwnDatabase = "server.db", *kAddressFile = "database.address";
 constexpr size_t kMostBytes = 16u << 10;
 
+// The file's first line, by which a copy of the folder is told from it. The address is the second.
+std::string folder_line(const Path& folder) {
+  std::error_code error;
+  return std::filesystem::canonical(folder, error).string() + "\n";
+}
+
 Result<io::DatabaseAddress> left_address(const Path& folder) {
   const Path file = folder / kAddressFile;
   auto text = read_file(file, kMostBytes);
@@ -16,7 +22,13 @@ Result<io::DatabaseAddress> left_address(const Path& folder) {
   }
   if (!text) return fail(text.error());
   if (text->ends_with('\n')) text->pop_back();
-  auto address = io::DatabaseAddress::parse(*text);
+  const std::string own = folder_line(folder);
+  if (!text->starts_with(own)) {
+    return fail(Code::kUnsupported, folder.string() +
+                                        " was copied or moved from a server whose database is "
+                                        "elsewhere: say by --database which one is meant");
+  }
+  auto address = io::DatabaseAddress::parse(text->substr(own.size()));
   if (!address) return fail(address.error().in(file.string()));
   return address;
 }
@@ -34,10 +46,13 @@ Status PoolStateFlags::leave_address(const Path& folder) const {
   if (database.empty()) return {};
   MUSTER_TRY(const auto opened, address(folder));
   const Path file = folder / kAddressFile;
-  if (opened.is_postgres()) return write_file_atomically(file, database + "\n");
+  const auto leave = [&](const std::string& text) {
+    return write_file_atomically(file, folder_line(folder) + text + "\n");
+  };
+  if (opened.is_postgres()) return leave(database);
   std::error_code error;
   if (!std::filesystem::equivalent(opened.file(), folder / kOwnDatabase, error)) {
-    return write_file_atomically(file, std::filesystem::absolute(opened.file()).string() + "\n");
+    return leave(std::filesystem::absolute(opened.file()).string());
   }
   std::filesystem::remove(file, error);  // A copy of the folder means its own file.
   if (error) return fail(Code::kDisk, file.string() + ": " + error.message());

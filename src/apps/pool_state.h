@@ -16,6 +16,7 @@ struct PoolStateFlags {
   std::string pool_key;  // A file; empty: none.
 
   // The flag's; else that of the server that had this folder last, else server.db in it.
+  // kUnsupported: it is a copy of such a folder, which must not reach the other's database unasked.
   [[nodiscard]] Result<io::DatabaseAddress> address(const Path& folder) const;
   // Of the server that has opened it: whoever names no database means that one from now on, and not
   // a file in which the pool was once. In database.address, for nobody else (0600). kDisk.

@@ -8,6 +8,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from pool.processes import free_port  # noqa: E402
 from pool.programs import NEOX  # noqa: E402
 from pool.test_cases import PostgresTest  # noqa: E402
 
@@ -60,6 +61,16 @@ class Backup(PostgresTest):
             server.stop()
         shutil.move(state, self.path("moved"))
         self.assertEqual(self.tokens_in_backup(self.path("moved")), 3)
+
+    def test_a_copy_of_the_folder_does_not_reach_the_database_unasked(self):
+        server, file, copy = self.serve(), self.path("pool.backup"), self.path("copy")
+        self.assertEqual(self.muster("backup", file, "--state_dir", server.state).returncode, 0)
+        self.assertEqual(self.muster("token", "create").returncode, 0)
+        shutil.copytree(server.state, copy)
+        self.assert_fails(self.muster("restore", file, "--replace", "--state_dir", copy), 78, "was copied", "--database")
+        self.assertEqual(self.start("server", "--pool_key", self.key, state=copy, port=free_port()).wait(), 78)
+        self.assertEqual(self.tokens_in_backup(server.state), 1)
+        self.assertEqual(self.muster("status").returncode, 0)
 
     def test_an_older_one_says_when_it_is_of_and_what_is_forgotten(self):
         self.start_pool([["--role", "storage"], ["--role", "compute"], ["--role", "compute"]])
