@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs fuzz targets under libFuzzer, in rounds, and says what came of each: how many inputs, how far the coverage
-grew, and each finding with the command that replays it. Exits 1 when there is one. See docs/fuzzing.md.
+grew, and each finding with the command that replays it. Exits 1 when there is one. See docs/internals/fuzzing.md.
 
 After each round tests/fuzz/corpus has what the target has learnt, and how long it has gone without a finding: so hours
 add up over days and machines, and Ctrl-C costs a round at most."""

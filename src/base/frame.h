@@ -8,7 +8,7 @@
 namespace muster {
 
 // What a worker and its engine say to each other: a 4-byte big-endian length, then that many bytes
-// of CBOR. docs/engine_protocol.md lists the messages.
+// of CBOR. docs/internals/engine-protocol.md lists the messages.
 constexpr size_t kMaxFrameBytes = 16u << 20;
 
 // Blocks until a whole frame is there. Nothing when the other side has closed between two frames;

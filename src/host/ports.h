@@ -49,8 +49,9 @@ class Engine {
  public:
   virtual ~Engine() = default;
   virtual void load(pb::Role owner, const roles::LoadModel& load) = 0;  // ModelLoading, ModelLoaded
-  virtual void score(pb::Role owner, const roles::ScoreItem& score) = 0;  // Scoring, ItemScored
-  virtual void stop_scoring() = 0;
+  virtual void unload() = 0;
+  virtual void score(pb::Role owner, const roles::ScoreItems& score) = 0;  // Scoring, ItemScored
+  virtual void stop_scoring(const roles::StopScoring& stop) = 0;
 };
 
 class Hub {

@@ -21,6 +21,15 @@ class ModelSource {
   virtual ~ModelSource() = default;
   // kInterrupted soon after `fetch.stopped` has said so.
   virtual Result<Path> obtain(const pb::ModelPin& model, const Fetch& fetch) = 0;
+  // The same for the tokenizer or the adapter in the options of `model`, which is set (checked by
+  // the caller).
+  enum class Part { kTokenizer, kAdapter };
+  virtual Result<Path> obtain_part(const pb::ModelPin& /*model*/, Part /*part*/,
+                                   const Fetch& /*fetch*/) {
+    return fail(Code::kUnsupported, "this source has no separate tokenizers or adapters");
+  }
+  // The model is no longer in use: files that were shared for its job are deleted.
+  virtual void release(const pb::ModelPin& /*model*/) {}
   // Whether `place`, which obtain() gave for `model`, has it still: a folder of somebody's may be
   // written anew while it is in use. What the Hub keeps never is. Cheap unless it was.
   virtual bool still_has(const Path& /*place*/, const pb::ModelPin& /*model*/) { return true; }

@@ -29,27 +29,38 @@ using namespace wire;  // Roles speak the wire's words.
 // Look up which commit a model's name means.
 struct PinModel {
   uint64_t call = 0;
-  std::string model;
+  pb::JobRequest request;  // Its model, and the Hub repositories in its options.
 };
 // Build every request of a job, in lm-eval's order.
 struct FreezeRequests {
   RunKey run;
   pb::JobRequest request;
 };
-// Have the weights on this machine and in the engine; the one loaded before is dropped.
+// Have the weights on this machine and in the engine; the one loaded before is dropped. The events
+// that answer it name the model by load_key() (wire/model_needs.h).
 struct LoadModel {
   pb::ModelPin model;
 };
-// Score the requests of one item with the loaded model.
+// Drop the loaded model, and delete its files if they were shared for one job. Not answered.
+struct UnloadModel {};
+// The requests of one item.
 struct ScoreItem {
   using Request = std::pair<std::string, std::string>;  // {context, continuation}
   uint64_t id = 0;
   std::vector<Request> requests;
 };
-// Drop all scoring that has been asked for.
-struct StopScoring {};
-using Command = std::variant<PinModel, FreezeRequests, LoadModel, ScoreItem, StopScoring,
-                             ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
+// Score these items with the loaded model, in addition to those that were requested before. Each is
+// answered by its own ItemScored, in any order.
+struct ScoreItems {
+  std::vector<ScoreItem> items;
+};
+// Withdraw these items. An answer that is in flight may still arrive.
+struct StopScoring {
+  std::vector<uint64_t> ids;
+};
+using Command =
+    std::variant<PinModel, FreezeRequests, LoadModel, UnloadModel, ScoreItems, StopScoring,
+                 ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
 
 // ---- What can happen to a role.
 
@@ -131,6 +142,7 @@ struct Scoring {  // A ScoreItem is under way and has moved on.
 struct Scores {
   std::vector<pb::Response> responses;  // One per request.
   std::string model_digest;             // In hex: of the weights and files that they come from.
+  double tolerance = 0;                 // As in pb::Answer.
 };
 struct ItemScored {
   uint64_t id = 0;

@@ -23,8 +23,8 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 
 void NodeHub::pin(pb::Role owner, const roles::PinModel& pin) {
   pb::ModelPin model;
-  model.set_name(pin.model);
-  model.set_commit(to_hex(sha256(pin.model).view()).substr(0, 40));
+  model.set_name(pin.request.model());
+  model.set_commit(to_hex(sha256(model.name()).view()).substr(0, 40));
   model.set_dtype("float32");
   world_.in_process_after(node_, milliseconds(100), [this, owner, pin, model](Process& process) {
     process.driver().deliver(node_.local(world_.now()), owner, roles::ModelPinned{pin.call, model});

@@ -62,6 +62,8 @@ constexpr Row kRows[] = {
     {Body::kRevokeTokenReply, kServer, kClient},
     {Body::kRemoveMachine, kClient, kServer},
     {Body::kRemoveMachineReply, kServer, kClient},
+    {Body::kAskWeights, kClient, kServer},
+    {Body::kWeightsReply, kServer, kClient},
     // Server and coordinator.
     {Body::kPinModel, kServer, kCoordinator},
     {Body::kPinned, kCoordinator, kServer},

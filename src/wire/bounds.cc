@@ -30,6 +30,7 @@ constexpr size_t kModel = 300, kPath = 4096, kRecord = 64u << 10, kPrompt = 512u
 constexpr size_t kMachines = 8192, kStores = 16, kClasses = kMostClasses, kDigests = 4096;
 constexpr size_t kTasks = 256, kRuns = 16'384, kAssignments = 64, kItems = 64;
 constexpr size_t kTokens = 1000, kUses = 1000;
+constexpr size_t kSharedFiles = 256;  // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
 
 constexpr Bound name(const char* field) { return {field, kName}; }
@@ -67,6 +68,21 @@ const std::vector<Bound> kBounds = {
     {"ModelPin.path", kPath},
     name("ModelPin.commit"),
     name("ModelPin.dtype"),
+    {"ModelPin.revision", kClass},
+    {"ModelPin.typed_name", kPath},
+    text("ModelPin.native_obstacle"),
+    {"JobRequest.typed_name", kPath},
+    {"ModelPart.name", kModel},
+    {"ModelPart.path", kPath},
+    name("ModelPart.commit"),
+    {"ModelPart.revision", kClass},
+    name("ModelOptions.dtype"),
+    {"ModelOptions.subfolder", kModel},
+    {"ModelOptions.gguf_file", kModel},
+    {"SharedFile.name", kModel},
+    name("SharedFile.digest"),
+    list("SharedWeights.files", kSharedFiles),
+    names("SharedWeights.owners", kItems),
     name("Metric.name"),
     name("TaskResult.task"),
     name("TaskResult.version"),
@@ -113,6 +129,7 @@ const std::vector<Bound> kBounds = {
     name("Hello.owner"),
     name("Hello.instance"),
     name("Hardware.cpu"),
+    names("Abilities.engines", 8),
     {"Hello.storage_address", kClass},
     list("PoolState.live", kRuns),
     name("PoolState.coordinator"),
@@ -191,6 +208,9 @@ const std::vector<Bound> kBounds = {
     list("ItemsReply.tasks", kTasks),
     name("Pardon.machine"),
     name("PardonReply.machine"),
+    name("AskWeights.machine"),
+    name("AskWeights.digest"),
+    names("WeightsReply.needed", kMachines),
     name("Failure.code"),
     text("Failure.message"),
     // Server and coordinator.
@@ -206,6 +226,7 @@ const std::vector<Bound> kBounds = {
     list("Lend.loans", kMachines),
     names("Lend.quarantined", kMachines),
     names("Lend.retiring", kMachines),
+    text("Lend.nobody_can"),
     name("Loan.machine"),
     name("Loan.owner"),
     names("Lend.other_owners", kItems),

@@ -25,14 +25,14 @@ std::string read(const std::string& path) {
   return text.str();
 }
 
-// The part of docs/protocol.md between two markers is what the program prints. MUSTER_REWRITE=1
+// The part of the page between two markers is what the program prints. MUSTER_REWRITE=1
 // writes it.
 void expect_in_docs(const std::string& name, const std::string& printed) {
-  const std::string path = "docs/protocol.md";
+  const std::string path = "docs/internals/message-limits.md";
   const std::string begin = "<!-- " + name + " -->\n", end = "<!-- end of " + name + " -->";
   std::string page = read(path);
   const size_t from = page.find(begin), to = page.find(end);
-  ASSERT_NE(from, std::string::npos) << "docs/protocol.md has no part called " << name;
+  ASSERT_NE(from, std::string::npos) << path << " has no part called " << name;
   ASSERT_NE(to, std::string::npos);
   const size_t at = from + begin.size();
   if (std::getenv("MUSTER_REWRITE") != nullptr) {

@@ -1,7 +1,7 @@
 # A file a target; at its top stands what holds for whatever the parser lets in. In the preset `fuzz` they
 # are libFuzzer's, for `./dev fuzz`; else each is a test of its seeds and a
 # fixed number of mutations, chosen so that it takes some seconds (ten for the parsers of models, frames and
-# messages), and one of its corpus (docs/fuzzing.md).
+# messages), and one of its corpus (docs/internals/fuzzing.md).
 add_custom_target(fuzz)
 add_library(fuzz_changes STATIC json_changes.cc message_changes.cc)
 target_link_libraries(fuzz_changes PUBLIC muster_base)

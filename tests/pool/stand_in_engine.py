@@ -15,7 +15,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     devices   gets a line with the device that a load asks for; it is the CPU that computes
 
 StandInEngine writes such a folder for a pool in Python; src/io/engine_process_test.cc does so by itself. The frames are
-those of docs/engine_protocol.md."""
+those of docs/internals/engine-protocol.md."""
 import contextlib
 import ctypes
 import os

@@ -177,7 +177,9 @@ void Coordinator::drop_lost_jobs(Effects& effects) {
 
 void Coordinator::on_pin_model(const pb::PinModel& ask, Effects& effects) {
   pins_[next_pin_] = ask.call();
-  effects.run.push_back(PinModel{next_pin_++, ask.model()});
+  pb::JobRequest request = ask.request();
+  request.set_model(ask.model());  // A server of release 1 sends nothing else.
+  effects.run.push_back(PinModel{next_pin_++, std::move(request)});
 }
 
 void Coordinator::on_pinned(const ModelPinned& pinned, Effects& effects) {

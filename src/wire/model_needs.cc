@@ -1,0 +1,135 @@
+#include "wire/model_needs.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "base/digest.h"
+#include "base/transformers_engine.h"
+
+namespace muster::wire {
+namespace {
+
+constexpr uint64_t kNativeWorkingBytes = 300'000'000;
+constexpr uint64_t kTransformersWorkingBytes = 1'000'000'000;  // Python and PyTorch included.
+// A pin comes from a client, so its parameter count is capped before any multiplication.
+constexpr uint64_t kMaxCountedParameters = uint64_t{1} << 56;
+
+}  // namespace
+
+bool is_dtype(std::string_view dtype) {
+  return dtype == "float32" || dtype == "bfloat16" || dtype == "float16";
+}
+
+std::string resolve_dtype(std::string_view requested, uint64_t parameters,
+                          std::string_view checkpoint_dtype) {
+  if (!requested.empty()) return std::string(requested);
+  if (parameters <= kMaxFloat32Parameters) return "float32";
+  return std::string(is_dtype(checkpoint_dtype) ? checkpoint_dtype : "bfloat16");
+}
+
+bool has_options(const pb::ModelOptions& options) {
+  return !options.subfolder().empty() || !options.gguf_file().empty() || options.max_length() > 0 ||
+         options.has_add_bos_token() || options.has_tokenizer() || options.has_adapter();
+}
+
+std::string options_digest(const pb::ModelOptions& options) {
+  if (!has_options(options)) return "";
+  Hasher hasher;
+  hasher.add_field(options.subfolder());
+  hasher.add_field(options.gguf_file());
+  hasher.add_field(std::to_string(options.max_length()));
+  hasher.add_field(!options.has_add_bos_token() ? "" : options.add_bos_token() ? "true" : "false");
+  for (const pb::ModelPart* part : {&options.tokenizer(), &options.adapter()}) {
+    hasher.add_field(part->name());
+    hasher.add_field(part->path());
+    hasher.add_field(part->commit());
+  }
+  return to_hex(hasher.finish());
+}
+
+std::string load_key(const pb::ModelPin& model) {
+  std::string key = model.commit();
+  if (!model.dtype().empty() && model.dtype() != "float32") key += "-" + model.dtype();
+  if (has_options(model.options())) key += "-" + options_digest(model.options());
+  return key;
+}
+
+std::string transformers_reason(const pb::ModelPin& model) {
+  const pb::ModelOptions& options = model.options();
+  const char* option = options.has_adapter()          ? "peft"
+                       : !options.gguf_file().empty() ? "gguf_file"
+                       : options.has_tokenizer()      ? "tokenizer"
+                       : !options.subfolder().empty() ? "subfolder"
+                       : options.max_length() > 0     ? "max_length"
+                       : options.has_add_bos_token()  ? "add_bos_token"
+                                                      : nullptr;
+  if (option != nullptr) return std::string("the job uses ") + option + "=";
+  if (!model.native_obstacle().empty()) return model.native_obstacle();
+  return model.has_pickle() ? "the weights are in pickle format" : "";
+}
+
+bool needs_release_2(const pb::ModelPin& model) {
+  const bool is_one_word = model.path().empty() && model.name().find('/') == std::string::npos;
+  const bool is_16_bit = !model.dtype().empty() && model.dtype() != "float32";
+  return is_16_bit || is_one_word || model.parameters() > kMaxFloat32Parameters ||
+         model.has_shared() || !transformers_reason(model).empty();
+}
+
+bool needs_release_2(const pb::JobRequest& request) {
+  const std::string& dtype = request.options().dtype();
+  if (has_options(request.options()) || (!dtype.empty() && dtype != "float32")) return true;
+  if (request.has_directory_pin()) return needs_release_2(request.directory_pin());
+  const std::string name = request.model().substr(0, request.model().find('@'));
+  return name.find('/') == std::string::npos;
+}
+
+uint64_t memory_needed(const pb::ModelPin& model, std::string_view engine) {
+  const uint64_t parameters = std::min(model.parameters(), kMaxCountedParameters);
+  if (engine == kNativeEngine) return 4 * parameters + kNativeWorkingBytes;
+  const uint64_t weights = (model.dtype() == "float32" ? 4 : 2) * parameters;
+  return weights + weights / 10 + kTransformersWorkingBytes;
+}
+
+bool has_engine(const pb::Abilities& abilities, std::string_view engine) {
+  const auto& engines = abilities.engines();
+  return std::find(engines.begin(), engines.end(), engine) != engines.end();
+}
+
+uint64_t memory_available(const pb::Abilities& abilities, std::string_view engine) {
+  const bool on_gpu = engine == kTransformersEngine && abilities.gpu_memory_bytes() > 0;
+  return on_gpu ? abilities.gpu_memory_bytes() : abilities.memory_bytes();
+}
+
+Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model, std::string_view engine) {
+  if (!has_engine(abilities, engine)) {
+    return fail(Code::kUnsupported, "lacks the " + std::string(engine) + " engine");
+  }
+  if (engine == kNativeEngine) {
+    if (const std::string why = transformers_reason(model); !why.empty()) {
+      return fail(Code::kUnsupported, "needs the transformers engine, because " + why + "; " +
+                                          kInstallTransformersEngine);
+    }
+  }
+  if (model.has_pickle() && abilities.safetensors_only()) {
+    return fail(Code::kUnsupported, "refuses weights in pickle format (--safetensors_only)");
+  }
+  const uint64_t needed = memory_needed(model, engine), has = memory_available(abilities, engine);
+  if (has == 0 || needed <= has) return {};  // 0: the worker could not tell.
+  const bool on_gpu = engine == kTransformersEngine && abilities.gpu_memory_bytes() > 0;
+  return fail(Code::kUnsupported, "needs " + gigabytes(needed) + " of " + (on_gpu ? "GPU " : "") +
+                                      "memory and has " + gigabytes(has));
+}
+
+Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model) {
+  Status native = can_run(abilities, model, kNativeEngine);
+  if (native || !has_engine(abilities, kTransformersEngine)) return native;
+  return can_run(abilities, model, kTransformersEngine);
+}
+
+std::string gigabytes(uint64_t bytes) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.1f GB", static_cast<double>(bytes) / 1e9);
+  return text;
+}
+
+}  // namespace muster::wire
