@@ -39,13 +39,19 @@ Result<std::optional<Json>> read_frame(int fd) {
   return std::optional<Json>(std::move(message));
 }
 
-Status write_frame(int fd, const Json& message) {
+std::string encode_frame(const Json& message) {
   const std::string body = to_cbor(message);
-  if (body.size() > kMaxFrameBytes) return fail(Code::kDataLoss, "a frame is larger than 16 MiB");
   const size_t size = body.size();
   std::string bytes = {static_cast<char>(size >> 24), static_cast<char>(size >> 16),
                        static_cast<char>(size >> 8), static_cast<char>(size)};
-  bytes += body;
+  return bytes + body;
+}
+
+Status write_frame(int fd, const Json& message) {
+  const std::string bytes = encode_frame(message);
+  if (bytes.size() > 4 + kMaxFrameBytes) {
+    return fail(Code::kDataLoss, "a frame is larger than 16 MiB");
+  }
   for (size_t sent = 0; sent < bytes.size();) {
     const ssize_t n = ::send(fd, bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;

@@ -12,7 +12,10 @@ namespace muster::client {
 
 // What a researcher asks for, in words.
 struct RunOptions {
-  std::string model;  // A directory, or ORG/NAME[@revision].
+  std::string model;     // A directory, or a Hub name with an optional @revision.
+  std::string revision;  // From revision=. Ignored for a directory, as in lm-eval.
+  // From --model_args. The tokenizer and the adapter have only `name`: the text that was typed.
+  pb::ModelOptions model_options;
   std::vector<std::string> tasks;
   std::optional<double> limit;
   std::optional<int64_t> num_fewshot;

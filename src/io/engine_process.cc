@@ -1,60 +1,45 @@
 #include "io/engine_process.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
-#include <spawn.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <sys/eventfd.h>
 
 #include <algorithm>
-#include <cstring>
 
-#include "base/frame.h"
 #include "base/guarded.h"
-#include "base/overloaded.h"
 #include "base/printable.h"
-#include "eval/text.h"
+#include "base/transformers_engine.h"
 #include "wire/failure.h"
-
-extern char** environ;
+#include "wire/model_needs.h"
 
 namespace muster::io {
 namespace {
 
-constexpr int kChildSocket = 3;
-constexpr int kSayEveryMs = 1000;
+constexpr std::chrono::seconds kProgressInterval{1};
 
-Result<roles::Scores> read_scores(const Json& answer, size_t expected) {
-  roles::Scores scores;
-  MUSTER_TRY(scores.model_digest, get_string(answer, "model_digest"));
-  for (const Json& row : get_or_null(answer, "results")) {
-    const bool right = row.is_array() && row.size() == 4 && row[0].is_number() &&
-                       row[1].is_boolean() && row[2].is_number_unsigned() && row[3].is_number();
-    if (!right) return fail(Code::kFailed, "the engine gave scores that cannot be read");
-    pb::Response& response = scores.responses.emplace_back();
-    response.set_loglikelihood(row[0].get<double>());
-    response.set_is_greedy(row[1].get<bool>());
-    response.set_tokens(row[2].get<uint32_t>());
-    response.set_margin(row[3].get<double>());
+// The engines that may run the model, in the order in which they are tried.
+std::vector<std::string> able_engines(const pb::Abilities& abilities, const pb::ModelPin& pin) {
+  const bool transformers = wire::can_run(abilities, pin, wire::kTransformersEngine).has_value();
+  const bool on_gpu = transformers && abilities.gpu_memory_bytes() > 0;
+  std::vector<std::string> engines;
+  if (!on_gpu && wire::can_run(abilities, pin, wire::kNativeEngine)) {
+    engines.emplace_back(wire::kNativeEngine);
   }
-  if (scores.responses.size() != expected)
-    return fail(Code::kFailed, "the engine gave too few scores");
-  return scores;
+  if (transformers) engines.emplace_back(wire::kTransformersEngine);
+  return engines;
 }
 
-// It becomes the run's reason, which everybody may read, and names files of the model: not where
-// that lies.
-Error without_folder(Error error, const Path& model) {
-  if (model.empty()) return error;
-  return {error.code, eval::replace_all(error.message, model.string(), model.filename().string())};
+void clear_event(int event_fd) {
+  eventfd_t count = 0;
+  (void)::eventfd_read(event_fd, &count);
 }
 
 }  // namespace
 
 EngineProcess::EngineProcess(Options options, ModelSource& models, host::Inbox& inbox)
-    : options_(std::move(options)), models_(models), inbox_(inbox) {
+    : options_(std::move(options)),
+      models_(models),
+      inbox_(inbox),
+      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   thread_ = std::thread([this] { run(); });
 }
 
@@ -62,289 +47,306 @@ EngineProcess::~EngineProcess() {
   {
     std::lock_guard lock(mutex_);
     stopped_ = true;
-    if (child_ > 0) ::kill(child_, SIGKILL);
+    if (child_) child_->kill();
   }
-  wake_.notify_one();
+  wake();
   thread_.join();
-  end_child();
 }
 
-bool EngineProcess::is_load(const Work& work) {
-  return std::holds_alternative<roles::LoadModel>(work.what);
-}
+void EngineProcess::wake() const { (void)::eventfd_write(wake_.fd, 1); }
 
-// Another model that is fetched or loaded is of no use any more.
+// ---- Requests, from the worker's thread.
+
 void EngineProcess::load(pb::Role owner, const roles::LoadModel& load) {
-  {
-    std::lock_guard lock(mutex_);
-    std::erase_if(work_, is_load);  // They would end without an answer.
-    work_.push_back({owner, load});
-    if (doing_ == Doing::kLoading) kill_child();
-  }
-  wake_.notify_one();
+  std::lock_guard lock(mutex_);
+  owner_ = owner;
+  next_model_ = load.model;
+  items_.clear();
+  wake();
 }
 
-void EngineProcess::score(pb::Role owner, const roles::ScoreItem& item) {
-  {
-    std::lock_guard lock(mutex_);
-    if (work_.size() < kMostWaiting) {
-      work_.push_back({owner, item});
-      return wake_.notify_one();
+void EngineProcess::unload() {
+  std::lock_guard lock(mutex_);
+  next_model_.reset();
+  must_unload_ = true;
+  items_.clear();
+  wake();
+}
+
+void EngineProcess::score(pb::Role owner, const roles::ScoreItems& score) {
+  std::lock_guard lock(mutex_);
+  if (items_.empty()) progress_at_ = Clock::now();
+  for (const roles::ScoreItem& item : score.items) {
+    if (items_.size() < kMostWaiting) {
+      items_.emplace(item.id, Item{item});
+    } else {
+      inbox_.post(owner, roles::ItemScored{item.id, fail(Code::kTryLater,
+                                                         "too many items wait for the engine")});
     }
   }
-  inbox_.post(owner, roles::ItemScored{
-                         item.id, fail(Code::kTryLater, "too many items wait for the engine")});
+  wake();
 }
 
-// What is being scored is of no use any more: the child is killed, and a new one loads the model
-// again from pages that are still in memory. One that loads is let be: the next item needs it.
-void EngineProcess::stop_scoring() {
+void EngineProcess::stop_scoring(const roles::StopScoring& stop) {
   std::lock_guard lock(mutex_);
-  std::erase_if(work_, [](const Work& work) { return !is_load(work); });
-  if (!item_) return;
-  item_.reset();
-  dropped_ = true;
-  if (doing_ == Doing::kScoring) kill_child();
-}
-
-// It may have answered just before: whoever needs the child next looks whether it was killed.
-void EngineProcess::kill_child() {
-  if (child_ <= 0) return;
-  killed_ = true;
-  ::kill(child_, SIGKILL);
-}
-
-void EngineProcess::end_if_killed() {
-  {
-    std::lock_guard lock(mutex_);
-    if (!killed_) return;
+  for (const uint64_t id : stop.ids) {
+    const auto item = items_.extract(id);
+    if (item.empty() || !item.mapped().is_sent) continue;
+    withdrawn_.push_back(id);
+    is_hung_ |= Clock::now() - progress_at_ >= options_.hung_after;
   }
-  end_child();
+  wake();
 }
+
+// ---- The thread.
 
 void EngineProcess::run() {
-  while (const auto work = next()) {
-    std::visit(overloaded{[&](const roles::LoadModel& load) { do_load(work->owner, load); },
-                          [&](const roles::ScoreItem& item) { do_score(work->owner, item); }},
-               work->what);
-  }
-}
-
-// Waits for work; nothing when there will be none.
-std::optional<EngineProcess::Work> EngineProcess::next() {
-  std::unique_lock lock(mutex_);
-  doing_ = Doing::kNothing;
-  item_.reset();
-  wake_.wait(lock, [this] { return stopped_ || !work_.empty(); });
-  if (stopped_) return {};
-  Work work = std::move(work_.front());
-  work_.pop_front();
-  if (const auto* item = std::get_if<roles::ScoreItem>(&work.what)) item_ = {work.owner, item->id};
-  dropped_ = false;
-  return work;
-}
-
-// False: what is in hand is of no use any more.
-bool EngineProcess::begin(Doing doing) {
-  std::lock_guard lock(mutex_);
-  if (dropped_ || stopped_ || (doing != Doing::kScoring && other_model_waits())) return false;
-  doing_ = doing;
-  return true;
-}
-
-bool EngineProcess::other_model_waits() const {
-  return std::any_of(work_.begin(), work_.end(), is_load);
-}
-
-void EngineProcess::do_load(pb::Role owner, const roles::LoadModel& load) {
-  const std::string& commit = load.model.commit();
-  note_.clear();
-  auto say = [&](const std::string& what) {
-    inbox_.post(owner, roles::ModelLoading{commit, printable(what)});
-  };
-  auto loaded = guarded([&]() -> Result<std::string> {
-    if (!begin(Doing::kFetching)) return fail(Code::kInterrupted, "another model is wanted");
-    const auto stopped = [this] {
+  while (true) {
+    clear_event(wake_.fd);
+    {
       std::lock_guard lock(mutex_);
-      return stopped_ || other_model_waits();
-    };
-    MUSTER_TRY(auto path, models_.obtain(load.model, {say, stopped}));
-    pin_ = load.model;
-    model_ = std::move(path);
-    device_ = options_.device;
-    loaded_ = false;
-    say("loading into memory");
-    if (!begin(Doing::kLoading)) return fail(Code::kInterrupted, "another model is wanted");
-    return load_into_engine();
-  });
-  std::lock_guard lock(mutex_);
-  doing_ = Doing::kNothing;
-  if (!loaded && (stopped_ || other_model_waits())) return;
-  inbox_.post(owner, roles::ModelLoaded{commit, wire::in_words(std::move(loaded)), note_});
+      if (stopped_) break;
+    }
+    if (take_model_change()) continue;
+    const Status served = guarded([this]() -> Status {
+      serve();
+      return {};
+    });
+    if (served) continue;
+    end_child();
+    fail_oldest(served.error());
+  }
+  release_model();
 }
 
-// The child uses files where they are mapped, and a new one loads what is there by then: of a
-// folder that was written anew since it was pinned either would be another model.
+// Carries out a requested load or unload. Returns whether there was one.
+bool EngineProcess::take_model_change() {
+  std::unique_lock lock(mutex_);
+  const bool unload = std::exchange(must_unload_, false);
+  const auto next = std::exchange(next_model_, std::nullopt);
+  lock.unlock();
+  // Another attempt at the same model keeps what has been downloaded.
+  const bool is_retry = next && model_ && wire::load_key(*next) == wire::load_key(model_->pin);
+  if (unload || (next && !is_retry)) release_model();
+  if (next) do_load(*next);
+  return unload || next;
+}
+
+// Whether the load in progress is no longer wanted.
+bool EngineProcess::is_cancelled() {
+  std::lock_guard lock(mutex_);
+  return stopped_ || must_unload_ || next_model_;
+}
+
+// ---- Loading.
+
+void EngineProcess::release_model() {
+  end_child();
+  reload_now_ = false;
+  if (model_) models_.release(model_->pin);
+  model_.reset();
+}
+
+// Each model gets a new process, which is the only sure way to free a GPU's memory.
+void EngineProcess::do_load(const pb::ModelPin& pin) {
+  end_child();
+  reload_now_ = false;
+  const std::string key = wire::load_key(pin);
+  model_ = Model{.pin = pin};
+  const Status loaded = guarded([&]() -> Status {
+    if (const Status able = wire::can_run(options_.abilities, pin); !able) {
+      return fail(Code::kFailed, "this machine " + able.error().message);
+    }
+    MUSTER_TRY_STATUS(obtain_files(key));
+    inbox_.post(owner_, roles::ModelLoading{key, "loading into memory"});
+    return load_with_first_able_engine();
+  });
+  if (is_cancelled()) return;
+  Result<std::string> outcome = model_->numeric_class;
+  if (!loaded) outcome = fail(loaded.error());
+  inbox_.post(owner_, roles::ModelLoaded{key, wire::in_words(std::move(outcome)), model_->note});
+}
+
+Status EngineProcess::obtain_files(const std::string& key) {
+  const Fetch fetch{[&](const std::string& what) {
+                      inbox_.post(owner_, roles::ModelLoading{key, printable(what)});
+                    },
+                    [this] { return is_cancelled(); }};
+  const pb::ModelPin& pin = model_->pin;
+  ModelFolders& folders = model_->folders;
+  MUSTER_TRY(folders.model, models_.obtain(pin, fetch));
+  if (pin.options().has_tokenizer()) {
+    MUSTER_TRY(folders.tokenizer, models_.obtain_part(pin, ModelSource::Part::kTokenizer, fetch));
+  }
+  if (pin.options().has_adapter()) {
+    MUSTER_TRY(folders.adapter, models_.obtain_part(pin, ModelSource::Part::kAdapter, fetch));
+  }
+  return {};
+}
+
+Status EngineProcess::load_with_first_able_engine() {
+  Status loaded;
+  for (const std::string& engine : able_engines(options_.abilities, model_->pin)) {
+    model_->engine = engine;
+    model_->device = options_.device;
+    loaded = load_into_child();
+    if (loaded) return {};
+    const Code code = loaded.error().code;
+    if (code != Code::kUnsupported && code != Code::kNotFound) return loaded;
+  }
+  const bool may_help = loaded.error().code == Code::kUnsupported &&
+                        !wire::has_engine(options_.abilities, wire::kTransformersEngine);
+  if (!may_help) return loaded;
+  return fail(Code::kUnsupported, loaded.error().message +
+                                      "; the transformers engine may run this model: " +
+                                      kInstallTransformersEngine);
+}
+
+// The child maps the files, and a new child reads whatever is there by then. If the folder was
+// rewritten after it was pinned, either would score a different model.
 Status EngineProcess::check_files() {
-  if (models_.still_has(model_, pin_)) return {};
+  if (models_.still_has(model_->folders.model, model_->pin)) return {};
   return fail(Code::kFailed,
               "the model's files have changed since the run began; run it again for the new ones");
 }
 
-Result<std::string> EngineProcess::load_into_engine() {
-  end_if_killed();
+// Starts a child and waits until it has the model. After a failure there is no child.
+Status EngineProcess::load_into_child() {
   MUSTER_TRY_STATUS(check_files());
-  if (socket_ < 0) MUSTER_TRY_STATUS(start_child());
-  const Json message{{"type", "load"},
-                     {"id", next_id_++},
-                     {"model", model_.string()},
-                     {"device", device_},
-                     {"threads", options_.threads}};
-  const auto answer = ask(message, std::chrono::steady_clock::now() + kLongestLoad);
-  if (!answer) {
-    end_child();  // What has gone wrong with a GPU stays so for the life of a process.
-    return fail(without_folder(answer.error(), model_));
-  }
-  loaded_ = true;
-  device_ = get_string(*answer, "device").value_or(device_);
-  note_ = printable(get_string(*answer, "note").value_or(""));
-  return get_string(*answer, "numeric_class");
-}
+  MUSTER_TRY(auto child, EngineChild::start(options_.program, model_->engine));
+  Json message = load_message(model_->pin, model_->folders);
+  message["device"] = model_->device;
+  message["threads"] = options_.threads;
+  if (options_.abilities.safetensors_only()) message["safetensors_only"] = true;
+  child->send(message);
 
-void EngineProcess::do_score(pb::Role owner, const roles::ScoreItem& item) {
-  auto scores = wire::in_words(guarded([&] { return score_once(item); }));
-  {
-    std::lock_guard lock(mutex_);
-    if (stopped_) return;
-    if (!dropped_) inbox_.post(owner, roles::ItemScored{item.id, std::move(scores)});
-  }
-  load_again();
-}
-
-Result<roles::Scores> EngineProcess::score_once(const roles::ScoreItem& item) {
-  end_if_killed();
-  if (!loaded_) {  // It could not be loaded again.
-    if (!begin(Doing::kLoading)) return fail(Code::kInterrupted, "the item was withdrawn");
-    if (auto loaded = load_into_engine(); !loaded) {
-      return fail(Code::kFailed, loaded.error().message);
+  const auto started = Clock::now();
+  auto reported = started;
+  std::optional<Json> reply;
+  while (!reply || get_string(*reply, "type") == "progress") {
+    clear_event(wake_.fd);
+    if (is_cancelled()) return fail(Code::kInterrupted, "another model is wanted");
+    const auto now = Clock::now();
+    if (now - started > kLongestLoad) {
+      return fail(Code::kFailed, "the engine did not load the model within 30 minutes");
     }
-  }
-  Json requests = Json::array();
-  for (const auto& [context, continuation] : item.requests) {
-    requests.push_back(Json::array({context, continuation}));
-  }
-  const Json message{{"type", "score"}, {"id", next_id_++}, {"requests", std::move(requests)}};
-  if (!begin(Doing::kScoring)) return fail(Code::kInterrupted, "the item was withdrawn");
-  MUSTER_TRY(const Json answer, ask(message));
-  if (auto unchanged = check_files(); !unchanged) {
-    end_child();
-    return fail(unchanged.error());
-  }
-  return read_scores(answer, item.requests.size());
-}
-
-// After a child that died while it scored. Another model that is wanted already is not kept
-// waiting.
-void EngineProcess::load_again() {
-  {
-    std::lock_guard lock(mutex_);
-    if (loaded_ || doing_ != Doing::kScoring || other_model_waits()) return;
-    item_.reset();
-    dropped_ = false;
-    doing_ = Doing::kLoading;
-  }
-  (void)guarded([this] { return load_into_engine(); });  // The next item tries again, and tells.
-}
-
-// Whoever waits for the child hears that it is at it: for the item in hand, or the next one.
-void EngineProcess::say_scoring() {
-  std::optional<std::pair<pb::Role, uint64_t>> waits;
-  {
-    std::lock_guard lock(mutex_);
-    waits = item_;
-    for (const Work& work : work_) {
-      const auto* item = std::get_if<roles::ScoreItem>(&work.what);
-      if (!waits && item != nullptr) waits = {work.owner, item->id};
+    if (now - reported >= kProgressInterval) {
+      reported = now;
+      report_progress(0);
+      // The coordinator gives up on a machine whose status does not change for two minutes.
+      const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(now - started).count();
+      const std::string what = "loading into memory (" + std::to_string(minutes) + " min)";
+      if (minutes > 0) inbox_.post(owner_, roles::ModelLoading{wire::load_key(model_->pin), what});
     }
+    MUSTER_TRY(reply, child->receive(kProgressInterval, wake_.fd));
   }
-  if (waits) inbox_.post(waits->first, roles::Scoring{waits->second});
-}
-
-// Sends one message and waits for what ends it; progress on the way is passed on. With `until` the
-// child is silent meanwhile, and is ended when it takes longer.
-Result<Json> EngineProcess::ask(const Json& message, std::optional<Time> until) {
-  if (!write_frame(socket_, message)) return fail(child_error());
-  while (true) {
-    pollfd line{socket_, POLLIN, 0};
-    if (until && ::poll(&line, 1, kSayEveryMs) == 0) {
-      if (std::chrono::steady_clock::now() > *until) {
-        end_child();
-        return fail(Code::kFailed, "the engine did not load the model within 30 minutes");
-      }
-      say_scoring();
-      continue;
-    }
-    auto answer = read_frame(socket_);
-    if (!answer || !*answer) return fail(child_error());
-    const std::string type = get_string(**answer, "type").value_or("");
-    if (type == "progress") {
-      say_scoring();
-    } else if (type == "failed") {
-      return fail(wire::to_code(get_string(**answer, "code").value_or("")),
-                  get_string(**answer, "message").value_or("the engine failed"));
-    } else {
-      return std::move(**answer);
-    }
-  }
-}
-
-Status EngineProcess::start_child() {
-  int ends[2];
-  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    return fail(Code::kFailed, std::string("socketpair: ") + std::strerror(errno));
-  }
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, ends[1], kChildSocket);
-  // A group of its own: Ctrl-C in a terminal is for the worker, which ends its engine itself.
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  std::string program = options_.program.string(), serve = "serve", flag = "--fd", fd = "3";
-  char* arguments[] = {program.data(), serve.data(), flag.data(), fd.data(), nullptr};
-  pid_t child = -1;
-  const int error =
-      ::posix_spawn(&child, program.c_str(), &actions, &attributes, arguments, environ);
-  posix_spawn_file_actions_destroy(&actions);
-  posix_spawnattr_destroy(&attributes);
-  ::close(ends[1]);
-  if (error != 0) {
-    ::close(ends[0]);
-    return fail(Code::kFailed, program + ": " + std::strerror(error));
-  }
+  if (get_string(*reply, "type") != "ready") return fail(read_failure(*reply, model_->folders));
+  MUSTER_TRY(model_->numeric_class, get_string(*reply, "numeric_class"));
+  model_->device = get_string(*reply, "device").value_or(model_->device);
+  model_->note = printable(get_string(*reply, "note").value_or(""));
+  const Json& tolerance = get_or_null(*reply, "tolerance");
+  model_->tolerance = tolerance.is_number() ? tolerance.get<double>() : 0;
   std::lock_guard lock(mutex_);
-  socket_ = ends[0];
-  child_ = child;
-  if (stopped_ || other_model_waits()) ::kill(child_, SIGKILL);
+  child_ = std::move(child);
+  progress_at_ = Clock::now();
   return {};
 }
 
-void EngineProcess::end_child() {
-  std::lock_guard lock(mutex_);
-  if (socket_ >= 0) ::close(socket_);
-  if (child_ > 0) {
-    ::kill(child_, SIGKILL);
-    ::waitpid(child_, nullptr, 0);
+// ---- Scoring.
+
+// One round: restores the child if needed, sends what is new and handles at most one message.
+void EngineProcess::serve() {
+  std::unique_lock lock(mutex_);
+  const bool is_hung = is_hung_, has_items = !items_.empty();
+  lock.unlock();
+  if (is_hung) {
+    end_child();
+    reload_now_ = true;
   }
-  socket_ = child_ = -1;
-  killed_ = false;
-  loaded_ = false;
+  if (!child_ && (std::exchange(reload_now_, false) || has_items)) {
+    const bool was_loaded = model_ && !model_->numeric_class.empty();
+    const Status loaded = was_loaded ? load_into_child() : fail(Code::kFailed, "no model is loaded");
+    if (!loaded && has_items) fail_oldest({Code::kFailed, loaded.error().message});
+    return;
+  }
+  if (!child_) {
+    pollfd wake{wake_.fd, POLLIN, 0};
+    (void)::poll(&wake, 1, -1);
+    return;
+  }
+  send_changes();
+  const auto message = child_->receive(std::chrono::hours(1), wake_.fd);
+  if (message && *message) on_message(**message);
+  if (message) return;
+  lock.lock();
+  reload_now_ = !items_.empty();  // A child that dies while idle is replaced when it is needed.
+  lock.unlock();
+  end_child();
+  if (reload_now_) fail_oldest(message.error());
 }
 
-// The child is gone, or broke the rules of the line; either way it is ended.
-Error EngineProcess::child_error() {
-  end_child();
-  return {Code::kFailed, "the engine crashed or was killed (out of memory?)"};
+void EngineProcess::send_changes() {
+  std::lock_guard lock(mutex_);
+  if (next_model_ || must_unload_) return;  // Pending items are for another model.
+  if (!withdrawn_.empty()) {
+    child_->send({{"type", "withdraw"}, {"ids", std::exchange(withdrawn_, {})}});
+  }
+  Json items = Json::array();
+  for (auto& [id, pending] : items_) {
+    if (!std::exchange(pending.is_sent, true)) items.push_back(item_message(pending.item));
+  }
+  if (!items.empty()) child_->send({{"type", "score"}, {"items", std::move(items)}});
+}
+
+void EngineProcess::on_message(const Json& message) {
+  const std::string type = get_string(message, "type").value_or("");
+  const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
+  std::unique_lock lock(mutex_);
+  const auto found = items_.find(id);
+  const bool is_pending = found != items_.end() && found->second.is_sent;
+  const size_t requests = is_pending ? found->second.item.requests.size() : 0;
+  if (is_pending) progress_at_ = Clock::now();
+  lock.unlock();
+  if (type == "progress") return report_progress(id);
+  if (!is_pending) return;
+  if (type == "failed") return answer(id, fail(read_failure(message, model_->folders)));
+  if (const Status unchanged = check_files(); !unchanged) {
+    end_child();
+    return answer(id, fail(unchanged.error()));
+  }
+  auto scores = read_scores(message, requests);
+  if (scores) scores->tolerance = model_->tolerance;
+  answer(id, std::move(scores));
+}
+
+void EngineProcess::answer(uint64_t id, Result<roles::Scores> scores) {
+  std::lock_guard lock(mutex_);
+  if (items_.erase(id) == 0 || stopped_) return;
+  inbox_.post(owner_, roles::ItemScored{id, wire::in_words(std::move(scores))});
+}
+
+void EngineProcess::fail_oldest(const Error& error) {
+  std::unique_lock lock(mutex_);
+  if (items_.empty() || next_model_ || must_unload_) return;
+  const uint64_t id = items_.begin()->first;
+  lock.unlock();
+  answer(id, fail(error));
+}
+
+// Progress on an item that is not pending counts for the oldest one, which is waiting for it.
+void EngineProcess::report_progress(uint64_t id) {
+  std::lock_guard lock(mutex_);
+  if (items_.empty()) return;
+  inbox_.post(owner_, roles::Scoring{items_.contains(id) ? id : items_.begin()->first});
+}
+
+void EngineProcess::end_child() {
+  std::unique_lock lock(mutex_);
+  const std::unique_ptr<EngineChild> child = std::move(child_);
+  for (auto& [id, pending] : items_) pending.is_sent = false;
+  withdrawn_.clear();
+  is_hung_ = false;
+  lock.unlock();  // Waiting for a large process to exit takes a moment.
 }
 
 }  // namespace muster::io

@@ -1,97 +1,113 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
-#include <condition_variable>
-#include <deque>
+#include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "base/file.h"
 #include "base/json.h"
 #include "host/ports.h"
+#include "io/engine_child.h"
+#include "io/engine_messages.h"
 #include "io/model_source.h"
 
 namespace muster::io {
 
-// muster-engine as a child process: started when first needed, killed when what it scores is
-// withdrawn. One thread talks to it; answers go to the inbox. What is thrown there becomes the
-// answer's error.
+// The worker's engine: obtains a model's files, runs muster-engine as a child process and passes
+// items and answers between the two. One thread does all of this; answers go to the inbox, and an
+// exception becomes the answer's error.
 //
-// A child that died while it scored, killed or not, is followed at once by another that loads the
-// model again, before anybody asks for the next item: a load may take longer than a lease. Whoever
-// waits for it hears Scoring every second, so the lease lives on; a child that loads is not killed
-// when its item is withdrawn. A load ends after kLongestLoad, or, without an answer, when another
-// one is asked for: so one load waits at most. kMostWaiting items may wait; one on top is answered
-// by kTryLater.
+// Engine choice: the transformers engine on a GPU; otherwise the native engine if it can read the
+// model; otherwise the transformers engine. Only the engines in Options::abilities are used.
+//
+// A child that dies fails the oldest item that it had. A new child loads the model at once and gets
+// the other items. That load may outlast a lease, so Scoring is reported every second meanwhile.
+// Withdrawing an item leaves the child running, unless it has made no progress for `hung_after`.
+//
+// A load fails after kLongestLoad. Another load or an unload cancels it without an answer and drops
+// all items. At most kMostWaiting items are pending; further ones fail with kTryLater.
 class EngineProcess final : public host::Engine {
  public:
   static constexpr std::chrono::minutes kLongestLoad{30};
-  static constexpr size_t kMostWaiting = 100;
+  static constexpr size_t kMostWaiting = 256;
 
   struct Options {
     Path program;
     int threads = 0;              // 0: its share of the cores.
     std::string device = "auto";  // Or cpu, cuda.
+    pb::Abilities abilities;
+    // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
+    std::chrono::milliseconds hung_after = std::chrono::seconds(8);
   };
   // `models` and `inbox` outlive the object.
   EngineProcess(Options options, ModelSource& models, host::Inbox& inbox);
   ~EngineProcess() override;
 
   void load(pb::Role owner, const roles::LoadModel& load) override;
-  void score(pb::Role owner, const roles::ScoreItem& item) override;
-  void stop_scoring() override;
+  void unload() override;
+  void score(pb::Role owner, const roles::ScoreItems& score) override;
+  void stop_scoring(const roles::StopScoring& stop) override;
 
  private:
-  using Time = std::chrono::steady_clock::time_point;
-  struct Work {
-    pb::Role owner;
-    std::variant<roles::LoadModel, roles::ScoreItem> what;
+  using Clock = std::chrono::steady_clock;
+  // What the child should have loaded.
+  struct Model {
+    pb::ModelPin pin;
+    ModelFolders folders;
+    // A child that reloads the model uses the same engine and device, or fails: its answers must be
+    // of the numeric class that was reported first.
+    std::string engine, device;
+    std::string numeric_class, note;
+    double tolerance = 0;
   };
-  // What the child is at; kLoading with no work in hand: it loads again.
-  enum class Doing { kNothing, kFetching, kLoading, kScoring };
+  struct Item {
+    roles::ScoreItem item;
+    bool is_sent = false;  // To the current child.
+  };
 
-  static bool is_load(const Work& work);
   void run();
-  std::optional<Work> next();
-  bool begin(Doing doing);
-  [[nodiscard]] bool other_model_waits() const;  // With mutex_ held.
-  void do_load(pb::Role owner, const roles::LoadModel& load);
-  Status check_files();
-  Result<std::string> load_into_engine();
-  void do_score(pb::Role owner, const roles::ScoreItem& item);
-  Result<roles::Scores> score_once(const roles::ScoreItem& item);
-  void load_again();
-  void say_scoring();
-  Status start_child();
-  void kill_child();  // With mutex_ held.
-  void end_if_killed();
-  void end_child();
-  Result<Json> ask(const Json& message, std::optional<Time> until = {});
-  Error child_error();
+  void wake() const;
+  bool take_model_change();
+  [[nodiscard]] bool is_cancelled();
 
-  Options options_;
+  void do_load(const pb::ModelPin& pin);
+  Status obtain_files(const std::string& key);
+  Status load_with_first_able_engine();
+  Status load_into_child();
+  void release_model();
+  Status check_files();
+
+  void serve();
+  void send_changes();
+  void on_message(const Json& message);
+  void answer(uint64_t id, Result<roles::Scores> scores);
+  void fail_oldest(const Error& error);
+  void report_progress(uint64_t id);
+  void end_child();
+
+  const Options options_;
   ModelSource& models_;
   host::Inbox& inbox_;
-  pb::ModelPin pin_;  // What the child should have loaded,
-  Path model_;        // and where that lies; empty: nothing.
-  // Where it computes. One that loads again does so there, or fails: answers are of the numeric
-  // class that was said first.
-  std::string device_;
-  bool loaded_ = false;
-  std::string note_;  // What the child said of it, for a person.
-  int64_t next_id_ = 1;
-  int socket_ = -1;
+  const Descriptor wake_;  // An eventfd that interrupts the thread's wait.
+  std::optional<Model> model_;
+  bool reload_now_ = false;  // The child ended while it had items.
 
-  std::mutex mutex_;  // For all below.
-  std::condition_variable wake_;
-  std::deque<Work> work_;  // kMostWaiting, and a load; see score() and load().
-  std::optional<std::pair<pb::Role, uint64_t>> item_;  // In hand, unless it was dropped.
-  Doing doing_ = Doing::kNothing;
-  int child_ = -1;       // Process id; stop_scoring() and load() kill from another thread.
-  bool killed_ = false;  // The child was told to end, and its end was not yet seen.
-  bool dropped_ = false, stopped_ = false;  // dropped_: the item in hand was withdrawn.
+  std::atomic<pb::Role> owner_ = pb::ROLE_WORKER;
+
+  std::mutex mutex_;  // Guards the members below.
+  std::optional<pb::ModelPin> next_model_;
+  bool must_unload_ = false, stopped_ = false;
+  std::map<uint64_t, Item> items_;   // Pending, by id; at most kMostWaiting.
+  std::vector<uint64_t> withdrawn_;  // The child has them and has not been told yet.
+  Clock::time_point progress_at_;    // When the child last worked on a pending item.
+  bool is_hung_ = false;
+  std::unique_ptr<EngineChild> child_;  // Only the thread replaces it.
   std::thread thread_;
 };
 

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/probe.h"
 #include "sim/process.h"
+#include "wire/model_needs.h"
 
 namespace muster::sim {
 namespace {
@@ -20,28 +21,38 @@ void NodeEngine::load(pb::Role owner, const roles::LoadModel& load) {
   if (node_.engine.objects_to_model) outcome = fail(Code::kUnsupported, "model_type is not known");
   if (load.model.name().starts_with(kNobodyHas)) outcome = fail(Code::kNotFound, "model not here");
   model_ = load.model;
-  later(node_.engine.loading, owner, roles::ModelLoaded{load.model.commit(), outcome});
+  later(node_.engine.loading, owner, roles::ModelLoaded{wire::load_key(load.model), outcome});
 }
 
-void NodeEngine::score(pb::Role owner, const roles::ScoreItem& item) {
-  const uint64_t scoring = ++scoring_;
+void NodeEngine::score(pb::Role owner, const roles::ScoreItems& score) {
+  owner_ = owner;
+  waiting_.insert(waiting_.end(), score.items.begin(), score.items.end());
+  score_next();
+}
+
+void NodeEngine::score_next() {
+  if (scoring_ != 0 || waiting_.empty()) return;
+  const roles::ScoreItem item = std::move(waiting_.front());
+  waiting_.pop_front();
+  scoring_ = item.id;
   Duration takes = node_.engine.per_item;
   if (takes == Duration()) return;
   takes += std::max(Duration(0), ready_at_ - world_.now());
-  under_way_ = true;
   if (const auto jitter = static_cast<uint64_t>(node_.engine.jitter.count()); jitter > 0) {
     takes += Duration(static_cast<int64_t>(world_.rng.below(jitter)));
   }
   for (Duration passed = seconds(1); passed < takes; passed += seconds(1)) {
-    while_scoring(scoring, passed, owner, roles::Scoring{item.id});
+    while_scoring(passed, roles::Scoring{item.id});
   }
-  while_scoring(scoring, takes, owner, roles::ItemScored{item.id, outcome(item)});
+  while_scoring(takes, roles::ItemScored{item.id, outcome(item)});
 }
 
-void NodeEngine::stop_scoring() {
-  ++scoring_;
-  // A child that loads is not killed.
-  if (std::exchange(under_way_, false) && world_.now() >= ready_at_) begin_child();
+void NodeEngine::stop_scoring(const roles::StopScoring& stop) {
+  for (const uint64_t id : stop.ids) {
+    std::erase_if(waiting_, [&](const roles::ScoreItem& item) { return item.id == id; });
+    if (scoring_ == id) scoring_ = 0;
+  }
+  score_next();
 }
 
 // The child has ended; another one begins to load at once.
@@ -64,7 +75,6 @@ std::string NodeEngine::model_digest() const {
 }
 
 Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
-  under_way_ = false;
   if (item.requests.empty()) return roles::Scores{{}, model_digest()};
   const auto& [first_context, first_continuation] = item.requests.front();
   const uint64_t question = mix(first_continuation, mix(first_context));
@@ -90,13 +100,16 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   return roles::Scores{std::move(responses), model_digest()};
 }
 
-void NodeEngine::while_scoring(uint64_t scoring, Duration delay, pb::Role owner,
-                               roles::Event event) {
-  world_.in_process_after(node_, delay,
-                          [this, scoring, owner, event = std::move(event)](Process& process) {
-                            if (scoring == scoring_)
-                              process.driver().deliver(node_.local(world_.now()), owner, event);
-                          });
+void NodeEngine::while_scoring(Duration delay, roles::Event event) {
+  const auto deliver = [this, id = scoring_, event = std::move(event)](Process& process) {
+    if (id != scoring_) return;
+    // The worker sees the answer first, since it may withdraw what would come next.
+    process.driver().deliver(node_.local(world_.now()), owner_, event);
+    if (!std::holds_alternative<roles::ItemScored>(event) || id != scoring_) return;
+    scoring_ = 0;
+    score_next();
+  };
+  world_.in_process_after(node_, delay, deliver);
 }
 
 void NodeEngine::later(Duration delay, pb::Role owner, roles::Event event) {

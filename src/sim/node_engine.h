@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <string>
 
 #include "host/ports.h"
@@ -7,30 +8,33 @@
 
 namespace muster::sim {
 
-// The engine of a node: the stand-in model in virtual time, with the node's EngineTraits. A crash
-// or a stop ends the child that scores; where that costs a load, what is asked next waits for it.
+// The engine of a node: the stand-in model in virtual time, with the node's EngineTraits. It
+// scores one item at a time. A crash ends the child; where that costs a load, the next item waits.
 class NodeEngine final : public host::Engine {
  public:
   // `world` and `node` outlive the object.
   NodeEngine(World& world, Node& node) : world_(world), node_(node) {}
 
   void load(pb::Role owner, const roles::LoadModel& load) override;
-  void score(pb::Role owner, const roles::ScoreItem& item) override;
-  void stop_scoring() override;
+  void unload() override { model_.Clear(); }
+  void score(pb::Role owner, const roles::ScoreItems& score) override;
+  void stop_scoring(const roles::StopScoring& stop) override;
 
  private:
+  void score_next();
   void begin_child();
   [[nodiscard]] bool is_another_model(const std::string& context) const;
   [[nodiscard]] std::string model_digest() const;
   Result<roles::Scores> outcome(const roles::ScoreItem& item);
-  void while_scoring(uint64_t scoring, Duration delay, pb::Role owner, roles::Event event);
+  void while_scoring(Duration delay, roles::Event event);
   void later(Duration delay, pb::Role owner, roles::Event event);
 
   World& world_;
   Node& node_;
-  uint64_t scoring_ = 0;  // Of the last score() or stop_scoring().
+  pb::Role owner_ = pb::ROLE_WORKER;
+  std::deque<roles::ScoreItem> waiting_;
+  uint64_t scoring_ = 0;  // The id of the item in progress; 0: there is none.
   pb::ModelPin model_;    // The one that was loaded last.
-  bool under_way_ = false;
   Instant ready_at_{};  // When the child that was begun last has the model.
 };
 

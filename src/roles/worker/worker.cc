@@ -10,6 +10,7 @@
 #include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/item_requests.h"
+#include "wire/model_needs.h"
 #include "wire/record.h"
 #include "wire/run_key.h"
 #include "wire/short_id.h"
@@ -47,20 +48,22 @@ Effects Worker::step(Instant now, const Event& event) {
 }
 
 size_t Worker::pending() const {
-  return leases_.size() + order_.size() + outbox_.size() + waiting_answers_.size();
+  return leases_.size() + queued_.size() + in_engine_.size() + outbox_.size() + waiting_answers_.size();
 }
 
 void Worker::check() const {
   outbox_.check();
   MUSTER_CHECK(outbox_.size() <= waiting_answers_.size());
   MUSTER_CHECK(job_ || leases_.empty());
-  const std::set<LeaseId> queued(order_.begin(), order_.end());
-  MUSTER_CHECK(queued.size() == order_.size());
+  std::set<LeaseId> queued(queued_.begin(), queued_.end());
+  queued.insert(in_engine_.begin(), in_engine_.end());
+  MUSTER_CHECK(queued.size() == queued_.size() + in_engine_.size());
+  MUSTER_CHECK(in_engine_.size() <= kMaxLeasesInEngine);
   for (const LeaseId& id : queued) MUSTER_CHECK(leases_.contains(id));
   std::set<std::pair<LeaseId, uint32_t>> answered;
   for (const auto& [tag, answer] : waiting_answers_) answered.emplace(answer.lease, answer.item);
   for (const auto& [id, lease] : leases_) {
-    MUSTER_CHECK(lease.items.empty() || queued.contains(id));
+    MUSTER_CHECK(lease.items.empty() != queued.contains(id));
     for (uint32_t item : lease.unacknowledged) MUSTER_CHECK(answered.contains({id, item}));
   }
 }
@@ -125,6 +128,17 @@ void Worker::end_job(const char* why, Effects& effects) {
                {.job = job_->job()});
   job_.reset();
   drop_leases(effects);
+  unload_if_shared(effects);
+}
+
+// Weights that were shared for one job do not stay on a lender's machine.
+void Worker::unload_if_shared(Effects& effects) {
+  if (!model_.has_shared()) return;
+  effects.run.push_back(UnloadModel{});
+  model_.Clear();
+  wanted_commit_.clear();
+  loaded_commit_.clear();
+  loading_commit_.clear();
 }
 
 bool Worker::is_mine(const pb::JobKey& key) const { return job_ && same_key(*job_, key); }
@@ -140,6 +154,7 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   }
   const bool goes_on = job_ && same_run(*job_, state.lent());
   coordinator_ = state.coordinator();
+  if (job_ && !goes_on) unload_if_shared(effects);
   // The same files may lie elsewhere now, and be written anew where they were loaded from.
   if (state.model().path() != model_.path()) loaded_commit_.clear();
   model_ = state.model();
@@ -156,12 +171,13 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
 
 void Worker::on_prepare(const pb::Prepare& prepare, Effects& effects) {
   if (!is_mine(prepare.key())) return;
-  wanted_commit_ = model_.commit();
+  wanted_commit_ = load_key(model_);
   // A load of another model that is under way is ended by this one.
   if (loaded_commit_ != wanted_commit_ && loading_commit_ != wanted_commit_) {
     loading_commit_ = wanted_commit_;
     load_error_.reset();
     loaded_commit_.clear();
+    recall_leases(effects);
     effects.note("loading " + model_.name());
     effects.run.push_back(LoadModel{model_});
   }
@@ -178,7 +194,7 @@ void Worker::answer_prepare(Effects& effects) {
     for (const auto& [id, lease] : leases_) {
       auto* held = answer.mutable_ready()->add_leases();
       *held->mutable_terms() = lease.terms;
-      for (const auto& item : lease.items) held->add_items(item.item());
+      for (const auto& [item_id, item] : lease.items) held->add_items(item.item());
       for (uint32_t item : lease.unacknowledged) held->add_items(item);
     }
   } else if (load_error_) {
@@ -201,7 +217,6 @@ void Worker::on_loading(const ModelLoading& loading, Effects& effects) {
 void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
   if (loaded.commit != loading_commit_) return;  // It was ended for another.
   loading_commit_.clear();
-  scoring_lease_.reset();
   if (loaded.numeric_class) {
     loaded_commit_ = loaded.commit;
     numeric_class_ = *loaded.numeric_class;
@@ -216,13 +231,14 @@ void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
 void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   const LeaseId id = to_lease_id(grant.lease());
   if (!is_mine(grant.key()) || leases_.contains(id) || leases_.size() >= kMaxLeases) return;
-  Lease lease{grant.key(), grant.terms(), {grant.items().begin(), grant.items().end()}, {}};
-  if (lease.items.empty() || lease.items.size() > kMostLeaseItems) return;
+  if (grant.items().empty() || static_cast<size_t>(grant.items_size()) > kMostLeaseItems) return;
+  Lease lease{grant.key(), grant.terms(), {}, {}};
+  for (const pb::ItemRequests& item : grant.items()) lease.items.emplace(next_item_id_++, item);
   effects.note(
       "lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) + " items",
       {.job = lease.key.job(), .lease = name_of(id)});
   leases_.emplace(id, std::move(lease));
-  order_.push_back(id);
+  queued_.push_back(id);
 }
 
 // Lease ids are a job's own: another job's says nothing of one here.
@@ -230,28 +246,60 @@ void Worker::on_withdraw(const pb::Withdraw& withdraw, Effects& effects) {
   const LeaseId id = to_lease_id(withdraw.lease());
   auto lease = leases_.find(id);
   if (lease == leases_.end() || !same_run(lease->second.key, withdraw.key())) return;
-  leases_.erase(lease);
-  std::erase(order_, id);
-  if (scoring_lease_ != id) return;
-  scoring_lease_.reset();
-  effects.run.push_back(StopScoring{});
+  drop_lease(id, effects);
+}
+
+void Worker::drop_lease(const LeaseId& id, Effects& effects) {
+  const auto lease = leases_.extract(id);
+  std::erase(queued_, id);
+  if (std::erase(in_engine_, id) == 0 || lease.mapped().items.empty()) return;
+  StopScoring stop;
+  for (const auto& [item_id, item] : lease.mapped().items) stop.ids.push_back(item_id);
+  effects.run.push_back(std::move(stop));
 }
 
 void Worker::drop_leases(Effects& effects) {
-  if (scoring_lease_) effects.run.push_back(StopScoring{});
-  scoring_lease_.reset();
+  recall_leases(effects);
   leases_.clear();
-  order_.clear();
+  queued_.clear();
+}
+
+// Takes the leases back from the engine. Their items get new ids, so that an answer in flight,
+// which may come from another model, is ignored.
+void Worker::recall_leases(Effects& effects) {
+  if (in_engine_.empty()) return;
+  StopScoring stop;
+  for (const LeaseId& id : in_engine_) {
+    auto& items = leases_.at(id).items;
+    for (auto& [item_id, item] : std::exchange(items, {})) {
+      stop.ids.push_back(item_id);
+      items.emplace(next_item_id_++, std::move(item));
+    }
+  }
+  queued_.insert(queued_.begin(), in_engine_.begin(), in_engine_.end());
+  in_engine_.clear();
+  effects.run.push_back(std::move(stop));
 }
 
 void Worker::score_next(Effects& effects) {
-  if (scoring_lease_ || loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
+  if (loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
   if (outbox_.size() >= kMaxWaitingAnswers) return;
-  while (!order_.empty() && leases_.at(order_.front()).items.empty()) order_.pop_front();
-  if (order_.empty()) return;
-  scoring_lease_ = order_.front();
-  const pb::ItemRequests& item = leases_.at(*scoring_lease_).items.front();
-  effects.run.push_back(ScoreItem{++scoring_id_, unpack_requests<ScoreItem::Request>(item)});
+  while (!queued_.empty() && in_engine_.size() < kMaxLeasesInEngine) {
+    in_engine_.push_back(queued_.front());
+    queued_.pop_front();
+    ScoreItems score;
+    for (const auto& [item_id, item] : leases_.at(in_engine_.back()).items) {
+      score.items.push_back({item_id, unpack_requests<ScoreItem::Request>(item)});
+    }
+    effects.run.push_back(std::move(score));
+  }
+}
+
+std::optional<LeaseId> Worker::lease_in_engine(uint64_t item_id) const {
+  for (const LeaseId& id : in_engine_) {
+    if (leases_.at(id).items.contains(item_id)) return id;
+  }
+  return std::nullopt;
 }
 
 void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
@@ -264,16 +312,17 @@ void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
 }
 
 void Worker::on_scoring(Instant now, const Scoring& scoring, Effects& effects) {
-  if (scoring.id == scoring_id_ && scoring_lease_) report_progress(now, *scoring_lease_, effects);
+  if (const auto id = lease_in_engine(scoring.id)) report_progress(now, *id, effects);
 }
 
 void Worker::on_scored(Instant now, const ItemScored& scored, Effects& effects) {
-  if (scored.id != scoring_id_ || !scoring_lease_) return;
-  const LeaseId id = *std::exchange(scoring_lease_, std::nullopt);
+  const auto found = lease_in_engine(scored.id);
+  if (!found) return;
+  const LeaseId id = *found;
   Lease& lease = leases_.at(id);
-  const pb::ItemRequests item = std::move(lease.items.front());
-  lease.items.pop_front();
+  const pb::ItemRequests item = std::move(lease.items.extract(scored.id).mapped());
   if (!scored.scores) return fail_lease(id, item, scored.scores.error(), effects);
+  if (lease.items.empty()) std::erase(in_engine_, id);
   lease.unacknowledged.insert(item.item());
   store_answer(id, lease, item, *scored.scores);
   report_progress(now, id, effects);
@@ -291,6 +340,7 @@ void Worker::store_answer(const LeaseId& id, const Lease& lease, const pb::ItemR
   *answer->mutable_grant() = lease.terms;
   answer->set_numeric_class(numeric_class_);
   answer->set_model_digest(scores.model_digest);
+  answer->set_tolerance(scores.tolerance);
   answer->mutable_responses()->Add(scores.responses.begin(), scores.responses.end());
   waiting_answers_[next_answer_] = {lease.key, id, item.item()};
   outbox_.add(sign_record(record, keys_), next_answer_++);
@@ -308,8 +358,7 @@ void Worker::fail_lease(const LeaseId& id, const pb::ItemRequests& item, const E
   effects.send.push_back({std::move(say)});
   effects.warn("item " + std::to_string(item.item()) + " failed: " + error.message,
                {.job = job_->job(), .lease = name_of(id)});
-  leases_.erase(id);
-  std::erase(order_, id);
+  drop_lease(id, effects);
 }
 
 void Worker::on_put_done(Instant now, const std::string& machine, const pb::PutDone& done,
@@ -330,7 +379,6 @@ void Worker::finish_if_done(const LeaseId& id, Effects& effects) {
   effects.note("lease " + std::to_string(id.number) + " done and stored",
                {.job = lease.key.job(), .lease = name_of(id)});
   leases_.erase(id);
-  std::erase(order_, id);
 }
 
 }  // namespace muster::roles::worker

@@ -17,8 +17,8 @@ namespace muster::roles::worker {
 // Listens to the coordinator that the server names and loads the model that the server names. What
 // it signs for it has hashed itself, and shows the terms that asked for it.
 //
-// Computes what it is lent for: has the model ready, scores the items of its leases one after the
-// other, signs the answers and puts them into the storage view.
+// Computes what it is lent for: has the model ready, hands whole leases to the engine, signs
+// each answer as it arrives and puts it into the storage view.
 //
 // States:
 //   idle        lent to no job.
@@ -36,6 +36,8 @@ class Worker final : public Role {
   static constexpr size_t kMaxWaitingAnswers = 2000;
   // What is granted beyond is not taken: without progress its coordinator gives it to others.
   static constexpr size_t kMaxLeases = 64;
+  // The engine gets the next lease before it has finished the current one.
+  static constexpr size_t kMaxLeasesInEngine = 2;
 
   // `keys` outlives the object.
   explicit Worker(const Keys& keys);
@@ -48,8 +50,8 @@ class Worker final : public Role {
   struct Lease {
     pb::JobKey key;          // It was granted under.
     pb::SignedRecord terms;  // By which; every answer carries them.
-    // Still to be scored, kMostLeaseItems; the first may be under way.
-    std::deque<pb::ItemRequests> items;
+    // Still to be scored, by the id that the engine knows them by; at most kMostLeaseItems.
+    std::map<uint64_t, pb::ItemRequests> items;
     std::set<uint32_t> unacknowledged;  // Items whose answers are in the outbox.
   };
 
@@ -73,8 +75,12 @@ class Worker final : public Role {
                   Effects& effects);
   void finish_if_done(const LeaseId& id, Effects& effects);
   void say_holding(Effects& effects) const;
+  void drop_lease(const LeaseId& id, Effects& effects);
   void drop_leases(Effects& effects);
+  void recall_leases(Effects& effects);
+  void unload_if_shared(Effects& effects);
   void score_next(Effects& effects);
+  [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
   [[nodiscard]] bool is_mine(const pb::JobKey& key) const;
   [[nodiscard]] pb::Envelope to_coordinator() const;
@@ -96,16 +102,16 @@ class Worker final : public Role {
   std::optional<pb::JobKey> job_;  // Lent to.
   std::string coordinator_;
   pb::ModelPin model_;         // Of the job.
-  std::string wanted_commit_;  // Of the job's model; empty before Prepare.
+  std::string wanted_commit_;  // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
   std::string note_;  // On the model that is loaded; empty: none.
   std::optional<Error> load_error_;
   std::string loading_commit_;  // Asked for last and not answered; empty: none.
 
   std::map<LeaseId, Lease> leases_;  // kMaxLeases.
-  std::deque<LeaseId> order_;        // Of those that have something left to be scored.
-  std::optional<LeaseId> scoring_lease_;
-  uint64_t scoring_id_ = 0;  // Of the last ScoreItem; older answers are dropped.
+  // A lease with items left to score is in exactly one of these two lists, oldest first.
+  std::deque<LeaseId> queued_, in_engine_;
+  uint64_t next_item_id_ = 1;
   Instant progress_due_{};
 };
 

@@ -30,6 +30,7 @@ class WorkerTest : public testing::Test {
     state.mutable_model()->set_name("of the server");
     state.mutable_model()->set_commit("commit");
     state.mutable_model()->set_path(path);
+    state.mutable_model()->MergeFrom(more_of_model);
     *state.mutable_lent() = key(epoch);
     state.add_live()->set_job("job");
     state.mutable_live(0)->set_run(1);
@@ -52,14 +53,14 @@ class WorkerTest : public testing::Test {
     EXPECT_TRUE(prepares("coordinator", 4));
     (void)worker.step(Instant(), ModelLoaded{"commit", "exact"});
   }
-  Effects grant(uint64_t lease, uint32_t item) {
+  Effects grant(uint64_t lease, uint32_t item, uint32_t count = 1) {
     pb::Envelope envelope;
     envelope.mutable_from()->set_machine("coordinator");
     pb::Grant& grant = *envelope.mutable_grant();
     *grant.mutable_key() = key(4);
     grant.mutable_lease()->set_epoch(4);
     grant.mutable_lease()->set_number(lease);
-    grant.add_items()->set_item(item);
+    for (uint32_t i = 0; i < count; ++i) grant.add_items()->set_item(item + i);
     return worker.step(Instant(), Received{envelope});
   }
   Effects withdraw(const pb::JobKey& key, uint64_t lease) {
@@ -76,6 +77,20 @@ class WorkerTest : public testing::Test {
                        [](const Command& command) { return std::holds_alternative<C>(command); });
   }
 
+  // The ids of the items that were handed to the engine.
+  static std::vector<uint64_t> handed_over(const Effects& effects) {
+    std::vector<uint64_t> ids;
+    for (const Command& command : effects.run) {
+      const auto* score = std::get_if<ScoreItems>(&command);
+      for (size_t i = 0; score != nullptr && i < score->items.size(); ++i) {
+        ids.push_back(score->items[i].id);
+      }
+    }
+    return ids;
+  }
+  Effects answer(uint64_t id) { return worker.step(Instant(), ItemScored{id, Scores{}}); }
+
+  pb::ModelPin more_of_model;  // Merged into the pin that lend() sends.
   NoKeys keys;
   Worker worker{keys};
 };
@@ -126,12 +141,73 @@ TEST_F(WorkerTest, TheSameFilesInAnotherPlaceAreLoadedFromThere) {
 TEST_F(WorkerTest, AWithdrawalOfAnotherJobsLeaseEndsNone) {
   lend(1, 4);
   load();
-  EXPECT_TRUE(runs<ScoreItem>(grant(7, 0)));
+  EXPECT_TRUE(runs<ScoreItems>(grant(7, 0)));
   pb::JobKey other = key(4);
   other.set_job("another");
   EXPECT_FALSE(runs<StopScoring>(withdraw(other, 7)));
   EXPECT_FALSE(runs<StopScoring>(withdraw(key(4), 8)));
   EXPECT_TRUE(runs<StopScoring>(withdraw(key(4), 7)));
+}
+
+TEST_F(WorkerTest, HandsOverWholeLeasesAndTheNextBeforeTheLastIsFinished) {
+  lend(1, 4);
+  load();
+  const auto first = handed_over(grant(1, 0, 3));
+  ASSERT_EQ(first.size(), 3u);
+  EXPECT_EQ(handed_over(grant(2, 3, 2)).size(), 2u);
+  EXPECT_TRUE(handed_over(grant(3, 5, 4)).empty());
+  EXPECT_TRUE(handed_over(answer(first[2])).empty());
+  EXPECT_TRUE(handed_over(answer(first[0])).empty());
+  EXPECT_EQ(handed_over(answer(first[1])).size(), 4u);
+}
+
+TEST_F(WorkerTest, AFailedItemWithdrawsTheRestOfItsLeaseOnly) {
+  lend(1, 4);
+  load();
+  const auto first = handed_over(grant(1, 0, 3));
+  (void)grant(2, 3, 2);
+  const Effects effects = worker.step(Instant(), ItemScored{first[1], fail(Code::kFailed, "NaN")});
+  ASSERT_EQ(effects.run.size(), 1u);
+  EXPECT_EQ(std::get<StopScoring>(effects.run[0]).ids, (std::vector{first[0], first[2]}));
+  ASSERT_EQ(effects.send.size(), 1u);
+  EXPECT_EQ(effects.send[0].envelope.lease_failed().item(), 1u);
+}
+
+TEST_F(WorkerTest, IgnoresAnAnswerFromBeforeTheModelWasLoadedAgain) {
+  lend(1, 4, "/here");
+  load();
+  const auto before = handed_over(grant(1, 0));
+  lend(2, 4, "/there");
+  EXPECT_TRUE(runs<StopScoring>(prepare("coordinator", 4)));
+  const auto after = handed_over(worker.step(Instant(), ModelLoaded{"commit", "exact"}));
+  ASSERT_EQ(after.size(), 1u);
+  EXPECT_TRUE(answer(before[0]).send.empty());
+  EXPECT_FALSE(answer(after[0]).send.empty());
+}
+
+TEST_F(WorkerTest, LoadsTheSameCommitAgainForAnotherDtype) {
+  lend(1, 4);
+  load();
+  more_of_model.set_dtype("bfloat16");
+  lend(2, 4);
+  EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
+}
+
+TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
+  const auto end_job = [&](uint64_t revision) {
+    pb::Envelope envelope;
+    envelope.mutable_pool_state()->set_revision(revision);
+    envelope.mutable_pool_state()->set_lent_known(true);
+    return worker.step(Instant(), Received{envelope});
+  };
+  lend(1, 4);
+  load();
+  EXPECT_FALSE(runs<UnloadModel>(end_job(2)));
+  more_of_model.mutable_shared()->add_files();
+  lend(3, 4);
+  EXPECT_TRUE(runs<UnloadModel>(end_job(4)));
+  lend(5, 4);
+  EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
 }
 
 }  // namespace

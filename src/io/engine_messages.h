@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/json.h"
+#include "base/result.h"
+#include "roles/role.h"
+
+// The worker's side of the messages in docs/internals/engine-protocol.md.
+namespace muster::io {
+
+// Where the files of a pinned model are on this machine. `tokenizer` and `adapter` may be empty.
+struct ModelFolders {
+  Path model, tokenizer, adapter;
+};
+
+// The `load` message, without the fields that the worker's flags determine.
+Json load_message(const pb::ModelPin& pin, const ModelFolders& folders);
+
+// One element of a `score` message's items.
+Json item_message(const roles::ScoreItem& item);
+
+// The scores in a `scores` message. kFailed unless it has `expected` results, all finite.
+Result<roles::Scores> read_scores(const Json& message, size_t expected);
+
+// The error in a `failed` message. It can become a job's public failure reason, so the folders in
+// its text are reduced to their last component.
+Error read_failure(const Json& message, const ModelFolders& folders);
+
+}  // namespace muster::io
