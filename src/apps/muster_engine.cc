@@ -1,6 +1,6 @@
-// muster-engine: says what a model is, and what its tokens are. To score it sets what the libraries
-// of the engine read before any main, and becomes the program that has them, muster-engine-torch
-// beside it. What the user has set, stays.
+// muster-engine: the one command for both engines. It describes and tokenizes the native engine's
+// models itself. To compute, it becomes either muster-engine-transformers or muster-engine-torch,
+// after setting the variables that LibTorch reads before main(). Variables that the user set stay.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -12,7 +12,9 @@
 #include <cstring>
 #include <string>
 
+#include "base/guarded.h"
 #include "engine/program/command_line.h"
+#include "engine/program/engine_choice.h"
 #include "engine/program/model_info.h"
 #include "engine/program/texts_file.h"
 
@@ -32,8 +34,6 @@ constexpr Variable kVariables[] = {
     // where others work on this machine too.
     {"OMP_WAIT_POLICY", "passive"},
     {"GOMP_SPINCOUNT", "0"},
-    // A GPU's products keep all bits of a float32.
-    {"NVIDIA_TF32_OVERRIDE", "0"},
 };
 
 Status print_info(const CommandLine& command) {
@@ -43,6 +43,12 @@ Status print_info(const CommandLine& command) {
   return fail(Code::kDisk, "what was printed could not be written");
 }
 
+int become(const std::string& program, char** argv) {
+  execv(program.c_str(), argv);
+  std::fprintf(stderr, "muster-engine: %s: %s\n", program.c_str(), std::strerror(errno));
+  return kNotThere;
+}
+
 int become_torch(char** argv) {
   for (const Variable& variable : kVariables) setenv(variable.name, variable.value, 0);
   char self[PATH_MAX] = {};
@@ -50,28 +56,28 @@ int become_torch(char** argv) {
     std::fprintf(stderr, "muster-engine: /proc/self/exe: %s\n", std::strerror(errno));
     return kNotThere;
   }
-  const std::string program = std::string(self) + "-torch";
-  execv(program.c_str(), argv);
-  std::fprintf(stderr, "muster-engine: %s: %s\n", program.c_str(), std::strerror(errno));
-  return kNotThere;
+  return become(std::string(self) + "-torch", argv);
 }
 
 int run(int argc, char** argv) {
   const CommandLine command = parse_command_line(argc, argv);
+  if (command.what == CommandLine::What::kNothing) return command.exit_code;
+  // The engine dies with its worker. This is set early, since either engine is slow to start, and
+  // it survives exec.
+  if (command.what == CommandLine::What::kServe) prctl(PR_SET_PDEATHSIG, SIGKILL);
+  const auto other = guarded([&] { return choose_engine(command); });
+  if (!other) {
+    std::fprintf(stderr, "muster-engine: %s\n", other.error().message.c_str());
+    return exit_code(other.error().code);
+  }
+  if (!other->empty()) return become(other->string(), argv);
   switch (command.what) {
-    case CommandLine::What::kNothing:
-      return command.exit_code;
     case CommandLine::What::kInfo:
       return finish(print_info, command);
     case CommandLine::What::kEncode:
       return finish(
           [](const CommandLine& its) { return encode_file(its.model, its.texts, its.output); },
           command);
-    case CommandLine::What::kServe:
-      // A worker that dies takes its engine along: from now on, since LibTorch takes long to come
-      // up, and what the engine becomes keeps it.
-      prctl(PR_SET_PDEATHSIG, SIGKILL);
-      [[fallthrough]];
     default:
       return become_torch(argv);
   }

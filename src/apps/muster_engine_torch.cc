@@ -15,7 +15,7 @@ int run(int argc, char** argv) {
   if (command.what == CommandLine::What::kScore) {
     return finish(
         [](const CommandLine& its) {
-          return score_file(its.model, its.requests, its.output, its.device, its.threads);
+          return score_file(its.model, its.requests, its.output, its.threads);
         },
         command);
   }

@@ -28,7 +28,9 @@ void add_sim_command(CLI::App& app, cli::Commands& commands) {
       ->add_option("--only", options->only,
                    "one fault, nature or act in every seed and nothing else, by its name")
       ->check([](const std::string& name) {
-        return sim::is_kind(name) ? "" : "'" + name + "' is none; docs/internals/simulation.md lists them";
+        return sim::is_kind(name)
+                   ? ""
+                   : "'" + name + "' is none; docs/internals/simulation.md lists them";
       });
   auto liars = std::make_shared<uint64_t>(0);
   command

@@ -23,7 +23,8 @@ struct WorkerOptions {
   DaemonFlags daemon;
   cli::ServerAddress server;
   DrainFlag drain;
-  std::string role = "auto", device = "auto", owner, model_dir, storage_ip;
+  std::string role = "auto", device = "auto", engine = "auto", owner, model_dir, storage_ip;
+  bool safetensors_only = false;
   int threads = 0, storage_port = 0;
 };
 
@@ -77,14 +78,17 @@ Status work(const WorkerOptions& options) {
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "worker"));
+  MUSTER_TRY(auto abilities, this_abilities(options.engine, options.device));
+  abilities.set_safetensors_only(options.safetensors_only);
   MUSTER_TRY(const auto store, open_store(options, *node));
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of its store");
   io::Models models(expanded(options.model_dir), hub);
-  io::EngineProcess engine({host::engine_program(), options.threads, options.device}, models,
-                           node->loop());
+  io::EngineProcess engine({host::engine_program(), options.threads, options.device, abilities},
+                           models, node->loop());
   const io::StopSignal::Ending ending_engine(node->signal(),
                                              "its engine, or a download of a model");
-  MUSTER_TRY(const auto identity, identity_of(options, store.get()));
+  MUSTER_TRY(auto identity, identity_of(options, store.get()));
+  identity.abilities = abilities;
   return node->run(server, identity, {.engine = &engine, .records = store.get()},
                    roles_of(options, *node, store.get()), options.role, options.drain.at_most());
 }
@@ -108,6 +112,14 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
   command->add_option("--device", options->device, "where it computes; auto: on a GPU that can")
       ->check(CLI::IsMember({"auto", "cpu", "cuda"}))
       ->capture_default_str();
+  command
+      ->add_option("--engine", options->engine,
+                   "Engine to use; auto takes transformers on a GPU and for models that the native "
+                   "engine cannot run")
+      ->check(CLI::IsMember({"auto", "native", "transformers"}))
+      ->capture_default_str();
+  command->add_flag("--safetensors_only", options->safetensors_only,
+                    "Refuse models whose weights are in PyTorch's pickle format");
   command->add_option("--model_dir", options->model_dir, "folder with model directories");
   command
       ->add_option("--storage_ip", options->storage_ip,

@@ -1,9 +1,17 @@
 #pragma once
 
+#include <filesystem>
+
 namespace muster {
 
 // The end of every message that reports a missing transformers engine.
-inline constexpr char kInstallTransformersEngine[] =
-    "install it with './dev setup transformers' and restart the worker";
+inline constexpr char kInstallTransformersEngine[] = "install it with './dev setup transformers'";
+
+// The program muster-engine-transformers, or an empty path if it is not installed.
+//
+// MUSTER_TRANSFORMERS_ENGINE names it; an empty value disables it. Without that variable the search
+// order is: beside this program, the environment of an image (../lib/muster/transformers), the
+// environment of a source tree (../../deps/transformers), and PATH.
+std::filesystem::path find_transformers_engine();
 
 }  // namespace muster

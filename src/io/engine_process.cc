@@ -80,8 +80,8 @@ void EngineProcess::score(pb::Role owner, const roles::ScoreItems& score) {
     if (items_.size() < kMostWaiting) {
       items_.emplace(item.id, Item{item});
     } else {
-      inbox_.post(owner, roles::ItemScored{item.id, fail(Code::kTryLater,
-                                                         "too many items wait for the engine")});
+      inbox_.post(owner, roles::ItemScored{
+                             item.id, fail(Code::kTryLater, "too many items wait for the engine")});
     }
   }
   wake();
@@ -197,9 +197,9 @@ Status EngineProcess::load_with_first_able_engine() {
   const bool may_help = loaded.error().code == Code::kUnsupported &&
                         !wire::has_engine(options_.abilities, wire::kTransformersEngine);
   if (!may_help) return loaded;
-  return fail(Code::kUnsupported, loaded.error().message +
-                                      "; the transformers engine may run this model: " +
-                                      kInstallTransformersEngine);
+  return fail(Code::kUnsupported,
+              loaded.error().message +
+                  "; the transformers engine may run this model: " + kInstallTransformersEngine);
 }
 
 // The child maps the files, and a new child reads whatever is there by then. If the folder was
@@ -265,7 +265,8 @@ void EngineProcess::serve() {
   }
   if (!child_ && (std::exchange(reload_now_, false) || has_items)) {
     const bool was_loaded = model_ && !model_->numeric_class.empty();
-    const Status loaded = was_loaded ? load_into_child() : fail(Code::kFailed, "no model is loaded");
+    const Status loaded =
+        was_loaded ? load_into_child() : fail(Code::kFailed, "no model is loaded");
     if (!loaded && has_items) fail_oldest({Code::kFailed, loaded.error().message});
     return;
   }

@@ -30,6 +30,9 @@ class Source final : public ModelSource {
   }
   bool still_has(const Path& /*place*/, const pb::ModelPin& /*model*/) override { return !changed; }
 
+  void release(const pb::ModelPin& /*model*/) override { ++released; }
+
+  std::atomic<int> released = 0;
   std::atomic<bool> changed = false;  // Somebody has written its files anew.
 };
 
@@ -40,10 +43,10 @@ class EngineProcessTest : public ::testing::Test {
     std::filesystem::remove_all(folder);
     std::filesystem::create_directories(folder);
     ::setenv("MUSTER_STAND_IN", folder.c_str(), 1);
-    engine = std::make_unique<EngineProcess>(
-        EngineProcess::Options{Path(MUSTER_SOURCE_DIR) / "tests/pool/stand_in_engine.py", 1},
-        source, answers);
+    options.abilities.add_engines("native");
+    restart();
   }
+  void restart() { engine = std::make_unique<EngineProcess>(options, source, answers); }
   void TearDown() override {
     engine.reset();
     std::filesystem::remove_all(folder);
@@ -62,11 +65,21 @@ class EngineProcessTest : public ::testing::Test {
   [[nodiscard]] size_t starts() const { return read_file(folder / "starts", 1000)->size() / 6; }
 
   void load(const std::string& commit) {
-    pb::ModelPin pin;
     pin.set_commit(commit);
     engine->load(pb::ROLE_WORKER, {pin});
   }
-  void score(uint64_t id) { engine->score(pb::ROLE_WORKER, {id, {{"a", "b"}}}); }
+  void score(uint64_t id) { score_all({id}); }
+  void score_all(const std::vector<uint64_t>& ids) {
+    roles::ScoreItems items;
+    for (const uint64_t id : ids) items.items.push_back({id, {{"a", "b"}}});
+    engine->score(pb::ROLE_WORKER, items);
+  }
+  void withdraw(uint64_t id) { engine->stop_scoring({{id}}); }
+  // Lets the stand-in answer the item that it holds, and all later ones.
+  void let_all_go(int held, std::string_view words = "") const {
+    std::filesystem::remove(folder / "score");
+    let_go(held, words);
+  }
   // The next event that is a T; what comes before it is progress.
   template <typename T>
   T wait() {
@@ -83,6 +96,8 @@ class EngineProcessTest : public ::testing::Test {
   }
 
   Path folder;
+  pb::ModelPin pin;
+  EngineProcess::Options options{Path(MUSTER_SOURCE_DIR) / "tests/pool/stand_in_engine.py", 1};
   Source source;
   CollectingInbox answers;
   std::unique_ptr<EngineProcess> engine;
@@ -120,25 +135,117 @@ TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) 
   EXPECT_EQ(*read_file(folder / "devices", 1000), "auto\ncpu\nauto\n");
 }
 
-TEST_F(EngineProcessTest, AWithdrawnItemCostsNoLoadThatIsUnderWay) {
+TEST_F(EngineProcessTest, AnswersALeaseItemByItemWithTheMeasuredTolerance) {
+  load_first();
+  score_all({1, 2, 3});
+  for (const uint64_t id : {1, 2, 3}) {
+    const auto scored = wait<roles::ItemScored>();
+    EXPECT_EQ(scored.id, id);
+    ASSERT_TRUE(scored.scores);
+    EXPECT_EQ(scored.scores->tolerance, 0.25);
+  }
+}
+
+TEST_F(EngineProcessTest, AWithdrawalLeavesTheEngineRunning) {
+  options.hung_after = std::chrono::hours(1);
+  restart();
+  load_first();
+  hold("score");
+  score_all({1, 2, 3});
+  const int scoring = wait_for("score");
+  withdraw(1);
+  withdraw(2);
+  let_all_go(scoring);
+  EXPECT_EQ(wait<roles::ItemScored>().id, 3u) << "those that were withdrawn are not answered";
+  EXPECT_EQ(starts(), 1u);
+}
+
+TEST_F(EngineProcessTest, AHungEngineIsReplacedAndWithdrawalsDoNotInterruptTheReload) {
+  options.hung_after = {};
+  restart();
   load_first();
   hold("load");
   hold("score");
   score(1);
   const int scoring = wait_for("score");
-  engine->stop_scoring();  // Ends the child, and the next one loads without being asked.
+  withdraw(1);
+  const int loading = wait_for("load");  // The next child loads without being asked.
   ::close(scoring);
-  int loading = wait_for("load");
-  for (const uint64_t id : {2, 3, 4}) {
+  for (const uint64_t id : {2, 3}) {
     score(id);
     EXPECT_EQ(wait<roles::Scoring>().id, id);
-    engine->stop_scoring();
+    withdraw(id);
   }
   score(5);
   let_go(loading);
   let_go(wait_for("score"));
-  EXPECT_EQ(wait<roles::ItemScored>().id, 5u) << "those that were withdrawn are not answered";
+  EXPECT_EQ(wait<roles::ItemScored>().id, 5u);
   EXPECT_EQ(starts(), 2u);
+}
+
+TEST_F(EngineProcessTest, ACrashFailsOneItemAndTheOthersGoToTheNextChild) {
+  load_first();
+  hold("score");
+  score_all({1, 2, 3});
+  let_all_go(wait_for("score"), "crash");
+  for (const uint64_t id : {1, 2, 3}) {
+    const auto scored = wait<roles::ItemScored>();
+    EXPECT_EQ(scored.id, id);
+    EXPECT_EQ(scored.scores.has_value(), id != 1);
+  }
+}
+
+TEST_F(EngineProcessTest, NanIsNeverAScore) {
+  load_first();
+  hold("score");
+  score_all({1, 2});
+  let_all_go(wait_for("score"), "nan");
+  EXPECT_FALSE(wait<roles::ItemScored>().scores);
+  EXPECT_TRUE(wait<roles::ItemScored>().scores);
+}
+
+TEST_F(EngineProcessTest, UsesTransformersWhereTheNativeEngineRefusesOrCannotFit) {
+  options.abilities.add_engines("transformers");
+  options.abilities.set_memory_bytes(10'000'000'000);
+  restart();
+  load_first();
+  EXPECT_EQ(*read_file(folder / "engines", 1000), "native\n");
+  pin.set_parameters(3'000'000'000);
+  pin.set_dtype("bfloat16");
+  load_first();
+  EXPECT_EQ(*read_file(folder / "engines", 1000), "native\ntransformers\n");
+  pin.Clear();
+  ASSERT_TRUE(write_file_atomically(folder / "native", ""));
+  load_first();
+  EXPECT_EQ(*read_file(folder / "engines", 1000), "native\ntransformers\nnative\ntransformers\n");
+}
+
+TEST_F(EngineProcessTest, AGpuGoesThroughTransformers) {
+  options.abilities.add_engines("transformers");
+  options.abilities.set_gpu_memory_bytes(8'000'000'000);
+  restart();
+  load_first();
+  EXPECT_EQ(*read_file(folder / "engines", 1000), "transformers\n");
+}
+
+TEST_F(EngineProcessTest, AModelThatDoesNotFitIsRefusedWithBothNumbers) {
+  options.abilities.set_memory_bytes(2'000'000'000);
+  restart();
+  pin.set_parameters(1'000'000'000);
+  load("large");
+  EXPECT_EQ(wait<roles::ModelLoaded>().numeric_class.error().message,
+            "this machine needs 4.3 GB of memory and has 2.0 GB");
+}
+
+TEST_F(EngineProcessTest, FilesAreReleasedOnUnloadButNotOnARetry) {
+  load_first();
+  load_first();
+  EXPECT_EQ(source.released, 0);
+  engine->unload();
+  load_first();
+  EXPECT_EQ(source.released, 1);
+  engine.reset();
+  EXPECT_EQ(source.released, 2);
 }
 
 TEST_F(EngineProcessTest, AModelThatNobodyWantsAnyMoreKeepsNobodyWaiting) {
@@ -170,19 +277,16 @@ TEST_F(EngineProcessTest, AModelThatNobodyWantsAnyMoreKeepsNobodyWaiting) {
 
 TEST_F(EngineProcessTest, ItemsOnTopOfTheBoundAreAnsweredAtOnce) {
   load_first();
-  hold("load");
   hold("score");
   score(1);
   const int scoring = wait_for("score");
-  for (uint64_t id = 2; id <= EngineProcess::kMostWaiting + 2; ++id) score(id);
+  for (uint64_t id = 2; id <= EngineProcess::kMostWaiting + 1; ++id) score(id);
   const auto refused = wait<roles::ItemScored>();
-  EXPECT_EQ(refused.id, EngineProcess::kMostWaiting + 2);
+  EXPECT_EQ(refused.id, EngineProcess::kMostWaiting + 1);
   EXPECT_EQ(refused.scores.error().code, Code::kTryLater);
-  engine->stop_scoring();
-  ::close(scoring);
-  let_go(wait_for("load"));  // Of the next child: the one that scored is gone.
+  for (uint64_t id = 1; id <= EngineProcess::kMostWaiting; ++id) withdraw(id);
   score(1000);
-  let_go(wait_for("score"));
+  let_all_go(scoring);
   EXPECT_EQ(wait<roles::ItemScored>().id, 1000u) << "there is room again";
 }
 
@@ -193,7 +297,9 @@ TEST_F(EngineProcessTest, WhyAModelCannotBeLoadedDoesNotSayWhereItLies) {
   const auto loaded = wait<roles::ModelLoaded>();
   ASSERT_FALSE(loaded.numeric_class);
   EXPECT_EQ(loaded.numeric_class.error().code, Code::kUnsupported);
-  EXPECT_EQ(loaded.numeric_class.error().message, "first/config.json: odd");
+  EXPECT_EQ(loaded.numeric_class.error().message,
+            "first/config.json: odd; the transformers engine may run this model: install it with "
+            "'./dev setup transformers'");
 }
 
 TEST_F(EngineProcessTest, WhatIsOddAboutAModelIsSaidOfThatOneAlone) {

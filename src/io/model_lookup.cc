@@ -52,8 +52,8 @@ void ModelLookup::run() {
 Result<pb::ModelPin> ModelLookup::look_up(const Work& work) {
   const auto waited = std::chrono::steady_clock::now() - work.asked;
   if (waited > kLongestWait) return fail(Code::kTryLater, kBusy);
-  return wire::in_words(
-      guarded([&] { return hub_.pin(work.pin.request.model(), [this] { return stopped_.load(); }); }));
+  return wire::in_words(guarded(
+      [&] { return hub_.pin(work.pin.request.model(), [this] { return stopped_.load(); }); }));
 }
 
 }  // namespace muster::io

@@ -35,7 +35,7 @@ class NodeEngine final : public host::Engine {
   std::deque<roles::ScoreItem> waiting_;
   uint64_t scoring_ = 0;  // The id of the item in progress; 0: there is none.
   pb::ModelPin model_;    // The one that was loaded last.
-  Instant ready_at_{};  // When the child that was begun last has the model.
+  Instant ready_at_{};    // When the child that was begun last has the model.
 };
 
 }  // namespace muster::sim

@@ -30,7 +30,7 @@ constexpr size_t kModel = 300, kPath = 4096, kRecord = 64u << 10, kPrompt = 512u
 constexpr size_t kMachines = 8192, kStores = 16, kClasses = kMostClasses, kDigests = 4096;
 constexpr size_t kTasks = 256, kRuns = 16'384, kAssignments = 64, kItems = 64;
 constexpr size_t kTokens = 1000, kUses = 1000;
-constexpr size_t kSharedFiles = 256;  // Of one job.
+constexpr size_t kSharedFiles = 256;                // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
 
 constexpr Bound name(const char* field) { return {field, kName}; }

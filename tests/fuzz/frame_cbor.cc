@@ -1,7 +1,8 @@
-// What worker and engine say to each other (base/frame.h, docs/internals/engine-protocol.md), as a stream of
-// bytes. Every frame that is let in is what another reader of CBOR, written here by RFC 8949 and
-// without a bound, makes of the same bytes; and comes through another line as it was. Reading takes
-// at most 64 KiB and 120 bytes a byte of CBOR: an empty string is one byte, and a value here.
+// What worker and engine say to each other (base/frame.h, docs/internals/engine-protocol.md), as a
+// stream of bytes. Every frame that is let in is what another reader of CBOR, written here by RFC
+// 8949 and without a bound, makes of the same bytes; and comes through another line as it was.
+// Reading takes at most 64 KiB and 120 bytes a byte of CBOR: an empty string is one byte, and a
+// value here.
 #include "base/frame.h"
 
 #include <sys/mman.h>

@@ -7,11 +7,13 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
 
     engine    the real muster-engine, which is asked; without it every request scores -1
     load      a FIFO: a load goes on when whoever opened it for writing has closed it; with "refuse" written into it, it fails
-    score     a FIFO: a score likewise; with "crash" written into it, the child ends instead
+    score     a FIFO: each item likewise; with "crash" written into it, the child ends instead, and with "nan" it scores NaN
     progress  while a score is held back, the item moves on all the same
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
     starts    gets a line when a child starts
+    engines   gets a line with the engine that a child is started as
+    native    if it is there, the native engine refuses every model
     devices   gets a line with the device that a load asks for; it is the CPU that computes
 
 StandInEngine writes such a folder for a pool in Python; src/io/engine_process_test.cc does so by itself. The frames are
@@ -19,6 +21,7 @@ those of docs/internals/engine-protocol.md."""
 import contextlib
 import ctypes
 import os
+import select
 import signal
 import socket
 import struct
@@ -26,7 +29,6 @@ import subprocess
 import sys
 import threading
 
-PROGRESS = {"type": "progress", "id": 0}
 PROGRESS_EVERY_S = 0.5
 PR_SET_PDEATHSIG = 1
 PROGRAM = os.path.abspath(__file__)
@@ -111,6 +113,11 @@ def decode(data, at):
     """The CBOR value at `at`, and where it ends; what muster writes of it."""
     major, more = data[at] >> 5, data[at] & 31
     at += 1
+    if major == 7 and more < 24:
+        return {20: False, 21: True, 22: None}[more], at
+    if major == 7:
+        form = {26: ">f", 27: ">d"}[more]
+        return struct.unpack_from(form, data, at)[0], at + struct.calcsize(form)
     if more >= 24:
         size = 1 << more - 24
         more, at = int.from_bytes(data[at:at + size], "big"), at + size
@@ -164,12 +171,12 @@ def receive(line):
 
 
 @contextlib.contextmanager
-def progress_said(worker):
+def progress_said(worker, item):
     over = threading.Event()
 
     def say():
         while not over.wait(PROGRESS_EVERY_S):
-            send(worker, PROGRESS)
+            send(worker, {"type": "progress", "id": item})
 
     thread = threading.Thread(target=say)
     thread.start()
@@ -183,7 +190,7 @@ def progress_said(worker):
 def hold_back(message, worker):
     """Returns when the test lets the message through, with what it has written."""
     kind = message["type"]
-    with progress_said(worker) if kind == "score" and is_there("progress") else contextlib.nullcontext():
+    with progress_said(worker, message["id"]) if kind == "score" and is_there("progress") else contextlib.nullcontext():
         words = told(kind)
     if words == "crash":
         os._exit(1)
@@ -191,14 +198,15 @@ def hold_back(message, worker):
 
 
 def answer(message, words):
-    if words == "refuse":
+    if words == "refuse" or (is_there("native") and "--engine" not in sys.argv):
         return {"type": "failed", "id": message["id"], "code": "unsupported", "message": message["model"] + "/config.json: odd"}
     if message["type"] == "load":
         with open(os.path.join(os.environ["MUSTER_STAND_IN"], "devices"), "a") as devices:
             devices.write(message["device"] + "\n")
-        return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note")}
+        return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note"),
+                "tolerance": 0.25}
     return {"type": "scores", "id": message["id"], "model_digest": "0" * 64,
-            "results": [[-1.0, False, 1, 1.0] for _ in message["requests"]]}
+            "results": [[float("nan") if words == "nan" else -1.0, False, 1, 1.0] for _ in message["requests"]]}
 
 
 def pass_answers(engine, worker):
@@ -212,7 +220,7 @@ def start_engine(worker):
     """The line to a real engine, whose answers go straight to the worker."""
     ours, theirs = socket.socketpair()
     program = os.path.realpath(os.path.join(os.environ["MUSTER_STAND_IN"], "engine"))
-    subprocess.Popen([program, "serve", "--fd", str(theirs.fileno())], pass_fds=[theirs.fileno()])
+    subprocess.Popen([program, "serve", "--fd", str(theirs.fileno()), *sys.argv[4:]], pass_fds=[theirs.fileno()])
     theirs.close()
     threading.Thread(target=pass_answers, args=(ours, worker), daemon=True).start()
     return ours
@@ -222,15 +230,24 @@ def main():
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # As muster-engine: killed with its worker.
     with open(os.path.join(os.environ["MUSTER_STAND_IN"], "starts"), "a") as starts:
         starts.write("start\n")
+    with open(os.path.join(os.environ["MUSTER_STAND_IN"], "engines"), "a") as engines:
+        engines.write((sys.argv[-1] if "--engine" in sys.argv else "native") + "\n")
     worker = socket.socket(fileno=int(sys.argv[sys.argv.index("--fd") + 1]))
     engine = start_engine(worker) if is_there("engine") else None
+    queue = []  # A load, or items as messages of their own.
     while True:
-        message = receive(worker)
+        while not queue or select.select([worker], [], [], 0)[0]:
+            message = receive(worker)
+            if message["type"] == "withdraw":
+                queue = [item for item in queue if item["id"] not in message["ids"]]
+            else:
+                queue += [{"type": "score", **item} for item in message["items"]] if message["type"] == "score" else [message]
+        message = queue.pop(0)
         words = hold_back(message, worker)
         if message["type"] == "load" and (model := told("model")):
             message["model"] = model
         if engine:
-            send(engine, message)
+            send(engine, message if message["type"] == "load" else {"type": "score", "items": [message]})
         else:
             send(worker, answer(message, words))
 

@@ -56,6 +56,12 @@ struct CpuForward::Projected {
   Heads query, key, value;
 };
 
+CpuForward CpuForward::with_noise(RoundingNoise noise) const {
+  CpuForward noisy = *this;
+  noisy.noise_ = noise;
+  return noisy;
+}
+
 at::Tensor CpuForward::embed(const TokenTree& tree) const {
   at::Tensor out = at::empty({tree.rows(), spec_.hidden}, at::kFloat);
   const auto* from = weights_.embedding.const_data_ptr<float>();
@@ -85,6 +91,7 @@ at::Tensor CpuForward::normalized(const at::Tensor& x, const Scales& norm) const
       }
     }
   });
+  noise_.add_to(to, out.numel());
   return out;
 }
 
@@ -108,6 +115,7 @@ void CpuForward::rotated(const Heads& heads, int64_t row, int64_t head, const Ro
   const int64_t half = spec_.rotary_dims / 2;
   heads.copy(row, head, spec_.head_dim, out);
   rotate(out, rotations.cosines.data() + row * half, rotations.sines.data() + row * half, half);
+  noise_.add_to(out, spec_.head_dim);
 }
 
 // One head of one segment: its queries in blocks, against all the keys it sees, gathered once.
@@ -155,6 +163,7 @@ void CpuForward::attend(const Projected& projected, const TokenTree& tree,
     at::mm_out(block, queries.narrow(0, 0, count), keys.narrow(0, 0, seen).t());
     for (int64_t i = 0; i < count; ++i) {
       const int64_t own = before + (row + i - begin) + 1;
+      noise_.add_to(score_data + i * seen, own);
       softmax(score_data + i * seen, scale, own, share_data + i * seen);
       std::fill(share_data + i * seen + own, share_data + (i + 1) * seen, 0.0f);
     }
@@ -191,6 +200,7 @@ at::Tensor CpuForward::mlp(const at::Tensor& x, const Layer& layer) const {
       gelu(inner_data + offset, size);
     }
   });
+  noise_.add_to(inner_data, inner.numel());
   return layer.down(inner);
 }
 
@@ -199,7 +209,10 @@ at::Tensor CpuForward::hidden_states(const TokenTree& tree,
   const Rotations rotations = rotations_at(spec_, tree.positions());
   at::Tensor x = embed(tree);
   auto* rows = x.mutable_data_ptr<float>();
-  auto add_to_rows = [&](const at::Tensor& y) { add(rows, y.const_data_ptr<float>(), x.numel()); };
+  auto add_to_rows = [&](const at::Tensor& y) {
+    add(rows, y.const_data_ptr<float>(), x.numel());
+    noise_.add_to(rows, x.numel());
+  };
   for (const Layer& layer : weights_.layers) {
     const at::Tensor attended =
         attention(normalized(x, layer.attention_norm), layer, tree, rotations);
@@ -224,7 +237,18 @@ at::Tensor CpuForward::logits(const at::Tensor& hidden, std::span<const int64_t>
                 hidden.const_data_ptr<float>() + rows[i] * spec_.hidden,
                 static_cast<size_t>(spec_.hidden) * sizeof(float));
   }
-  return at::linear(picked, weights_.head);
+  at::Tensor logits = at::linear(picked, weights_.head);
+  if (noise_.unit_roundoff == 0) return logits;
+  // A plain computation rounds the logits of the head as it is stored, before centering.
+  const at::Tensor offsets = at::linear(picked, weights_.head_center);
+  for (int64_t row = 0; row < count; ++row) {
+    const double offset = offsets.const_data_ptr<float>()[row];
+    float* values = logits.mutable_data_ptr<float>() + row * spec_.vocabulary;
+    for (int64_t i = 0; i < spec_.vocabulary; ++i) {
+      values[i] += static_cast<float>(noise_.error_of(values[i] + offset));
+    }
+  }
+  return logits;
 }
 
 }  // namespace muster::engine

@@ -1,25 +1,36 @@
 #pragma once
 
+#include <ATen/core/Tensor.h>
+
+#include <functional>
+#include <span>
+
 #include "engine/model/decoder_spec.h"
-#include "engine/model/forward.h"
+#include "engine/model/decoder_weights.h"
 #include "engine/model/rotations.h"
+#include "engine/model/rounding_noise.h"
+#include "engine/model/token_tree.h"
 
 namespace muster::engine {
 
-// On the CPU: LibTorch's products, and kernels of our own for all else (kernels.h). Several threads
-// may call it at a time.
-class CpuForward final : public Forward {
+// The forward pass of a decoder in float32: LibTorch's matrix products, and our own kernels for
+// everything else (kernels.h). Several threads may call it at once. Calls throw what LibTorch does.
+class CpuForward {
  public:
   static constexpr int64_t kQueryBlock = 64;  // Rows of attention whose scores stay in cache.
 
   CpuForward(DecoderSpec spec, DecoderWeights weights)
       : spec_(std::move(spec)), weights_(std::move(weights)) {}
 
+  // Runs the layers over every row of the tree at once: [rows, hidden], after the final norm.
+  // `progress` is called after each layer. Cost: 2 FLOP per weight and row, and attention.
   [[nodiscard]] at::Tensor hidden_states(const TokenTree& tree,
-                                         const std::function<void()>& progress) const override;
-  [[nodiscard]] at::Tensor logits(const at::Tensor& hidden,
-                                  std::span<const int64_t> rows) const override;
-  [[nodiscard]] const DecoderWeights& weights() const override { return weights_; }
+                                         const std::function<void()>& progress) const;
+  // The logits after some of those rows: [rows.size(), vocabulary], contiguous.
+  [[nodiscard]] at::Tensor logits(const at::Tensor& hidden, std::span<const int64_t> rows) const;
+
+  // A pass over the same weights that adds this noise wherever a plain computation rounds.
+  [[nodiscard]] CpuForward with_noise(RoundingNoise noise) const;
 
  private:
   using Layer = DecoderWeights::Layer;
@@ -41,6 +52,7 @@ class CpuForward final : public Forward {
 
   DecoderSpec spec_;
   DecoderWeights weights_;
+  RoundingNoise noise_;
 };
 
 }  // namespace muster::engine

@@ -1,21 +1,13 @@
 #include "engine/model/decoder.h"
 
 #include <ATen/Parallel.h>
-#include <ATen/ops/empty.h>
 
 #include <algorithm>
-
-#include "base/check.h"
-#include "base/guarded.h"
-#include "engine/model/cpu_forward.h"
-#include "engine/model/device_forward.h"
-#include "engine/model/trial.h"
 
 namespace muster::engine {
 namespace {
 
 constexpr int64_t kLogitsBlock = 128;  // Rows of one block of logits.
-constexpr int64_t kUsualRows = 4096;   // Of a tree for which a GPU has to have room.
 
 }  // namespace
 
@@ -27,19 +19,6 @@ Result<Decoder> Decoder::load(const Path& directory) {
   if (!weights) return fail(weights.error().in(directory.string()));
   decoder.forward_ = std::make_unique<CpuForward>(decoder.spec_, *std::move(weights));
   return decoder;
-}
-
-Status Decoder::move_to(at::Device device) {
-  MUSTER_CHECK(is_on_cpu());
-  return guarded([&]() -> Status {
-    const int64_t work = working_bytes(std::min(spec_.max_positions, kUsualRows), kLogitsBlock);
-    const at::Tensor room = at::empty({work + DeviceForward::kAttentionBytes},
-                                      at::TensorOptions(device).dtype(at::kByte));
-    auto there = std::make_unique<DeviceForward>(spec_, forward_->weights().on(device));
-    MUSTER_TRY_STATUS(try_against(*forward_, *there));
-    forward_ = std::move(there);
-    return {};
-  });
 }
 
 int64_t Decoder::working_bytes(int64_t rows, int64_t picked) const {

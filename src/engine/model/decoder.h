@@ -8,27 +8,22 @@
 
 #include "base/digest.h"
 #include "base/result.h"
+#include "engine/model/cpu_forward.h"
 #include "engine/model/decoder_spec.h"
-#include "engine/model/forward.h"
 #include "engine/model/kernels.h"
 #include "engine/model/token_tree.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {
 
-// A language model in float32: on the CPU, until it is moved.
+// A language model in float32, on the CPU.
 class Decoder {
  public:
   // kUnsupported, kNotFound or kDataLoss, naming the file and the field or tensor. Tensors that no
   // weight of the family has are left alone, as transformers leaves them.
   static Result<Decoder> load(const Path& directory);
 
-  // From the CPU (checked) to a GPU, if that has room for the weights and for work with them, and
-  // passes the trial (trial.h). kFailed says why not; the model is then as it was.
-  [[nodiscard]] Status move_to(at::Device device);
-  [[nodiscard]] bool is_on_cpu() const { return forward_->weights().head.is_cpu(); }
-
-  // As Forward has it.
+  // As CpuForward has it.
   [[nodiscard]] at::Tensor hidden_states(const TokenTree& tree,
                                          const std::function<void()>& progress) const {
     return forward_->hidden_states(tree, progress);
@@ -45,6 +40,7 @@ class Decoder {
   // are looked at in for_each_logits.
   [[nodiscard]] int64_t working_bytes(int64_t rows, int64_t picked) const;
 
+  [[nodiscard]] const CpuForward& forward() const { return *forward_; }
   [[nodiscard]] const DecoderSpec& spec() const { return spec_; }
   // Of the tensors that the weights were loaded from; costs what digest_of() does.
   [[nodiscard]] Digest digest() const { return digest_of(used_); }
@@ -54,7 +50,7 @@ class Decoder {
   DecoderSpec spec_;
   Checkpoint checkpoint_;
   TensorsByName used_;
-  std::unique_ptr<Forward> forward_;
+  std::unique_ptr<CpuForward> forward_;
 };
 
 }  // namespace muster::engine

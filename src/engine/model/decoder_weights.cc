@@ -82,7 +82,9 @@ class WeightReader {
   Result<DecoderWeights> all() {
     DecoderWeights weights;
     MUSTER_TRY_STATUS(tables(weights));
+    const at::Tensor first_row = weights.head.narrow(0, 0, 1);
     weights.head = centered(weights.head);
+    weights.head_center = first_row.sub(weights.head.narrow(0, 0, 1));
     MUSTER_TRY(weights.final_norm, norm(names_.final_norm));
     for (int64_t i = 0; i < spec_.layers; ++i) {
       MUSTER_TRY(weights.layers.emplace_back(), layer(i));
@@ -174,32 +176,10 @@ class WeightReader {
   TensorsByName& used_;
 };
 
-template <typename Part>
-void copy_part(Part& part, at::Device device) {
-  for (at::Tensor* tensor : {&part.weight, &part.bias}) {
-    if (tensor->defined()) *tensor = tensor->to(device);
-  }
-}
-
 }  // namespace
 
 at::Tensor DecoderWeights::Linear::operator()(const at::Tensor& x) const {
   return at::linear(x, weight, bias.defined() ? std::optional<at::Tensor>(bias) : std::nullopt);
-}
-
-DecoderWeights DecoderWeights::on(at::Device device) const {
-  DecoderWeights there = *this;
-  there.embedding = embedding.to(device);
-  there.head = head.is_same(embedding) ? there.embedding : head.to(device);
-  copy_part(there.final_norm, device);
-  for (Layer& layer : there.layers) {
-    for (Scales* norm : {&layer.attention_norm, &layer.mlp_norm}) copy_part(*norm, device);
-    for (Linear* linear : {&layer.query, &layer.key, &layer.value, &layer.fused_qkv,
-                           &layer.attention_out, &layer.gate, &layer.up, &layer.down}) {
-      copy_part(*linear, device);
-    }
-  }
-  return there;
 }
 
 Result<DecoderWeights> read_weights(const DecoderSpec& spec, const Checkpoint& checkpoint,

@@ -30,12 +30,10 @@ struct DecoderWeights {
     Linear gate, up, down;
   };
 
-  // A copy there. Throws what LibTorch does, as when it does not fit.
-  [[nodiscard]] DecoderWeights on(at::Device device) const;
-
   // [vocabulary, hidden]; as a rule the same when tied. The head may be without a vector that all
   // its rows have in common: only differences of logits are the model's.
   at::Tensor embedding, head;
+  at::Tensor head_center;  // [1, hidden]: the vector that was taken out of the head, or zeros.
   Scales final_norm;
   std::vector<Layer> layers;
 };

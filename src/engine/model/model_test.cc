@@ -83,15 +83,6 @@ TEST(Kernels, ActivationsAndNormsEqualTheDefinition) {
   }
 }
 
-std::vector<TokenId> seen_by_ends(const TokenTree& tree, int64_t row) {
-  const std::vector<int64_t> ends = tree.subtree_ends();
-  std::vector<TokenId> seen;
-  for (int64_t other = 0; other <= row; ++other) {
-    if (row < ends[other]) seen.push_back(tree.tokens()[other]);
-  }
-  return seen;
-}
-
 // Every position of every sequence must see exactly its own prefix.
 TEST(TokenTree, EveryRowSeesItsOwnPrefixAndNothingElse) {
   Rng rng(3);
@@ -120,7 +111,6 @@ TEST(TokenTree, EveryRowSeesItsOwnPrefixAndNothingElse) {
           if (segment >= 0) end = tree.segments()[static_cast<size_t>(segment)].end;
         }
         std::reverse(seen.begin(), seen.end());
-        EXPECT_EQ(seen, seen_by_ends(tree, row));
         EXPECT_EQ(seen, std::vector<TokenId>(sequences[s].begin(),
                                              sequences[s].begin() + static_cast<ptrdiff_t>(p) + 1));
         EXPECT_EQ(tree.positions()[static_cast<size_t>(row)], static_cast<int64_t>(p));

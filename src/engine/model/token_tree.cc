@@ -53,16 +53,6 @@ void TokenTree::finish() {
   }
 }
 
-std::vector<int64_t> TokenTree::subtree_ends() const {
-  std::vector<int64_t> ends(tokens_.size(), rows());
-  std::vector<int64_t> path;  // The rows that the last one sees: one for each position.
-  for (int64_t row = 0; row < rows(); ++row) {
-    for (; std::ssize(path) > positions_[row]; path.pop_back()) ends[path.back()] = row;
-    path.push_back(row);
-  }
-  return ends;
-}
-
 int64_t TokenTree::row_of(int64_t handle, int64_t position) const {
   int64_t node = leaf_of_[handle];
   while (nodes_[node].depth > position) node = nodes_[node].parent;

@@ -34,8 +34,6 @@ class TokenTree {
   [[nodiscard]] const std::vector<TokenId>& tokens() const { return tokens_; }        // [rows]
   [[nodiscard]] const std::vector<int64_t>& positions() const { return positions_; }  // [rows]
   [[nodiscard]] const std::vector<Segment>& segments() const { return segments_; }
-  // [rows]: a row is seen by those from itself up to its end, which is the first that does not.
-  [[nodiscard]] std::vector<int64_t> subtree_ends() const;
 
  private:
   struct Node {

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/printable.h"
+#include "base/transformers_engine.h"
 
 namespace muster::engine {
 namespace {
@@ -18,43 +19,84 @@ Status guarded(Status (*work)(const CommandLine&), const CommandLine& command) {
   }
 }
 
+// The transformers engine parses their values itself.
+void add_transformers_flags(CLI::App& app, CommandLine& command) {
+  constexpr std::pair<const char*, const char*> kFlags[] = {
+      {"--tokenizer", "Directory of a tokenizer to use instead of the model's"},
+      {"--peft", "Directory of a PEFT adapter to apply"},
+      {"--subfolder", "Subfolder of --model that holds the model"},
+      {"--gguf_file", "GGUF file in --model that holds the model"},
+      {"--max_length", "Context length in tokens"},
+      {"--add_bos_token", "Whether to start each text with the BOS token: true or false"}};
+  for (const auto& [flag, help] : kFlags) {
+    const auto note_flag = [&command, name = flag](const std::string&) {
+      command.transformers_flag = name;
+    };
+    app.add_option_function<std::string>(flag, note_flag, help)->group("Transformers engine only");
+  }
+}
+
+// The native engine's refusal of a model says how to get the other engine, where that is missing.
+std::string advice(const Error& error, const CommandLine& command) {
+  const bool may_help = error.code == Code::kUnsupported && command.engine == "auto" &&
+                        error.message.find("transformers engine") == std::string::npos &&
+                        error.message.starts_with(command.model) &&
+                        find_transformers_engine().empty();
+  if (!may_help) return "";
+  return std::string("; the transformers engine may run this model: ") + kInstallTransformersEngine;
+}
+
 }  // namespace
 
 CommandLine parse_command_line(int argc, char** argv) {
   using What = CommandLine::What;
-  CLI::App app{"muster-engine: scores text under a language model, from a Hugging Face directory"};
+  CLI::App app{"muster-engine: run a language model from a Hugging Face directory on this machine"};
   app.set_version_flag("--version", "muster-engine " MUSTER_VERSION);
   app.require_subcommand(1);
   app.footer(
       "Example:\n  muster-engine score --model models/pythia-14m --requests in.jsonl --output "
       "out.jsonl");
   CommandLine command;
-  std::string device = "auto", dtype = "auto";
+  std::string device = "auto";
 
-  auto* score = app.add_subcommand("score", "log-likelihoods of JSON-lines requests");
+  auto* score = app.add_subcommand("score", "Compute log-likelihoods");
   score
       ->add_option("--requests", command.requests,
-                   "JSON lines with \"context\" and \"continuation\"")
+                   R"(JSON lines of {"context", "continuation"}, or {"text"} for a whole text)")
       ->required();
-  score->add_option("--output", command.output, "where the JSON lines of scores go")->required();
-  auto* info = app.add_subcommand("info", "what a model is and needs, as JSON");
-  auto* encode = app.add_subcommand("encode", "token ids of JSON-lines texts");
-  encode->add_option("--texts", command.texts, "JSON lines, a string each")->required();
-  encode->add_option("--output", command.output, "where the JSON lines of token ids go")
+  auto* generate = app.add_subcommand("generate", "Generate text greedily (transformers engine)");
+  generate
+      ->add_option("--requests", command.requests,
+                   R"(JSON lines of {"context", "until", "max_gen_toks"})")
       ->required();
-  for (CLI::App* one : {score, info, encode}) {
-    one->add_option("--model", command.model, "directory with config.json and safetensors")
-        ->required();
-  }
-  score->add_option("--device", device, "where to compute [auto: on a GPU that can]")
-      ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
-  score->add_option("--dtype", dtype, "what to compute in")
-      ->check(CLI::IsMember({"auto", "float32"}));
-  score->add_option("--threads", command.threads, "threads [its share of the cores]")
-      ->check(CLI::Range(1, 1024));
-  auto* serve = app.add_subcommand("serve", "serve a worker over an inherited socket");
+  auto* info = app.add_subcommand("info", "Describe a model as JSON");
+  auto* encode = app.add_subcommand("encode", "Convert texts to token ids");
+  encode->add_option("--texts", command.texts, "JSON lines with one string each")->required();
+  auto* serve = app.add_subcommand("serve", "Serve a worker over an inherited socket");
   serve->group("");
   serve->add_option("--fd", command.fd)->required();
+  for (CLI::App* one : {score, generate, encode}) {
+    one->add_option("--output", command.output, "File for the results, as JSON lines")->required();
+  }
+  for (CLI::App* one : {score, generate, info, encode}) {
+    one->add_option("--model", command.model, "Model directory")->required();
+    add_transformers_flags(*one, command);
+  }
+  for (CLI::App* one : {score, generate, info, encode, serve}) {
+    one->add_option("--engine", command.engine,
+                    "Engine to use; auto takes transformers where the native engine cannot do it")
+        ->check(CLI::IsMember({"auto", "native", "transformers"}));
+  }
+  for (CLI::App* one : {score, generate}) {
+    one->add_option("--device", device, "Where to compute; auto uses a GPU if there is one")
+        ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
+    one->add_option("--dtype", command.dtype,
+                    "Type to compute in; auto is float32 up to 1 B parameters")
+        ->check(CLI::IsMember({"auto", "float32", "bfloat16", "float16"}));
+    one->add_option("--threads", command.threads, "Threads (default: a fair share of the cores)")
+        ->check(CLI::Range(1, 1024));
+    one->add_flag("--safetensors_only")->description("Refuse weights in pickle format");
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -62,17 +104,19 @@ CommandLine parse_command_line(int argc, char** argv) {
     return command;
   }
   command.device = *to_device(device);
-  command.what = *score    ? What::kScore
-                 : *info   ? What::kInfo
-                 : *encode ? What::kEncode
-                           : What::kServe;
+  command.what = *score      ? What::kScore
+                 : *generate ? What::kGenerate
+                 : *info     ? What::kInfo
+                 : *encode   ? What::kEncode
+                             : What::kServe;
   return command;
 }
 
 int finish(Status (*work)(const CommandLine&), const CommandLine& command) {
   const Status status = guarded(work, command);
   if (status) return 0;
-  std::fprintf(stderr, "muster-engine: %s\n", printable(status.error().message, 4000).c_str());
+  std::fprintf(stderr, "muster-engine: %s%s\n", printable(status.error().message, 4000).c_str(),
+               advice(status.error(), command).c_str());
   return exit_code(status.error().code);
 }
 

@@ -8,13 +8,16 @@
 
 namespace muster::engine {
 
-// What muster-engine was told to do. The program is two: muster_engine.cc does what needs no
-// LibTorch, since that takes half a second to come up, and hands the rest on as it was said.
+// What muster-engine was told to do. muster_engine.cc does what needs no LibTorch, which takes half
+// a second to load, and passes anything else with the same arguments to the chosen engine's
+// program.
 struct CommandLine {
-  enum class What { kNothing, kScore, kInfo, kEncode, kServe };
-  What what = What::kNothing;  // Help was asked for, or it was not understood: that was said.
-  int exit_code = 0;           // Of those.
+  enum class What { kNothing, kScore, kGenerate, kInfo, kEncode, kServe };
+  What what = What::kNothing;  // kNothing: help or a usage error was printed.
+  int exit_code = 0;           // For kNothing.
   std::string model, requests, texts, output;
+  std::string engine = "auto", dtype = "auto";
+  std::string transformers_flag;  // A flag that was given and that only that engine has; or empty.
   Device device = Device::kAuto;
   int threads = 0, fd = -1;
 };

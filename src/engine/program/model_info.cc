@@ -14,11 +14,14 @@ constexpr int64_t kWorkingBytes = int64_t{512} << 20;
 
 }  // namespace
 
+int64_t memory_bytes(const DecoderSpec& spec) { return spec.parameters() * 4 + kWorkingBytes; }
+
 Result<Json> describe_model(const Path& model) {
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(model));
   MUSTER_TRY(const auto weights, Checkpoint::open(model));
   MUSTER_TRY(const auto tokenizer, Tokenizer::load(model));  // What cannot be scored has no info.
-  return Json{{"architecture", spec.family},
+  return Json{{"engine", "native"},
+              {"architecture", spec.family},
               {"parameters", spec.parameters()},
               {"layers", spec.layers},
               {"hidden", spec.hidden},
@@ -29,9 +32,9 @@ Result<Json> describe_model(const Path& model) {
               {"tensors", weights.tensors().size()},
               {"dtype", "float32"},
               {"threads", CoreShare(0).begin()},
-              {"numeric_class", numeric_class(/*on_cpu=*/true)},
+              {"numeric_class", numeric_class()},
               {"approximate", true},
-              {"memory_bytes", spec.parameters() * 4 + kWorkingBytes},
+              {"memory_bytes", memory_bytes(spec)},
               {"note", note_on_head(spec, weights)}};
 }
 

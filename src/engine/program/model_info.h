@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
+#include "engine/model/decoder_spec.h"
 
 namespace muster::engine {
 
@@ -10,5 +11,8 @@ namespace muster::engine {
 // on an odd head. Reads all that scoring would, but of the weights themselves only what that note
 // is about, and needs no LibTorch.
 Result<Json> describe_model(const Path& model);
+
+// An estimate of the memory that scoring with the model takes.
+int64_t memory_bytes(const DecoderSpec& spec);
 
 }  // namespace muster::engine

@@ -4,12 +4,11 @@
 
 namespace muster::engine {
 
-std::string numeric_class(bool on_cpu) {
+std::string numeric_class() {
   __builtin_cpu_init();
-  const char* features = !on_cpu                             ? "cuda"
-                         : __builtin_cpu_supports("avx512f") ? "avx512"
-                         : __builtin_cpu_supports("avx2")    ? "avx2"
-                                                             : "sse2";
+  const char* features = __builtin_cpu_supports("avx512f") ? "avx512"
+                         : __builtin_cpu_supports("avx2")  ? "avx2"
+                                                           : "sse2";
   return std::string("approximate-float32-") + features +
          "-muster" MUSTER_VERSION "-torch" TORCH_VERSION;
 }

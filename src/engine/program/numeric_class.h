@@ -4,9 +4,8 @@
 
 namespace muster::engine {
 
-// Names the arithmetic of this program on this machine. Two machines of one class are expected to
-// agree closely; "approximate" says that bit-equality is not promised, so that their answers are
-// compared by tolerance.
-std::string numeric_class(bool on_cpu);
+// The native engine's numeric class on this machine: its instruction set and the versions of muster
+// and LibTorch. It starts with "approximate", so answers are compared within a tolerance.
+std::string numeric_class();
 
 }  // namespace muster::engine

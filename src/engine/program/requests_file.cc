@@ -55,16 +55,18 @@ size_t batch_end(const std::vector<ScoreRequest>& requests, size_t begin, int th
 
 Result<ScoreRequest> parse_request(std::string_view line) {
   MUSTER_TRY(const Json object, parse_json(line, kMaxRequestLineBytes));
+  if (object.contains("text") && !object.contains("context")) {
+    return fail(Code::kUnsupported, R"(a {"text": ...} request needs --engine transformers)");
+  }
   ScoreRequest request;
   MUSTER_TRY(request.context, get_string(object, "context"));
   MUSTER_TRY(request.continuation, get_string(object, "continuation"));
   return request;
 }
 
-Status score_file(const Path& model, const Path& requests_path, const Path& output, Device device,
-                  int threads) {
+Status score_file(const Path& model, const Path& requests_path, const Path& output, int threads) {
   MUSTER_TRY(const auto requests, read_requests(requests_path));
-  MUSTER_TRY(auto loaded, load_scorer(model, device));
+  MUSTER_TRY(auto loaded, load_scorer(model));
   std::string lines;
   CoreShare share(threads);
   for (size_t begin = 0; begin < requests.size();) {

@@ -5,7 +5,6 @@
 
 #include "base/file.h"
 #include "base/result.h"
-#include "engine/program/device.h"
 #include "engine/scoring/scorer.h"
 
 namespace muster::engine {
@@ -14,8 +13,7 @@ namespace muster::engine {
 // {"loglikelihood", "is_greedy", "tokens", "margin"} out, in the same order. A plain file appears
 // whole or not at all; pipes and devices are read and written. `threads`: as CoreShare takes it.
 // Shows progress on stderr when that is a terminal.
-Status score_file(const Path& model, const Path& requests, const Path& output, Device device,
-                  int threads);
+Status score_file(const Path& model, const Path& requests, const Path& output, int threads);
 
 // One request line. kDataLoss names the field that is missing.
 Result<ScoreRequest> parse_request(std::string_view line);

@@ -4,12 +4,15 @@
 #include <poll.h>
 
 #include <chrono>
+#include <deque>
 #include <optional>
 
 #include "base/frame.h"
 #include "base/printable.h"
+#include "base/transformers_engine.h"
 #include "engine/cores/core_share.h"
 #include "engine/program/load_scorer.h"
+#include "engine/program/model_info.h"
 #include "engine/program/numeric_class.h"
 
 namespace muster::engine {
@@ -18,68 +21,141 @@ namespace {
 constexpr size_t kMostWords = 2000;  // Bytes of a message: it may quote a file.
 constexpr auto kProgressEvery = std::chrono::milliseconds(200);
 
-Json error_message(const char* what, int64_t id, const Error& error) {
-  return Json{{"type", what},
+Json failure_message(int64_t id, const Error& error) {
+  return Json{{"type", "failed"},
               {"id", id},
               {"code", std::string(to_string(error.code))},
               {"message", printable(error.message, kMostWords)}};
 }
 
-Result<std::vector<ScoreRequest>> requests_in(const Json& message) {
+Result<std::vector<ScoreRequest>> requests_in(const Json& item) {
   std::vector<ScoreRequest> requests;
-  for (const Json& pair : get_or_null(message, "requests")) {
+  for (const Json& pair : get_or_null(item, "requests")) {
     const bool two =
         pair.is_array() && pair.size() == 2 && pair[0].is_string() && pair[1].is_string();
-    if (!two) return fail(Code::kDataLoss, "a request must be [context, continuation]");
+    if (!two)
+      return fail(Code::kUnsupported, "the native engine serves only loglikelihood requests");
     requests.push_back({pair[0].get<std::string>(), pair[1].get<std::string>()});
   }
   return requests;
+}
+
+// Refuses what only the transformers engine can load, so that no option is silently ignored.
+Status check_load(const Json& message) {
+  if (get_string(message, "device") == "cuda") {
+    return fail(Code::kFailed, std::string("--device cuda needs the transformers engine; ") +
+                                   kInstallTransformersEngine);
+  }
+  for (const char* option :
+       {"tokenizer", "peft", "subfolder", "gguf_file", "max_length", "add_bos_token"}) {
+    if (!message.contains(option)) continue;
+    return fail(Code::kUnsupported, std::string("the native engine has no option ") + option);
+  }
+  return {};
 }
 
 class Session {
  public:
   explicit Session(int fd) : fd_(fd) {}
 
-  Status answer(const Json& message) {
+  Status take(const Json& message) {
     MUSTER_TRY(const auto type, get_string(message, "type"));
-    MUSTER_TRY(const auto id, get_int(message, "id"));
-    if (type == "load") return load(id, message);
-    if (type == "score") return score(id, message);
-    return fail(Code::kDataLoss, "unknown message '" + type + "'");
+    if (type == "load") return load(message);
+    if (type == "score") return enqueue(message);
+    if (type != "withdraw") return fail(Code::kDataLoss, "unknown message '" + type + "'");
+    for (const Json& id : get_or_null(message, "ids")) {
+      std::erase_if(queue_, [&](const Item& item) { return id == item.id; });
+    }
+    if (share_ && queue_.empty()) share_->end();
+    return {};
+  }
+
+  [[nodiscard]] bool has_work() const { return !queue_.empty(); }
+
+  // Scores the next items, one per thread, and answers each.
+  Status score_batch() {
+    const int threads = share_->begin();
+    at::set_num_threads(threads);
+    std::vector<Item> batch;
+    for (; !queue_.empty() && static_cast<int>(batch.size()) < threads; queue_.pop_front()) {
+      batch.push_back(std::move(queue_.front()));
+    }
+    Status sent = score(batch);
+    if (queue_.empty()) share_->end();
+    return sent;
   }
 
  private:
-  Status load(int64_t id, const Json& message) {
+  struct Item {
+    int64_t id = 0;
+    std::vector<ScoreRequest> requests;
+  };
+
+  Status load(const Json& message) {
+    MUSTER_TRY(const auto id, get_int(message, "id"));
     MUSTER_TRY(const auto model, get_string(message, "model"));
     MUSTER_TRY(const auto threads, get_int(message, "threads"));
-    const auto device = to_device(get_string(message, "device").value_or("auto"));
-    if (!device) return fail(Code::kDataLoss, "a device is auto, cpu or cuda");
     share_.emplace(static_cast<int>(threads));
+    queue_.clear();
     scorer_.reset();  // Before the next one is loaded: two may not fit.
-    auto loaded = load_scorer(model, *device);
-    if (!loaded) return write_frame(fd_, error_message("failed", id, loaded.error()));
+    auto loaded = check_load(message).and_then([&] { return load_scorer(model); });
+    if (!loaded) return write_frame(fd_, failure_message(id, loaded.error()));
     scorer_ = std::move(loaded->scorer);
     at::set_num_threads(share_->begin());
     digest_ = scorer_->digest().hex();
+    const double tolerance = scorer_->tolerance(get_string(message, "dtype").value_or("float32"));
     share_->end();
-    const bool on_cpu = scorer_->decoder().is_on_cpu();
+    const DecoderSpec& spec = scorer_->decoder().spec();
     return write_frame(fd_, Json{{"type", "ready"},
                                  {"id", id},
-                                 {"device", on_cpu ? "cpu" : "cuda"},
-                                 {"numeric_class", numeric_class(on_cpu)},
-                                 {"parameters", scorer_->decoder().spec().parameters()},
+                                 {"engine", "native"},
+                                 {"device", "cpu"},
+                                 {"dtype", "float32"},
+                                 {"numeric_class", numeric_class()},
+                                 {"kinds", Json::array({"loglikelihood"})},
+                                 {"parameters", spec.parameters()},
+                                 {"memory_bytes", memory_bytes(spec)},
+                                 {"tolerance", tolerance},
                                  {"note", loaded->note}});
   }
 
-  Status score(int64_t id, const Json& message) {
-    MUSTER_TRY(const auto requests, requests_in(message));
+  Status enqueue(const Json& message) {
     if (!scorer_) return fail(Code::kDataLoss, "score before load");
-    at::set_num_threads(share_->begin());
-    auto scores = scorer_->score(requests, [this, id] { report_progress(id); });
-    share_->end();
-    if (!scores) return write_frame(fd_, error_message("failed", id, scores.error()));
+    for (const Json& item : get_or_null(message, "items")) {
+      MUSTER_TRY(const auto id, get_int(item, "id"));
+      auto requests = requests_in(item);
+      if (requests) {
+        queue_.push_back({id, *std::move(requests)});
+      } else {
+        MUSTER_TRY_STATUS(write_frame(fd_, failure_message(id, requests.error())));
+      }
+    }
+    return {};
+  }
+
+  // If the batch fails, its items are scored one by one to find out which is at fault.
+  Status score(std::span<const Item> batch) {
+    std::vector<ScoreRequest> requests;
+    for (const Item& item : batch) {
+      requests.insert(requests.end(), item.requests.begin(), item.requests.end());
+    }
+    const auto scores = scorer_->score(requests, [&] { report_progress(batch.front().id); });
+    if (!scores && batch.size() == 1) {
+      return write_frame(fd_, failure_message(batch.front().id, scores.error()));
+    }
+    size_t next = 0;
+    for (const Item& item : batch) {
+      MUSTER_TRY_STATUS(
+          scores ? answer(item.id, std::span(*scores).subspan(next, item.requests.size()))
+                 : score({&item, 1}));
+      next += item.requests.size();
+    }
+    return {};
+  }
+
+  Status answer(int64_t id, std::span<const Score> scores) const {
     Json results = Json::array();
-    for (const Score& s : *scores) {
+    for (const Score& s : scores) {
       results.push_back(Json::array({s.loglikelihood, s.is_greedy, s.tokens, s.margin}));
     }
     return write_frame(fd_, Json{{"type", "scores"},
@@ -100,12 +176,14 @@ class Session {
   std::optional<CoreShare> share_;
   std::optional<Scorer> scorer_;
   std::string digest_;  // The scorer's, in hex.
+  std::deque<Item> queue_;
   std::chrono::steady_clock::time_point reported_{};
 };
 
-bool is_hung_up(int fd) {
-  pollfd line{fd, 0, 0};
-  return ::poll(&line, 1, 0) == 1 && (line.revents & POLLHUP) != 0;
+// The poll events of the socket at this moment.
+int events_of(int fd) {
+  pollfd line{fd, POLLIN, 0};
+  return ::poll(&line, 1, 0) == 1 ? line.revents : 0;
 }
 
 }  // namespace
@@ -113,10 +191,14 @@ bool is_hung_up(int fd) {
 Status serve(int fd) {
   Session session(fd);
   while (true) {
+    if (session.has_work() && events_of(fd) == 0) {
+      MUSTER_TRY_STATUS(session.score_batch());
+      continue;
+    }
     MUSTER_TRY(const auto message, read_frame(fd));
     // What a worker asked for before it died would keep a machine busy that is somebody's again.
-    if (!message || is_hung_up(fd)) return {};
-    MUSTER_TRY_STATUS(session.answer(*message));
+    if (!message || (events_of(fd) & POLLHUP) != 0) return {};
+    MUSTER_TRY_STATUS(session.take(*message));
   }
 }
 

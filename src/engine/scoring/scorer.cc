@@ -9,12 +9,24 @@
 #include <map>
 #include <mutex>
 
+#include "engine/model/tolerance.h"
 #include "engine/scoring/whitespace.h"
 
 namespace muster::engine {
 namespace {
 
 constexpr int64_t kBytesAtOnce = int64_t{256} << 20;  // What all threads work with together.
+
+constexpr int64_t kMaxProbeTokens = 160;
+// Prose, numbers and a multiple-choice question, as benchmarks have them.
+constexpr char kToleranceProbe[] =
+    "The following are questions (with answers) about everyday science.\n\n"
+    "A kettle holds 1.5 litres of water at 20 degrees. Why does it take longer to boil when it is "
+    "full?\nA. More water needs more energy\nB. The lid is heavier\nC. Steam cools the element\n"
+    "D. It does not\nAnswer: A\n\n"
+    "Which planet has the shortest year?\nA. Mars\nB. Venus\nC. Mercury\nD. Neptune\nAnswer: C\n\n"
+    "Repairing a bicycle: A woman turns the bicycle upside down and removes the rear wheel. She "
+    "pulls the tube out of the tyre, holds it under water and watches for bubbles. Then she";
 
 // What one scored token saw.
 struct TokenScore {
@@ -78,6 +90,16 @@ Digest Scorer::digest() const {
   both.add_field(decoder_.digest().view());
   both.add_field(tokenizer_.digest().view());
   return both.finish_sha256();
+}
+
+double Scorer::tolerance(std::string_view dtype) {
+  const DecoderSpec& spec = decoder_.spec();
+  std::vector<TokenId> probe =
+      tokenizer_.encode(kToleranceProbe, true).value_or(std::vector<TokenId>());
+  std::erase_if(probe, [&](TokenId id) { return id >= spec.vocabulary; });
+  const auto limit = static_cast<size_t>(std::min<int64_t>(spec.max_positions, kMaxProbeTokens));
+  probe.resize(std::max<size_t>(2, std::min(probe.size(), limit)));
+  return measure_tolerance(decoder_, probe, dtype);
 }
 
 Result<Scorer::Encoded> Scorer::encode_without_context(const std::string& continuation) {
@@ -201,7 +223,6 @@ Result<std::vector<Score>> Scorer::run(const Group& group,
 // several, if their memory allows it. On one group the threads meet after every product, and where
 // the model is small or a core is taken, waiting is most of the time.
 size_t Scorer::groups_apart(std::span<const Group> groups) const {
-  if (!decoder_.is_on_cpu()) return 0;
   const auto threads = static_cast<size_t>(at::get_num_threads());
   int64_t largest = 0;
   for (const Group& group : groups) {

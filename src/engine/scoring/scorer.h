@@ -33,8 +33,6 @@ struct Score {
 class Scorer {
  public:
   static Result<Scorer> load(const Path& model_directory);
-  // As Decoder has it. A GPU computes one group after the other.
-  [[nodiscard]] Status move_to(at::Device device) { return decoder_.move_to(device); }
 
   // One Score per request, in order, on at::get_num_threads() threads. `progress` is called at
   // least once a layer, from any of them, but never by two at a time. Nothing is returned when one
@@ -45,6 +43,9 @@ class Scorer {
   // Of all that the scores come from: weights, tokenizer and config.json. Costs what
   // Decoder::digest() does.
   [[nodiscard]] Digest digest() const;
+
+  // As measure_tolerance() (engine/model/tolerance.h), on a built-in text.
+  [[nodiscard]] double tolerance(std::string_view dtype);
 
   [[nodiscard]] const Decoder& decoder() const { return decoder_; }
 

@@ -21,6 +21,7 @@ struct NodeIdentity {
   pb::RoleFlag role_flag = pb::ROLE_FLAG_AUTO;
   std::string store_id, owner, storage_address, version;
   pb::Hardware hardware;
+  pb::Abilities abilities;  // Of a worker.
 };
 
 // A node's one line, outward to the server: opened, proven, kept, and opened again after it broke

@@ -181,6 +181,7 @@ void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effect
   pb::PoolStatus& status = *reply.mutable_pool_status();
   status = pool_status(pool_, call.get_status(), start_.unix_ms(now));
   status.set_version(options_.release.version);
+  status.set_release(options_.release.number);
   status.set_pool(parts_.coordinators.row().pool());
   status.set_copies_wanted(options_.storage_nodes);
   status.set_disk_used(disk_used_);

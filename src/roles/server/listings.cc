@@ -47,6 +47,7 @@ void describe_node(const Situation& pool, const Nodes::Node& node, pb::Machine& 
   out.set_job(pool.loans.job_of(machine));
   out.set_leaving(is_leaving(pool.nodes, pool.standings, machine));
   if (node.hello.has_hardware()) *out.mutable_hardware() = node.hello.hardware();
+  if (node.hello.has_abilities()) *out.mutable_abilities() = node.hello.abilities();
 }
 
 pb::Machine describe(const Situation& pool, const WhyIdle& why, const std::string& machine) {

@@ -48,7 +48,8 @@ Effects Worker::step(Instant now, const Event& event) {
 }
 
 size_t Worker::pending() const {
-  return leases_.size() + queued_.size() + in_engine_.size() + outbox_.size() + waiting_answers_.size();
+  return leases_.size() + queued_.size() + in_engine_.size() + outbox_.size() +
+         waiting_answers_.size();
 }
 
 void Worker::check() const {

@@ -1,0 +1,42 @@
+#include "base/transformers_engine.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <sstream>
+#include <string>
+#include <vector>
+
+namespace muster {
+namespace {
+
+constexpr char kTransformersProgram[] = "muster-engine-transformers";
+
+bool is_executable_file(const std::filesystem::path& path) {
+  std::error_code error;
+  return std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
+}
+
+}  // namespace
+
+std::filesystem::path find_transformers_engine() {
+  if (const char* named = std::getenv("MUSTER_TRANSFORMERS_ENGINE")) {
+    return is_executable_file(named) ? named : "";
+  }
+  std::error_code error;
+  const auto bin = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  std::vector<std::filesystem::path> folders = {
+      bin, bin.parent_path() / "lib/muster/transformers/bin",
+      bin.parent_path().parent_path() / "deps/transformers/bin"};
+  const char* search_path = std::getenv("PATH");
+  std::istringstream entries(search_path == nullptr ? "" : search_path);
+  for (std::string entry; std::getline(entries, entry, ':');) {
+    if (entry.starts_with('/')) folders.emplace_back(entry);
+  }
+  for (const auto& folder : folders) {
+    if (is_executable_file(folder / kTransformersProgram)) return folder / kTransformersProgram;
+  }
+  return {};
+}
+
+}  // namespace muster
