@@ -82,6 +82,10 @@ elseif(MUSTER_WHOLE)
   add_rows(insider "${CMAKE_SOURCE_DIR}/build/deps/insider/bin/python")
   # What users of such systems met, by its number.
   add_rows(faults "${Python3_EXECUTABLE}")
+  # The documentation tools, and that the command reference matches the help texts.
+  add_test(NAME docs.tools COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/tools/docs_test.py")
+  add_test(NAME docs.cli_reference COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"
+    --check --bin "${bin}")
   # Longer, and with other seeds: ./dev chaos.
   add_test(NAME system.chaos COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/chaos.py"
     --bin "${bin}" --model "${models}/random-neox" --seed 1 --minutes 0.7)
