@@ -3,7 +3,7 @@
 nor the checks, nor Debian's headers have changed since. What is known lies in the user's cache ($XDG_CACHE_HOME/muster-tidy), which checkouts share;
 --anew asks about each file.
 
-  tools/tidy.py PROGRAM BUILD < FILES     BUILD has compile_commands.json, and the generated headers
+  tools/tidy.py PROGRAM BUILD [FLAG...] < FILES     BUILD has compile_commands.json, and the generated headers; FLAGs go to clang-tidy
 
 To read what a file includes takes most of the time. So many files of one library are looked at as if they were one; where there is a finding, in
 halves, down to the file that has it. Few files are looked at alone, as they are: then it is seen, too, what one forgets to include.
@@ -84,8 +84,8 @@ def keys(files, program, commands):
 
 
 class Tidy:
-    def __init__(self, program, build, commands):
-        self.program, self.build, self.commands = program, build, commands
+    def __init__(self, program, build, commands, options):
+        self.program, self.build, self.commands, self.options = program, build, commands, options
 
     def flags(self, path):
         """Those of its library."""
@@ -131,12 +131,12 @@ class Tidy:
             return self.ask("-p", folder, whole)
 
     def ask(self, *words):
-        return subprocess.run([self.program, "--quiet", *words], capture_output=True, text=True, check=False)
+        return subprocess.run([self.program, "--quiet", *self.options, *words], capture_output=True, text=True, check=False)
 
 
 def main():
     anew = "--anew" in sys.argv
-    program, build = [word for word in sys.argv[1:] if word != "--anew"]
+    program, build, *options = [word for word in sys.argv[1:] if word != "--anew"]
     os.makedirs(CACHE, exist_ok=True)
     for name in os.listdir(CACHE):
         if time.time() - os.path.getmtime(os.path.join(CACHE, name)) > FORGOTTEN_S:
@@ -149,7 +149,7 @@ def main():
         else:
             os.utime(key)
     print(f"clang-tidy: {len(due)} of {len(files)} files are to be looked at", file=sys.stderr, flush=True)
-    tidy = Tidy(program, build, commands)
+    tidy = Tidy(program, build, commands, options)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
         clean = list(threads.map(tidy.look, tidy.groups(due)))
     return 0 if all(clean) else 1
