@@ -60,13 +60,13 @@
   }
 </script>
 
-<a class="skip" href="#main">Skip to the content</a>
+<a class="skip" href="#main">Skip to content</a>
 <Header />
 <main id="main" tabindex="-1">
   {#if failed}
-    <h1>This page could not be fetched</h1>
-    <p class="second">The server is away, or was upgraded since this tab was opened.</p>
-    <p><button onclick={() => location.reload()}>Load it again</button></p>
+    <h1>This page could not be loaded</h1>
+    <p class="second">The server is unavailable, or it was upgraded after you opened this tab.</p>
+    <p><button onclick={() => location.reload()}>Reload</button></p>
   {:else if Page}
     {#key place.path}
       <Page {params} />

@@ -168,7 +168,7 @@ function followed(event: MouseEvent) {
   // Where what it changes is looked at, once it is kept where one was. Another page of a list is read from its top: the list
   // stands before the links to its pages.
   const changes = link.dataset['changes'];
-  const changed = changes === undefined ? link.closest('nav[aria-label="Pages of this list"]')?.previousElementSibling : document.getElementById(changes);
+  const changed = changes === undefined ? link.closest('nav[aria-label="Pagination"]')?.previousElementSibling : document.getElementById(changes);
   changed?.scrollIntoView();
   keep_focus(link, changed);
 }

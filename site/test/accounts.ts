@@ -31,13 +31,13 @@ async function look(page: Page, name: string) {
 async function register(page: Page, name: string, email: string) {
   await page.goto(base + '/register');
   await page.getByLabel('Name').fill(name);
-  await page.getByLabel('E-mail').fill(email);
+  await page.getByLabel('Email').fill(email);
   await page.getByLabel('Password', { exact: true }).fill('short');
-  await page.getByRole('button', { name: 'Make it' }).click();
+  await page.getByRole('button', { name: 'Create account' }).click();
   await look(page, 'register-short');
   await page.getByLabel('Password', { exact: true }).fill(kPassword);
-  await page.getByRole('button', { name: 'Make it' }).click();
-  await page.getByRole('heading', { name: 'Look into your mail' }).waitFor();
+  await page.getByRole('button', { name: 'Create account' }).click();
+  await page.getByRole('heading', { name: 'Check your email' }).waitFor();
   await look(page, 'register-sent');
 }
 
@@ -49,10 +49,10 @@ async function confirm(page: Page, link: string, password: string) {
 
 async function sign_in(page: Page, login: string) {
   await page.goto(base + '/sign-in');
-  await page.getByLabel('Name or e-mail').fill(login);
+  await page.getByLabel('Name or email').fill(login);
   await page.getByLabel('Password', { exact: true }).fill('not this one');
   await page.getByRole('button', { name: 'Sign in' }).click();
-  await page.getByText('name and password do not fit').waitFor();
+  await page.getByRole('alert').waitFor();
   await look(page, 'sign-in-wrong');
   await page.getByLabel('Password', { exact: true }).fill(kPassword);
   await page.getByRole('button', { name: 'Sign in' }).click();
@@ -66,18 +66,20 @@ async function account(page: Page) {
   }
   await page.goto(base + '/account/tokens');
   await page.getByLabel('Name').fill('laptop');
-  await page.getByRole('button', { name: 'Make it' }).click();
+  await page.getByRole('button', { name: 'Create token' }).click();
   await page.locator('code', { hasText: 'muster_' }).last().waitFor();
   await look(page, 'account-token-made');
   await page.goto(base + '/join');
-  await page.getByRole('button', { name: 'Make the command' }).click();
+  await page.getByRole('button', { name: 'Create join command' }).click();
+  await page.locator('main code', { hasText: 'muster worker' }).waitFor();
+  await page.getByRole('radio', { name: /^Docker/ }).check();
   await page.locator('main code', { hasText: 'docker run' }).waitFor();
   await look(page, 'join-made');
   await page.goto(base + '/account/profile');
   await page.getByRole('button', { name: 'Sign out' }).click();
   await page.waitForURL(base + '/');
   await page.goto(base + '/account');
-  await page.getByRole('link', { name: 'Make an account' }).waitFor();
+  await page.getByRole('link', { name: 'Create account' }).waitFor();
 }
 
 const browser = await launch();
@@ -88,13 +90,13 @@ for (const width of [1280, 390]) {
     await register(page, name, email);
     const link = link_to(email);
     await confirm(page, link, 'not this one');
-    await page.getByText('this is not the password of this account').waitFor();
+    await page.locator('input[name=password][aria-invalid=true]').waitFor();
     await look(page, 'verify-wrong');
     await confirm(page, link, kPassword);
-    await page.getByText('It is confirmed, and you are signed in').waitFor();
+    await page.getByText('Your email address is confirmed').waitFor();
     await look(page, 'verify');
     await confirm(page, link, kPassword);
-    await page.getByText('this link is used').waitFor();
+    await page.getByRole('alert').waitFor();
     await look(page, 'verify-again');
     await sign_in(page, name);
     await account(page);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
-import { settled } from './browser.ts';
+import { broken_words, settled } from './browser.ts';
 import { hex } from './fixtures.ts';
 import { pool } from './stand_in.ts';
 
@@ -99,19 +99,19 @@ await test('the item map goes by arrow keys', '', async (page) => {
 await test('a dialog: the safe button first, Esc, focus back', 'user=lender', async (page) => {
   await shown(page, run(0));
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
-  assert.equal(await focused(page), 'BUTTON Let it run');
+  assert.equal(await focused(page), 'BUTTON Keep running');
   await page.keyboard.press('Escape');
   assert.equal(await focused(page), 'BUTTON Cancel');
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
   const sent = page.waitForRequest((request) => request.method() === 'POST');
-  await page.getByRole('button', { name: 'Cancel it' }).click();
+  await page.getByRole('button', { name: 'Cancel job' }).click();
   assert.ok((await sent).url().endsWith(`/runs/${run(0).split('/').at(-1)}/cancel`));
   await page.waitForSelector('text=Cancelled');
 });
 await test('removing a machine wants its id', 'user=lender', async (page) => {
   await shown(page, '/machines/mine');
   await page.getByRole('button', { name: 'Remove', exact: true }).first().click();
-  const act = page.getByRole('button', { name: 'Remove it' }).first();
+  const act = page.getByRole('button', { name: 'Remove machine' }).first();
   assert.equal(await act.isDisabled(), true);
   await page.locator('dialog[open] input').fill((await page.locator('dialog[open] h2').textContent())!.split(' ')[1]!.replace('?', ''));
   assert.equal(await act.isDisabled(), false);
@@ -119,10 +119,10 @@ await test('removing a machine wants its id', 'user=lender', async (page) => {
 await test('a form keeps what was typed, marks the field, takes the focus there', '', async (page) => {
   await shown(page, '/register');
   await page.getByLabel('Name', { exact: true }).fill('new');
-  await page.getByLabel('E-mail').fill('nobody');
+  await page.getByLabel('Email').fill('nobody');
   await page.getByLabel('Password', { exact: true }).fill('twelve and more');
   await page.keyboard.press('Enter');
-  await until('the address is marked', async () => (await page.getByLabel('E-mail').getAttribute('aria-invalid')) === 'true');
+  await until('the address is marked', async () => (await page.getByLabel('Email').getAttribute('aria-invalid')) === 'true');
   assert.equal(await page.evaluate(() => (document.activeElement as HTMLInputElement).name), 'email');
   assert.equal(await page.getByLabel('Name', { exact: true }).inputValue(), 'new');
 });
@@ -130,7 +130,7 @@ await test('signing in goes back to where one was', '', async (page) => {
   const url = '/submit?model=EleutherAI/pythia-14m&shots=0&votes=3';
   await shown(page, url);
   await page.getByRole('main').getByRole('link', { name: 'Sign in' }).click();
-  await page.getByLabel('Name or e-mail').fill('ada');
+  await page.getByLabel('Name or email').fill('ada');
   await page.getByLabel('Password', { exact: true }).fill('something long');
   await page.keyboard.press('Enter');
   await until('the form is back', async () => (await at(page)) === url);
@@ -139,32 +139,57 @@ await test('signing in goes back to where one was', '', async (page) => {
 await test('a copied command says so', '', async (page) => {
   await shown(page, run(5));
   await page.getByRole('button', { name: 'Copy the command' }).click();
-  await page.waitForSelector('text=copied');
+  await page.waitForSelector('text=Copied');
   assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^muster run --llm_name EleutherAI\/pythia-14m /);
 });
 await test('the link to the leaderboard that is copied is that of the view', '', async (page) => {
   await shown(page, '/leaderboard');
-  await page.getByLabel('Which runs').selectOption('all');
+  await page.getByLabel('Filter runs').selectOption('all');
   await until('the view is in the URL', async () => (await at(page)) === '/leaderboard?show=all');
   await page.getByRole('button', { name: 'Copy link' }).click();
-  await page.getByText('copied', { exact: true }).waitFor();
+  await page.getByText('Copied', { exact: true }).waitFor();
   assert.equal(await page.evaluate(() => navigator.clipboard.readText()), page.url());
 });
 await test('what a machine needs before it can join is offered, with its checksum', 'user=lender&owned=none', async (page) => {
   await shown(page, '/join');
   await page.getByRole('button', { name: 'Copy the checksum of muster-linux-x86_64.tar.gz' }).click();
-  await page.getByText('copied', { exact: true }).waitFor();
+  await page.getByText('Copied', { exact: true }).waitFor();
   assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^[0-9a-f]{64}$/);
-  await page.getByRole('button', { name: 'Make the command' }).click();
+  await page.getByRole('button', { name: 'Create join command' }).click();
   await page.locator('main code', { hasText: 'docker load < muster-worker-image.tar.gz' }).waitFor();
-  await page.getByRole('radio', { name: /The bare program/ }).check();
+  await page.getByRole('radio', { name: /Linux binary/ }).check();
   await page.locator('main code', { hasText: 'tar xzf muster-linux-x86_64.tar.gz' }).waitFor();
+});
+await test('/join preselects the binary when the image is not offered', 'user=lender&owned=none', async (page) => {
+  await page.route('**/api/v1/downloads', (route) => route.fulfill({ json: { items: [{ name: 'muster-linux-x86_64.tar.gz', bytes: 1, sha256: null }] } }));
+  await shown(page, '/join');
+  await page.getByRole('button', { name: 'Create join command' }).click();
+  await page.locator('main code', { hasText: 'tar xzf muster-linux-x86_64.tar.gz' }).waitFor();
+  assert.equal(await page.getByRole('radio', { name: /^Linux binary/ }).isChecked(), true);
+  assert.equal(await page.locator('main code', { hasText: 'docker run' }).count(), 0);
+});
+await test('a wrong answer and the correct choice differ by symbol and colour', '', async (page) => {
+  await shown(page, `${run(5)}?only=wrong`);
+  await page.locator('#list [data-row]').first().click();
+  const symbol = (text: string) => page.getByRole('cell', { name: text, exact: true }).locator('path').evaluate((path) => [path.getAttribute('d'), getComputedStyle(path).stroke]);
+  const wrong = await symbol('Chosen, wrong'), correct = await symbol('Correct answer');
+  assert.notEqual(wrong[0], correct[0]);
+  assert.notEqual(wrong[1], correct[1]);
+});
+await test('at 390 px, names stay whole and choices use the full width', '', async (page) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  for (const url of [run(5), '/models/HuggingFaceTB/SmolLM2-135M-Instruct', `${run(5)}/items/tinyHellaswag/2`]) {
+    await shown(page, url);
+    assert.deepEqual(await broken_words(page), [], url);
+  }
+  const choice = await page.getByRole('region', { name: 'Choices' }).locator('td.text').first().boundingBox();
+  assert.ok(choice!.width > 270, `a choice is ${choice!.width} px wide`);
 });
 await test('over plain HTTP, where pages get no clipboard, an id is copied, too', '', async (page) => {
   await shown(page, run(5));
   await page.evaluate(() => void Object.defineProperty(navigator, 'clipboard', { value: undefined, configurable: true }));
-  await page.getByRole('button', { name: 'Copy the job’s id' }).click();
-  await page.getByText('copied', { exact: true }).waitFor();
+  await page.getByRole('button', { name: 'Copy the job ID' }).click();
+  await page.getByText('Copied', { exact: true }).waitFor();
   const copied = await page.evaluate(() => {
     delete (navigator as { clipboard?: unknown }).clipboard;
     return navigator.clipboard.readText();
@@ -187,10 +212,10 @@ await test('user text is text', 'user=operator', async (page) => {
 await test('a job that failed leads to where it did, and is asked for again as it was', '', async (page) => {
   await shown(page, run(4));
   assert.match((await page.getByRole('link', { name: 'Run again' }).getAttribute('href'))!, /%40[0-9a-f]{40}&tasks=tinyMMLU&votes=2$/);
-  await page.locator('summary', { hasText: 'Why' }).click();
+  await page.locator('summary', { hasText: 'Event log' }).click();
   await page.locator('details').getByRole('link', { name: 'tinyMMLU item 14', exact: true }).waitFor();
   await page.locator('.standing').getByRole('link', { name: 'tinyMMLU item 14', exact: true }).click();
-  await page.getByText('This item is not settled.').waitFor();
+  await page.getByText('This item is not settled yet.').waitFor();
 });
 await test('a number of the legend leads to the list of those', '', async (page) => {
   await shown(page, run(5));
@@ -217,8 +242,8 @@ await test('items that another filter lets through are not new while their list 
     await route.fulfill({ response, json: { ...((await response.json()) as object), matching: 1 } });
   });
   await shown(page, `${run(1)}?only=open`);
-  await page.locator('#list').getByText('1 in all').waitFor();
-  await page.getByRole('navigation', { name: 'Which items' }).getByRole('link', { name: /^Right\s*\d/ }).click();
+  await page.locator('#list').getByText('1 in total').waitFor();
+  await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Correct\s*\d/ }).click();
   await until('it is gone to', async () => (await at(page)) === `${run(1)}?only=right`);
   assert.equal(await page.locator('#list').getByRole('button', { name: / new$/ }).count(), 0);
   let_go();
@@ -250,24 +275,24 @@ await test('of a run that many machines answered all can be looked at', '', asyn
 });
 await test('an empty list says nothing of another one that is on its way', 'jobs=none', async (page) => {
   await shown(page, '/jobs?state=failed');
-  await page.getByText('Nothing failed.').waitFor();
+  await page.getByText('No jobs have failed.').waitFor();
   let let_go = () => {};
   const held = new Promise<void>((resolve) => (let_go = resolve));
   await page.route('**/api/v1/jobs?*', async (route) => {
     await held;
     await route.continue();
   });
-  await page.getByRole('navigation', { name: 'Which jobs' }).getByRole('link', { name: /^Waiting/ }).click();
+  await page.getByRole('navigation', { name: 'Filter jobs' }).getByRole('link', { name: /^Waiting/ }).click();
   await until('it is gone to', async () => (await at(page)) === '/jobs?state=waiting');
-  assert.equal(await page.getByText('Nothing waits.').count(), 0);
+  assert.equal(await page.getByText('No jobs are waiting.').count(), 0);
   let_go();
-  await page.getByText('Nothing waits.').waitFor();
+  await page.getByText('No jobs are waiting.').waitFor();
 });
 await test('filters have no numbers of what is not searched for', '', async (page) => {
   await shown(page, '/jobs?q=smol');
-  assert.doesNotMatch((await page.getByRole('navigation', { name: 'Which jobs' }).textContent())!, /\d/);
+  assert.doesNotMatch((await page.getByRole('navigation', { name: 'Filter jobs' }).textContent())!, /\d/);
   await shown(page, `${run(5)}?q=house`);
-  assert.doesNotMatch((await page.getByRole('navigation', { name: 'Which items' }).textContent())!, /\d/);
+  assert.doesNotMatch((await page.getByRole('navigation', { name: 'Filter items' }).textContent())!, /\d/);
 });
 await test('a running job moves: its number, its map, its title', '', async (page) => {
   await shown(page, run(1));
@@ -281,7 +306,7 @@ await test('what is open of a running job is not read again with each item', '',
   let asked = 0;
   page.on('request', (request) => (asked += request.url().includes('/reasons?') ? 1 : 0));
   await shown(page, run(1));
-  await page.locator('summary', { hasText: 'Why' }).click();
+  await page.locator('summary', { hasText: 'Event log' }).click();
   const first = await settled_items(page);
   await until('four more are settled', async () => (await settled_items(page)) >= first + 4);
   assert.ok(asked === 1 || asked === 2, `asked ${asked} times`);
@@ -309,13 +334,13 @@ await test('the list of items follows the map, and keeps the focus; when the run
   });
   await shown(page, run(1));
   const row = page.locator('main tbody tr').filter({ has: page.getByRole('link', { name: '33', exact: true }) });
-  await row.getByText('open', { exact: true }).waitFor();
+  await row.getByText('pending', { exact: true }).waitFor();
   await row.getByRole('link').focus();
-  await row.getByText('open', { exact: true }).waitFor({ state: 'detached', timeout: 15_000 });
+  await row.getByText('pending', { exact: true }).waitFor({ state: 'detached', timeout: 15_000 });
   assert.equal(await focused(page), 'A 33');
   const before = asked;
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
-  await page.getByRole('button', { name: 'Cancel it' }).click();
+  await page.getByRole('button', { name: 'Cancel job' }).click();
   await until('the list is read again', async () => asked > before, 3000);
 });
 await test('a tab goes on where it was before it was hidden, though it has heard of nothing', '', async (page) => {
@@ -341,25 +366,25 @@ await test('the chart of items a second goes on', '', async (page) => {
 });
 await test('whoever only lent machines is made a researcher', 'user=operator', async (page) => {
   await shown(page, '/operator/users');
-  await page.getByRole('row', { name: /x{96}/ }).getByRole('button', { name: 'Make a researcher' }).click();
+  await page.getByRole('row', { name: /x{96}/ }).getByRole('button', { name: 'Make researcher' }).click();
   const sent = page.waitForRequest((request) => request.method() === 'PATCH');
-  await page.locator('dialog[open]').getByRole('button', { name: 'Make a researcher' }).click();
+  await page.locator('dialog[open]').getByRole('button', { name: 'Make researcher' }).click();
   assert.deepEqual((await sent).postDataJSON(), { role: 'researcher' });
 });
 await test('how many jobs somebody has leads to just so many', 'user=operator', async (page) => {
   await shown(page, '/operator/users');
   await page.getByRole('row', { name: /Grace/ }).getByRole('link', { name: '12', exact: true }).click();
-  await page.getByText('Those of Grace').waitFor();
+  await page.getByText('Showing jobs submitted by Grace').waitFor();
   assert.equal(await at(page), '/operator/jobs?owner=Grace');
 });
 await test('a machine that left is found, and a token that is spent can be revoked', 'user=operator', async (page) => {
   await shown(page, '/operator/machines?q=zzzz');
-  await page.getByRole('link', { name: 'Look among those that left' }).click();
-  await page.getByText('There is no such machine.').waitFor();
+  await page.getByRole('link', { name: 'Search offline and removed machines' }).click();
+  await page.getByText('No machines match these filters.').waitFor();
   await shown(page, '/operator/tokens');
   await page.getByRole('link', { name: 'All', exact: true }).click();
   await page.getByRole('button', { name: 'Revoke muster_x7k2' }).click();
-  await page.getByText('1 so far').waitFor();
+  await page.getByText('It has been used 1 time.').waitFor();
 });
 await test('who was signed out elsewhere is asked to sign in, and comes back', 'user=lender', async (page) => {
   await shown(page, '/account/tokens');
@@ -382,7 +407,7 @@ await test('what needs an operator is the first line of his page', 'user=operato
 });
 await test('two machines that helped with one run are two lines', 'user=lender', async (page) => {
   await shown(page, '/machines/mine');
-  const lines = page.locator('section').filter({ has: page.getByRole('heading', { name: 'Helped with' }) }).locator('li');
+  const lines = page.locator('section').filter({ has: page.getByRole('heading', { name: 'Recent jobs' }) }).locator('li');
   assert.equal(await lines.count(), 6);
   assert.equal(new Set(await lines.allTextContents()).size, 6);
 });
@@ -390,7 +415,7 @@ await test('a run is searched for when the typing pauses', '', async (page) => {
   await shown(page, '/compare');
   const asked: string[] = [];
   page.on('request', (request) => void asked.push(request.url()));
-  await page.getByLabel('search runs for A').evaluate(async (field: HTMLInputElement) => {
+  await page.getByLabel('Search runs for A').evaluate(async (field: HTMLInputElement) => {
     for (const text of ['s', 'sm', 'smol']) {
       field.value = text;
       field.dispatchEvent(new Event('input', { bubbles: true }));
@@ -402,7 +427,7 @@ await test('a run is searched for when the typing pauses', '', async (page) => {
 });
 await test('whoever has a run B alone is offered those that share its items', '', async (page) => {
   await shown(page, `/compare?b=${run_word(5)}`);
-  await page.getByText('Now pick a run A.').waitFor();
+  await page.getByText('Select run A.').waitFor();
   await page.locator(`#run-a option[value="${run_word(7)}"]`).waitFor({ state: 'attached' });
   assert.equal(await page.locator(`#run-a option[value="${run_word(9)}"]`).count(), 0);
 });
@@ -414,11 +439,11 @@ await test('another B is compared on a task that it has', '', async (page) => {
 });
 await test('a task of which two runs have no item in common can be left for another', '', async (page) => {
   await shown(page, `/compare?a=${run_word(5)}&b=${run_word(7)}&task=tinyHellaswag`);
-  await page.getByText('These two have no item of tinyHellaswag in common').waitFor();
+  await page.getByText('These runs have no tinyHellaswag items in common').waitFor();
   await page.getByLabel('Task', { exact: true }).selectOption('tinyMMLU');
   await page.getByRole('heading', { name: /^tinyMMLU/ }).waitFor();
 });
-for (const [url, there] of [['/account', 'Sign out'], ['/machines/mine', 'in the last 30 days'], ['/join', 'Make the command']] as const) {
+for (const [url, there] of [['/account', 'Sign out'], ['/machines/mine', 'in the last 30 days'], ['/join', 'Create join command']] as const) {
   await test(`${url}: who is signed in is asked until it is known, and no sooner than the server wants`, 'user=lender', async (page) => {
     const asked_ms: number[] = [];
     await page.route('**/api/v1/session', async (route) => {
@@ -440,7 +465,7 @@ await test('a machine that joins says what it brings, and is not sent away by th
     await route.fulfill({ response, json: { ...token, state: 'used', used: 1, machines: [hex(3, 16)] } });
   });
   await shown(page, '/join');
-  await page.getByRole('button', { name: 'Make the command' }).click();
+  await page.getByRole('button', { name: 'Create join command' }).click();
   await page.getByText('has joined. Thank you.').waitFor();
   await page.getByText('12 cores, 12.0 GiB').waitFor();
   assert.equal(await page.getByRole('button', { name: 'Revoke' }).count(), 0);
@@ -450,9 +475,9 @@ await test('before a token is revoked it is said whom that sends away', 'user=le
   page.on('request', (request) => (revoked += request.method() === 'DELETE' ? 1 : 0));
   await shown(page, '/machines/mine');
   await page.getByRole('button', { name: 'Revoke muster_x7k2' }).click();
-  await page.getByText('the machine that it let in is sent away').waitFor();
+  await page.getByText('The machine that joined with it will be disconnected').waitFor();
   assert.equal(revoked, 0);
-  await page.getByRole('button', { name: 'Revoke it' }).click();
+  await page.getByRole('button', { name: 'Revoke token' }).click();
   await until('it is revoked', async () => revoked === 1);
 });
 await test('a machine that is drained says so at once; how fast mine are is read again while they work', 'user=lender', async (page) => {
@@ -461,7 +486,7 @@ await test('a machine that is drained says so at once; how fast mine are is read
   await shown(page, '/machines/mine');
   const card = page.locator('li.card').first();
   await card.getByRole('button', { name: 'Drain', exact: true }).click();
-  await card.getByRole('button', { name: 'Drain it' }).click();
+  await card.getByRole('button', { name: 'Drain machine' }).click();
   await card.getByText(', leaving').waitFor();
   // Once for the page, once for its stream.
   await until('they are read again', async () => asked > 2, 15_000);
@@ -476,12 +501,12 @@ await test('two kinds of mail that are chosen one after the other are both kept'
     await route.continue();
   });
   await shown(page, '/account/notifications');
-  const off = (kind: string) => page.getByRole('group', { name: kind }).getByRole('radio', { name: 'off' });
-  await off('a job is done').check();
-  await off('a job failed').check();
-  await page.getByText('saved', { exact: true }).waitFor();
+  const off = (kind: string) => page.getByRole('group', { name: kind }).getByRole('radio', { name: 'Off' });
+  await off('Job finished').check();
+  await off('Job failed').check();
+  await page.getByText('Saved', { exact: true }).waitFor();
   assert.equal(sent, 2);
-  assert.ok((await off('a job is done').isChecked()) && (await off('a job failed').isChecked()));
+  assert.ok((await off('Job finished').isChecked()) && (await off('Job failed').isChecked()));
 });
 await test('of two choices for one kind of mail the last one holds', 'user=lender', async (page) => {
   const kept: string[] = [];
@@ -494,10 +519,10 @@ await test('of two choices for one kind of mail the last one holds', 'user=lende
     await route.continue();
   });
   await shown(page, '/account/notifications');
-  const kind = page.getByRole('group', { name: 'a job is done' });
-  await kind.getByRole('radio', { name: 'once a day' }).check();
-  await kind.getByRole('radio', { name: 'off' }).check();
-  await page.getByText('saved', { exact: true }).waitFor();
+  const kind = page.getByRole('group', { name: 'Job finished' });
+  await kind.getByRole('radio', { name: 'Daily' }).check();
+  await kind.getByRole('radio', { name: 'Off' }).check();
+  await page.getByText('Saved', { exact: true }).waitFor();
   assert.deepEqual(kept, ['daily', 'off']);
 });
 await test('a token that was revoked is waited for no more', 'user=lender&owned=none', async (page) => {
@@ -511,15 +536,15 @@ await test('a token that was revoked is waited for no more', 'user=lender&owned=
     await route.continue();
   });
   await shown(page, '/join');
-  await page.getByRole('button', { name: 'Make the command' }).click();
+  await page.getByRole('button', { name: 'Create join command' }).click();
   await until('it is asked whether a machine has used it', async () => asked > 0);
   await page.getByRole('button', { name: 'Revoke' }).click();
-  await page.getByRole('button', { name: 'Make the command' }).waitFor();
+  await page.getByRole('button', { name: 'Create join command' }).waitFor();
   const answered = page.waitForResponse((response) => response.url().endsWith('/me/join-tokens/j1') && response.request().method() === 'GET');
   let_go();
   await answered;
   await settled(page);
-  assert.equal(await page.getByText('No machine has used it yet').count(), 0);
+  assert.equal(await page.getByText('Waiting for the machine.').count(), 0);
 });
 await test('what is wrong with a run is said where it is', 'user=lender', async (page) => {
   await shown(page, '/submit?model=EleutherAI/pythia-14m&tasks=tinyMMLU');
@@ -533,7 +558,7 @@ await test('what is wrong with a run is said where it is', 'user=lender', async 
 await test('a run without a task is not sent: the tasks are marked, and have the focus', 'user=lender', async (page) => {
   await shown(page, '/submit?model=EleutherAI/pythia-14m');
   await page.getByRole('button', { name: 'Run', exact: true }).click();
-  await page.getByText('Tasks: pick one task at least', { exact: true }).last().waitFor();
+  await page.getByText('Tasks: Select at least one task.', { exact: true }).last().waitFor();
   await until('the focus is there', () => page.getByRole('checkbox').first().evaluate((box) => box === document.activeElement && box.getAttribute('aria-invalid') === 'true'));
 });
 await test('who only lends machines is told so before he fills in a run', 'user=lender', async (page) => {
@@ -542,13 +567,13 @@ await test('who only lends machines is told so before he fills in a run', 'user=
     await route.fulfill({ response, json: { ...session, user: { ...session.user, role: 'lender' } } });
   });
   await shown(page, '/submit');
-  await page.getByText('Your account lends machines').waitFor();
+  await page.getByText('Your account can only lend machines').waitFor();
   assert.equal(await page.getByLabel('Model', { exact: true }).count(), 0);
 });
 await test('an unknown path is 404, with a page', '', async (page) => {
   const response = await page.goto(base + '/no/such/page');
   assert.equal(response?.status(), 404);
-  await page.waitForSelector('text=There is no such page');
+  await page.waitForSelector('text=Page not found');
 }, true);
 await test('a server that goes away: the dot says so within 10 s, what was there stays, and all is well 5 s after it is back', '', async (page) => {
   await shown(page, '/');
@@ -561,7 +586,7 @@ await test('a server that goes away: the dot says so within 10 s, what was there
   await until('it is live again', async () => !(await banner(page)).includes('not live'), 5_500);
 }, true);
 await test('a pool’s server that is silent: every page says since when, and goes on when it is heard', '', async (page) => {
-  const sentence = page.getByText('The pool’s server has not answered since');
+  const sentence = page.getByText('The pool’s server has not responded since');
   await shown(page, '/');
   await until('it is live', async () => (await banner(page)).includes('live'));
   pool.is_silent = true;
@@ -573,7 +598,7 @@ await test('a pool’s server that is silent: every page says since when, and go
   pool.is_silent = false;
   await until('it is live again', async () => !(await banner(page)).includes('not live'));
   await page.goBack();
-  await page.getByRole('heading', { name: /items a second/ }).first().waitFor();
+  await page.getByRole('heading', { name: /items per second/ }).first().waitFor();
   assert.equal(await sentence.count(), 0);
 });
 

@@ -4,7 +4,7 @@ import { type Reply, not_found, ok, paged, problem } from './answers.ts';
 import { p_value } from '../src/lib/format.ts';
 
 type Schemas = fx.Schemas;
-const kColumns = ['tinyMMLU', 'tinyHellaswag', 'mmlu', 'wikitext'];
+const kColumns = fx.kTasks.filter((task) => task.public).map((task) => task.task);
 
 function cell(index: number, value: number, task: fx.TaskFixture, partial: boolean): Schemas['Cell'] {
   const n = partial ? 25 : task.items, is_share = task.task !== 'wikitext';

@@ -9,7 +9,9 @@ export type Schemas = components['schemas'];
 type Machine = Schemas['Machine'];
 
 export interface Scenario { machines: number; models: number; jobs: 'many' | 'none'; user: 'none' | 'lender' | 'operator'; owned: 'some' | 'none'; fail: string; slow: string; silent: 'no' | 'yes' }
-export const kDefault: Scenario = { machines: 412, models: 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no' };
+// The pictures in docs/ show a small pool that runs only muster's real tasks, without the tests' hostile names and odd items.
+export const kIsShowcase = process.argv.includes('--pictures');
+export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no' };
 
 export const kNow = Date.now();
 const kMinute = 60_000, kHour = 3_600_000, kDay = 86_400_000;
@@ -41,7 +43,17 @@ export const kHostile = {
 const kFamilies = ['EleutherAI/pythia-14m', 'EleutherAI/pythia-31m', 'EleutherAI/pythia-70m', 'EleutherAI/pythia-160m', 'EleutherAI/pythia-410m', 'EleutherAI/pythia-1b', 'HuggingFaceTB/SmolLM2-135M', 'HuggingFaceTB/SmolLM2-360M', 'HuggingFaceTB/SmolLM2-135M-Instruct', 'JackFram/llama-160m', 'openlab/tiny-llama-110m', 'openlab/tiny-llama-42m'];
 const kSizes = [14_067_712, 30_494_720, 70_426_624, 162_322_944, 405_334_016, 1_011_781_632, 134_515_008, 361_821_120, 134_515_008, 162_417_408, 110_000_000, 41_700_000];
 
+const kShowcaseModels: [string, number][] = [
+  ['EleutherAI/pythia-14m', 14_067_712], ['gpt2', 124_439_808], ['EleutherAI/pythia-70m', 70_426_624], ['EleutherAI/pythia-160m', 162_322_944],
+  ['EleutherAI/pythia-410m', 405_334_016], ['Qwen/Qwen2.5-0.5B', 494_032_768], ['HuggingFaceTB/SmolLM2-135M', 134_515_008],
+  ['HuggingFaceTB/SmolLM2-360M', 361_821_120], ['HuggingFaceTB/SmolLM2-1.7B', 1_711_376_384],
+];
+
 export function model(i: number): Schemas['ModelRef'] {
+  if (kIsShowcase) {
+    const [name, parameters] = kShowcaseModels[i % kShowcaseModels.length]!;
+    return { name, commit: hex(i + 500, 40), dtype: parameters > 1e9 ? 'bfloat16' : 'float32', parameters, is_directory: false };
+  }
   const name = i < 12 ? kFamilies[i]! : i === 12 ? kHostile.long : i === 13 ? '/home/lab/مودل/final' : i === 14 ? `lab/${kHostile.markup.replaceAll('/', '')}` : `lab-${i % 40}/model-${i}`;
   return { name, commit: hex(i + 1, 40), dtype: i % 9 === 4 ? 'bfloat16' : 'float32', parameters: kSizes[i] ?? (i === 13 ? null : 10_000_000 * (1 + (i % 97))), is_directory: i === 13 };
 }
@@ -76,12 +88,12 @@ const mmlu_subjects: Schemas['Subject'][] = [];
 }
 const odd: Row = { question: 'أي مما يلي صحيح؟ Which one? 🦙\t<script>alert("x")</script>  \r\nwith a trailing space ', choices: ['نعم', 'لا — no', '<b>both</b>', 'neither 🧪'], gold: 1, subject: 'abstract_algebra' };
 export const kTasks: TaskFixture[] = [
-  { task: 'tinyMMLU', title: 'A hundred questions of MMLU, picked so that they tell as much as all', items: 100, chance: 0.25, metric: 'acc', public: true, row: (n) => (n === 3 ? odd : kTiny[n % kTiny.length]!), subjects: [] },
-  { task: 'tinyHellaswag', title: 'A hundred beginnings of HellaSwag: which ending is sensible?', items: 100, chance: 0.25, metric: 'acc_norm_raw', public: true, row: (n) => kHella[n % kHella.length]!, subjects: [] },
-  { task: 'mmlu', title: 'Exam questions of 57 subjects', items: 14_042, chance: 0.25, metric: 'acc', public: true, row: (n) => ({ ...kTiny[n % kTiny.length]!, subject: mmlu_subjects.find((s) => n < s.first + s.count)!.name }), subjects: mmlu_subjects },
-  { task: 'wikitext', title: 'How well the next word is foreseen', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n) => kTiny[n % kTiny.length]!, subjects: [] },
-  { task: 'own_questions', title: 'A researcher’s own file', items: 40, chance: 0.5, metric: 'acc', public: false, row: (n) => kTiny[n % kTiny.length]!, subjects: [] },
-];
+  { task: 'tinyMMLU', title: 'A hundred questions of MMLU, picked so that they tell as much as all', items: 100, chance: 0.25, metric: 'acc', public: true, row: (n: number) => (n === 3 && !kIsShowcase ? odd : kTiny[n % kTiny.length]!), subjects: [] },
+  { task: 'tinyHellaswag', title: 'A hundred beginnings of HellaSwag: which ending is sensible?', items: 100, chance: 0.25, metric: 'acc_norm_raw', public: true, row: (n: number) => kHella[n % kHella.length]!, subjects: [] },
+  { task: 'mmlu', title: 'Exam questions of 57 subjects', items: 14_042, chance: 0.25, metric: 'acc', public: true, row: (n: number) => ({ ...kTiny[n % kTiny.length]!, subject: mmlu_subjects.find((s) => n < s.first + s.count)!.name }), subjects: mmlu_subjects },
+  { task: 'wikitext', title: 'How well the next word is foreseen', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
+  { task: 'own_questions', title: 'A researcher’s own file', items: 40, chance: 0.5, metric: 'acc', public: false, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
+].slice(0, kIsShowcase ? 2 : undefined);
 export const task_of = (name: string) => kTasks.find((task) => task.task === name);
 
 export function task_list(): Schemas['TaskList'] {
@@ -105,6 +117,7 @@ export function interval(p: number, n: number): Schemas['Interval'] {
 
 // How good a model is at a task: what its items are drawn by.
 export function ability(i: number, task: string): number {
+  if (kIsShowcase) return 0.24 + (task === 'tinyMMLU' ? 0.2 : 0.42) * Math.sqrt(model(i).parameters! / 1.7e9);
   return 0.16 + 0.45 * random(i * 31 + task.length * 7 + 5)() ** 1.6;
 }
 const kLabels = 'ABCDEFGH';
@@ -145,10 +158,10 @@ export const kPeople = ['Ada', 'Grace', kHostile.arabic, kHostile.emoji, kHostil
 
 // ---- jobs
 export interface JobFixture { job: string; run: number; state: Schemas['JobState']; reason: string; model: number; tasks: TaskFixture[]; limit: number | null; share: number; accepted: number; ended: number | null; by: number | null; seed: number; begun: boolean }
-const T = (name: string) => kTasks.find((task) => task.task === name)!;
+const T = (name: string) => task_of(name) ?? kTasks[0]!;
 type Given = Partial<JobFixture> & Pick<JobFixture, 'state' | 'model' | 'tasks' | 'share' | 'accepted' | 'by'>;
 const kGiven: Given[] = [
-  { state: 'running', model: 5, tasks: [T('mmlu')], share: 0.578, accepted: kNow - 6 * kMinute, by: 0 },
+  { state: 'running', model: 5, tasks: kIsShowcase ? kTasks : [T('mmlu')], share: 0.578, accepted: kNow - 6 * kMinute, by: 0 },
   { state: 'running', model: 7, tasks: [T('tinyMMLU'), T('tinyHellaswag')], share: 0.33, accepted: kNow - kMinute, by: 1 },
   { state: 'running', model: 12, tasks: [T('tinyMMLU')], share: 0, accepted: kNow - 40_000, by: 5 },
   { state: 'waiting', model: 4, tasks: [T('tinyMMLU')], share: 0, accepted: kNow - 25 * kMinute, by: 2, reason: 'waiting for a coordinator' },
@@ -245,7 +258,7 @@ export function item_of(fixture: JobFixture, task: TaskFixture, n: number, whole
   const brief = row_of(fixture, task, n);
   let prompt = `The following are multiple choice questions (with answers) about ${row.subject.replaceAll('_', ' ')}.\n\n${row.question}\n${row.choices.map((choice, i) => `${kLabels[i]}. ${choice}`).join('\n')}\nAnswer:`;
   let fewshot = 0;
-  if (task.task === 'mmlu') {
+  if (task.task === 'mmlu' || kIsShowcase) {
     const examples = kTiny.slice(0, 5).map((one) => `${one.question}\n${one.choices.map((choice, i) => `${kLabels[i]}. ${choice}`).join('\n')}\nAnswer: ${kLabels[one.gold]}\n\n`).join('');
     prompt = examples + prompt;
     fewshot = Array.from(examples).length;
@@ -275,12 +288,13 @@ function state_at(i: number, count: number): Machine['state'] {
   if (i === 0) return 'coordinating';
   if (count === 1) return 'idle';
   const draw = random(i + 41)();
+  if (kIsShowcase) return i <= 2 ? 'storing' : 'computing';
   if (i === 5 && count > 5) return 'quarantined';
   if (i <= 2) return count > 3 ? 'storing' : 'computing';
   return draw < 0.82 ? 'computing' : 'idle';
 }
 // Nearly all compute for the large job; who is lent to the third one still fetches its weights.
-const job_at = (i: number) => kJobs[i % 25 === 7 ? 2 : i % 16 === 1 ? 1 : 0]!;
+const job_at = (i: number) => kJobs[i % 25 === 7 ? 2 : i % 16 === 1 || (kIsShowcase && i % 2 === 0 && i > 4) ? 1 : 0]!;
 const votes_per_s = (i: number) => 0.09 + (i % 7) * 0.02;
 // An item is settled by two votes: so the jobs' items a second and the pool's come to the same.
 function work_on(fixture: JobFixture, scenario: Scenario): { machines: number; items_per_s: number } {
@@ -301,7 +315,7 @@ export function machine(i: number, scenario: Scenario): Machine {
   const shows_owner = is_mine || scenario.user === 'operator';
   const says = state === 'coordinating' ? 'coordinator' : state === 'computing' ? `lent to ${(job?.job ?? '').slice(0, 8)}` : state === 'storing' ? 'storage' : state;
   return {
-    machine: hex(i + 1, 16), number: i + 1, state, leaving: i === 9, says, reason: state === 'idle' ? (scenario.jobs === 'none' ? 'no job is running' : i % 3 === 0 ? 'its 4.0 GiB are too few for the 4 jobs there are' : `job ${kJobs[0]!.job.slice(0, 8)} wants no more machines`) : state === 'quarantined' ? 'outvoted: tinyMMLU item 14, request 1: log-likelihood -9.7902, others -9.8023' : '',
+    machine: hex(i + 1, 16), number: i + 1, state, leaving: i === 9, says, reason: state === 'idle' ? (scenario.jobs === 'none' ? 'no job is running' : i % 3 === 0 ? 'its 4.0 GiB are too few for the 4 jobs there are' : kIsShowcase ? '' : `job ${kJobs[0]!.job.slice(0, 8)} wants no more machines`) : state === 'quarantined' ? 'outvoted: tinyMMLU item 14, request 1: log-likelihood -9.7902, others -9.8023' : '',
     since_ms: kNow - (i + 1) * 4 * kMinute, job, items_day: state === 'coordinating' ? 0 : 900 + (i % 7) * 200, role: state === 'coordinating' ? 'coordinator' : 'auto', stores: state === 'storing' ? 'yes' : i === 4 ? 'joining' : 'no',
     cores: 4 + (i % 5) * 4, cpu: i % 4 === 0 ? null : 'AMD EPYC 7763 64-Core Processor', memory_bytes: (4 + (i % 8) * 4) * 2 ** 30, version: i % 50 === 7 ? '0.0.9' : '0.1.0', agreed: i === 5 ? 41 : 61_022 - i, strikes: i === 5 ? 3 : 0, refused: i === 5 ? 2 : 0,
     class: state === 'coordinating' || i % 11 === 6 ? null : kClass, items_per_s: state === 'computing' ? votes_per_s(i) : null, first_seen_ms: kNow - (i + 2) * kDay, last_seen_ms: kNow - 1000, mine: is_mine,

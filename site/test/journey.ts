@@ -29,18 +29,18 @@ async function is_well(where: string) {
 try {
   await page.goto(`${base}/register`);
   await page.getByLabel('Name', { exact: true }).fill(name);
-  await page.getByLabel('E-mail').fill(`${name.toLowerCase()}@example.org`);
+  await page.getByLabel('Email').fill(`${name.toLowerCase()}@example.org`);
   await page.getByLabel('Password', { exact: true }).fill(kPassword);
   await page.keyboard.press('Enter');
-  await page.getByRole('heading', { name: 'Look into your mail' }).waitFor();
+  await page.getByRole('heading', { name: 'Check your email' }).waitFor();
   await page.goto(await ask('link', `${name.toLowerCase()}@example.org`));
   await page.getByLabel('Password', { exact: true }).fill(kPassword);
   await page.keyboard.press('Enter');
-  await page.getByText('It is confirmed, and you are signed in').waitFor();
+  await page.getByText('Your email address is confirmed').waitFor();
 
   await page.goto(`${base}/join`);
-  await page.getByRole('radio', { name: /The bare program/ }).check();
-  await press('Make the command');
+  await page.getByRole('radio', { name: /Linux binary/ }).check();
+  await press('Create join command');
   await page.getByRole('button', { name: 'Revoke' }).waitFor();
   await is_well('a join command');
   await ask('machine', await text_of('.steps .command code'));
@@ -49,7 +49,7 @@ try {
   await page.goto(`${base}/submit`);
   await page.getByLabel('Model', { exact: true }).fill(model);
   await page.getByRole('checkbox', { name: /^tinyHellaswag/ }).check();
-  if (limit !== 'all') await page.getByLabel('Limit (items a task)').fill(limit);
+  if (limit !== 'all') await page.getByLabel('Limit (items per task)').fill(limit);
   await page.getByText(/^\d+ items?, \d+ requests?$/).waitFor();
   await is_well('a form that is filled in');
   await press('Run');
@@ -82,7 +82,7 @@ try {
   await page.goto(`${base}/account`);
   await press('Sign out');
   await page.goto(`${base}/machines/mine`);
-  await page.getByText('What your machines do and gave is here').waitFor();
+  await page.getByText('Sign in to see your machines').waitFor();
   assert.deepEqual(complaints, []);
   assert.deepEqual(foreign, []);
   console.log(JSON.stringify({ seen }));

@@ -55,7 +55,7 @@ await test('two zones of time: one instant, each in its own, and UTC for both', 
     const page = await context.newPage();
     await shown(page, run(5));
     seen.push(await page.locator('main time').evaluateAll((times) => times.map((time) => {
-      const [here, utc] = (time as HTMLElement).title.split(' here, ') as [string, string];
+      const [here, utc] = (time as HTMLElement).title.split(' local time, ') as [string, string];
       return { at: time.getAttribute('datetime')!.slice(0, 16), here, utc: utc.slice(0, 16) };
     })));
     await context.close();
@@ -104,7 +104,7 @@ await test('who clicks twice sends once', 'user=lender&owned=none', async (page)
     await route.continue();
   });
   await shown(page, '/join');
-  await page.getByRole('button', { name: 'Make the command' }).dblclick();
+  await page.getByRole('button', { name: 'Create join command' }).dblclick();
   await page.waitForSelector('main code');
   assert.equal(sent, 1);
 });

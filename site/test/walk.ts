@@ -6,7 +6,7 @@
 import type { Page } from 'playwright-core';
 import fs from 'node:fs';
 import path from 'node:path';
-import { axe, launch, type Look, open, overflow, settled } from './browser.ts';
+import { axe, broken_words, launch, type Look, open, overflow, settled } from './browser.ts';
 import { faults, start } from './stand_in.ts';
 import { kViews, type View } from './views.ts';
 
@@ -35,8 +35,20 @@ async function picture(page: Page, view: View, look: Look) {
     await page.setViewportSize({ width: look.width, height: Math.min(Math.max(height, look.height), 2400) });
     await page.waitForTimeout(80);
   }
+  if (flag('--pictures')) await label_as_sample(page, view, look);
   await page.screenshot({ path: path.join(kPictures, `${view.name}-${look.width}${look.dark ? '-dark' : ''}.png`) });
   await page.setViewportSize({ width: look.width, height: look.height });
+}
+
+// The docs' pictures pair real model names with generated scores, so each one says that its data is a sample.
+async function label_as_sample(page: Page, view: View, look: Look) {
+  if (view.name === 'item-disputed') await page.setViewportSize({ width: look.width, height: look.width === 390 ? 1340 : 1000 });
+  await page.evaluate(() => {
+    const label = document.body.appendChild(document.createElement('div'));
+    label.textContent = 'Sample data, not measured scores';
+    label.style.cssText = 'position: fixed; right: 0; bottom: 0; padding: 2px 8px; font-size: 12px; background: var(--text); color: var(--page)';
+    label.setAttribute('aria-hidden', 'true');
+  });
 }
 
 async function visit(view: View, look: Look) {
@@ -54,6 +66,8 @@ async function visit(view: View, look: Look) {
     for (const violation of await axe(page)) say(`axe: ${violation}`);
     const wide = await overflow(page);
     if (wide !== '') say(wide);
+    const broken = await broken_words(page);
+    if (broken.length > 0) say(`words break across lines: ${broken.join(', ')}`);
     if (look === looks[0]) {
       for (const width of kOtherWidths) {
         await page.setViewportSize({ width, height: 900 });

@@ -35,8 +35,10 @@ class Journey(HubPoolTest, PagesTest):
         def link():
             for text in list(self.smtp.mails):
                 mail = email.message_from_string(text)
-                if address in mail["To"] and mail["Subject"].startswith("Confirm"):
-                    return re.search(r"http://\S+/verify\S+", mail.get_payload()[0].get_payload(decode=True).decode())[0]
+                if address not in mail["To"]:
+                    continue
+                if found := re.search(r"http://\S+/verify\S+", mail.get_payload()[0].get_payload(decode=True).decode()):
+                    return found[0]
             return None
         return eventually(link, f"no mail for {address}")
 
@@ -73,7 +75,7 @@ class Journey(HubPoolTest, PagesTest):
                     self.assertIn(f"{value:.4f}", seen["scores"], metric)
             self.assertIn("2 of 2 agree", seen["votes"])
             self.assertIn("lab/tiny", seen["board"])
-            self.assertRegex(seen["comparison"], "^On the same (100|20) items")
+            self.assertRegex(seen["comparison"], rf"\b{100 if limit == 'all' else limit} items")
 
 
 if __name__ == "__main__":

@@ -34,13 +34,13 @@ client.use({
 export const { GET, POST, PUT, PATCH, DELETE } = client;
 
 function no_answer(): Problem {
-  const detail = navigator.onLine ? 'The server cannot be reached.' : 'This device is offline.';
-  return { type: '/docs/problems/no-answer', title: 'No answer', status: 0 as 400, detail, request: '' };
+  const detail = navigator.onLine ? 'The server cannot be reached. Try again in a moment.' : 'This device is offline.';
+  return { type: '/docs/problems/no-answer', title: 'No response', status: 0 as 400, detail, request: '' };
 }
 
 function as_problem(error: unknown, response: Response): Problem {
   if (error !== null && typeof error === 'object' && 'title' in error) return error as Problem;
-  return { type: '/docs/problems/internal', title: `Status ${response.status}`, status: response.status, detail: 'The server said nothing more.', request: '' };
+  return { type: '/docs/problems/internal', title: `Status ${response.status}`, status: response.status, detail: 'The server returned an error without details.', request: '' };
 }
 
 // Waits for an answer of GET, POST, ...; null: it was given up, by whoever holds the signal.

@@ -22,19 +22,23 @@ export function prepare(canvas: HTMLCanvasElement, width: number, height: number
   return context;
 }
 
-export type Figure = 'disc' | 'ring' | 'triangle' | 'bars' | 'cross' | 'diamond' | 'square' | 'frame' | 'low' | 'low-frame' | 'dot' | 'hub';
+export type Figure = 'disc' | 'ring' | 'triangle' | 'bars' | 'cross' | 'diamond' | 'square' | 'frame' | 'tick' | 'underline' | 'dot' | 'hub';
 
 // Within the square of `size` at (x, y).
 export function figure(context: CanvasRenderingContext2D, which: Figure, x: number, y: number, size: number, colour: string) {
   context.fillStyle = context.strokeStyle = colour;
-  const half = size / 2, line = Math.max(1, size / 8), edge = Math.max(1, Math.round(line)), low = Math.ceil(size * 0.6);
+  const half = size / 2, line = Math.max(1, size / 8), edge = Math.max(1, Math.round(line));
   context.lineWidth = line;
   context.beginPath();
   switch (which) {
     case 'square': context.fillRect(x, y, size, size); return;
     case 'frame': context.lineWidth = edge; context.strokeRect(x + edge / 2, y + edge / 2, size - edge, size - edge); return;
-    case 'low': context.fillRect(x, y + size - low, size, low); return;
-    case 'low-frame': context.lineWidth = edge; context.strokeRect(x + edge / 2, y + size - low + edge / 2, size - edge, low - edge); return;
+    case 'underline': context.fillRect(x, y + size - edge, size, edge); return;
+    case 'tick':
+      context.lineWidth = Math.max(1.5, size / 5);
+      context.moveTo(x + size * 0.05, y + size * 0.55); context.lineTo(x + size * 0.38, y + size * 0.85); context.lineTo(x + size * 0.95, y + size * 0.15);
+      context.stroke();
+      return;
     case 'bars': context.fillRect(x + size * 0.1, y, size * 0.3, size); context.fillRect(x + size * 0.6, y, size * 0.3, size); return;
     case 'disc': context.arc(x + half, y + half, half, 0, 2 * Math.PI); break;
     case 'dot': context.arc(x + half, y + half, Math.max(0.75, size / 8), 0, 2 * Math.PI); break;

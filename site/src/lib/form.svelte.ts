@@ -37,8 +37,8 @@ export class Form {
 }
 
 export function password_problem(password: string): string {
-  return password.length < 12 ? `twelve characters at least; these are ${password.length}` : '';
+  return password.length < 12 ? 'Use at least 12 characters.' : '';
 }
 export function email_problem(email: string): string {
-  return /^[^@\s]+@[^@\s]+$/.test(email) ? '' : 'an address has an @ within it';
+  return /^[^@\s]+@[^@\s]+$/.test(email) ? '' : 'Enter a valid email address.';
 }

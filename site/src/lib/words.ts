@@ -21,10 +21,10 @@ export function votes(votes: Schemas['VoteCount']): string {
 
 // "2 of 2 machines agree, bit for bit; 1 disagreed"
 export function agreement(votes: Schemas['VoteCount'], machines = ' machines'): string {
-  if (votes.trusted_alone) return 'a machine that has long agreed with others answered alone';
-  const how = votes.agree < 2 ? '' : votes.same_bits ? ', bit for bit' : ', within what rounding allows';
+  if (votes.trusted_alone) return 'answered by one trusted machine, not cross-checked';
+  const how = votes.agree < 2 ? '' : votes.same_bits ? ', bit for bit' : ' within the tolerance';
   const others = votes.disagree === 0 ? '' : `; ${votes.disagree} disagreed`;
-  const few = votes.agree < votes.wanted ? '; the pool was too small for more' : '';
+  const few = votes.agree < votes.wanted ? '; no other machine was available' : '';
   return `${agreeing(votes)}${machines} ${votes.agree === 1 ? 'agrees' : 'agree'}${how}${others}${few}`;
 }
 
@@ -33,32 +33,32 @@ export function pool_sentence(pool: Pick<Schemas['Pool'], 'machines' | 'jobs' | 
   const { connected, computing, quarantined, coordinating, away } = pool.machines;
   const { running, waiting } = pool.jobs;
   const machines = connected - coordinating;
-  if (machines === 0) return away > 0 ? 'No machine is here now.' : 'No machine has joined yet.';
+  if (machines === 0) return away > 0 ? 'No machines are online.' : 'No machines have joined yet.';
   // A job waits until the machines that it was lent have its model.
   const served = running > 0 ? running : computing > 0 ? waiting : 0;
   if (served === 0) {
     const all = capital(in_words(machines, 'machine')), are = machines === 1 ? 'is' : 'are';
-    if (machines === quarantined) return `${all} ${are} here, quarantined.`;
-    if (waiting > 0) return `${all} ${are} here, and ${in_words(waiting, 'job')} ${waiting === 1 ? 'waits' : 'wait'}.`;
-    return `${all} ${machines === 1 ? 'waits' : 'wait'} for a job.`;
+    if (machines === quarantined) return `${all} ${are} online but quarantined.`;
+    if (waiting > 0) return `${all} ${are} online and ${in_words(waiting, 'job')} ${waiting === 1 ? 'is' : 'are'} waiting.`;
+    return `${all} ${are} waiting for a job.`;
   }
   const jobs = in_words(served, 'job');
   const busy = computing === 0 ? machines : computing, one = busy === 1;
   const who = capital(in_words(busy, 'machine'));
-  if (pool.items_per_s === 0) return `${who} ${one ? 'prepares' : 'prepare'} for ${jobs}.`;
+  if (pool.items_per_s === 0) return `${who} ${one ? 'is' : 'are'} preparing ${jobs}.`;
   const items = pool.items_per_s === 1 ? 'one item' : `${rate(pool.items_per_s)} items`;
-  return `${who} ${one ? 'answers' : 'answer'} ${items} a second for ${jobs}.`;
+  return `${who} ${one ? 'is' : 'are'} running ${jobs} at ${items} per second.`;
 }
 
 // Of very many jobs.
 export function left_out_sentence(left_out: number): string {
-  return `There ${left_out === 1 ? 'is' : 'are'} ${in_words(left_out, 'job')} more than can be listed.`;
+  return `${capital(in_words(left_out, 'more job'))} ${left_out === 1 ? 'is' : 'are'} not listed.`;
 }
 
 // An item settles every few seconds, or none does for weeks.
 const kJust_ms = 600_000;
 export function settled_title(at_ms: number, now_ms: number): string {
-  return now_ms - at_ms < kJust_ms ? 'Just settled' : 'Settled last';
+  return now_ms - at_ms < kJust_ms ? 'Just settled' : 'Last settled';
 }
 
 export function capital(text: string): string {
@@ -67,7 +67,7 @@ export function capital(text: string): string {
 
 // "8,120 of 14,042 items"
 export function progress(settled: number, total: number | null): string {
-  return total === null ? 'its requests are being built' : `${count(settled)} of ${counted(total, 'item')}`;
+  return total === null ? 'Preparing the run' : `${count(settled)} of ${counted(total, 'item')}`;
 }
 
 // Whether its task's main metric compares choices by their length, so that the likeliest need not be the chosen one.
@@ -119,14 +119,14 @@ export function because(job: Pick<Schemas['Job'], 'state' | 'reason'>): string {
 
 // What becomes of a request that was there before: its run is found, unless that came to nothing.
 export function same_run_sentence({ state }: Pick<Schemas['Job'], 'state'>, day: string): string {
-  if (state === 'failed') return `The same request failed on ${day}: this begins it anew.`;
-  if (state === 'cancelled') return `The same request of ${day} was cancelled: this begins it anew.`;
-  return `The same request finds the same job: this one ${state === 'done' ? 'ran' : 'was asked for'} on ${day}.`;
+  if (state === 'failed') return `An identical job failed on ${day}. Submitting starts a new run.`;
+  if (state === 'cancelled') return `An identical job from ${day} was cancelled. Submitting starts a new run.`;
+  return `An identical job ${state === 'done' ? 'ran' : 'was submitted'} on ${day}. Submitting opens that run.`;
 }
 
 const kWithoutJob: Record<Schemas['MachineState'], string> = {
-  computing: 'is lent to a job', storing: 'keeps the pool’s records', idle: 'waits for work', coordinating: 'runs the jobs',
-  quarantined: 'is lent to nobody', away: 'is not connected', removed: 'is let in no more',
+  computing: 'working on a job', storing: 'holding job records', idle: 'waiting for work', coordinating: 'scheduling jobs',
+  quarantined: 'excluded from jobs', away: 'not connected', removed: 'blocked from joining',
 };
 // What a machine does that answers no job, or why it does not.
 export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'>): string {
@@ -139,6 +139,16 @@ export function without_job(machine: Pick<Schemas['Machine'], 'state' | 'reason'
 export function hardware(machine: Pick<Schemas['Machine'], 'cores' | 'memory_bytes'>): string {
   const parts = [machine.cores == null ? '' : counted(machine.cores, 'core'), machine.memory_bytes == null ? '' : bytes(machine.memory_bytes)];
   return parts.filter((part) => part !== '').join(', ');
+}
+
+// The label of a machine's state. The API's "away" is shown as "offline".
+export function machine_state(state: Schemas['MachineState']): string {
+  return state === 'away' ? 'offline' : state;
+}
+
+// The label of a join token's state. The API's "open" is shown as "active".
+export function token_state(state: Schemas['JoinToken']['state']): string {
+  return state === 'open' ? 'active' : state;
 }
 
 export const kJobWords: Record<Schemas['JobState'], string> = {

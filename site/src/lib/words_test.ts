@@ -7,28 +7,28 @@ const pool = (machines: Partial<typeof none>, running: number, items_per_s: numb
 
 describe('the pool in a sentence agrees in number', () => {
   test.each([
-    [pool({}, 0, 0), 'No machine has joined yet.'],
-    [pool({ connected: 1, coordinating: 1 }, 1, 0), 'No machine has joined yet.'],
-    [pool({ away: 3 }, 0, 0), 'No machine is here now.'],
-    [pool({ connected: 1, idle: 1 }, 0, 0), 'One machine waits for a job.'],
-    [pool({ connected: 2, idle: 2 }, 0, 0, 1), 'Two machines are here, and one job waits.'],
-    [pool({ connected: 2, computing: 2 }, 0, 0, 1), 'Two machines prepare for one job.'],
-    [pool({ connected: 2, computing: 2 }, 0, 0.2), 'Two machines wait for a job.'],
-    [pool({ connected: 3, idle: 2, coordinating: 1 }, 0, 0), 'Two machines wait for a job.'],
-    [pool({ connected: 1, quarantined: 1 }, 0, 0), 'One machine is here, quarantined.'],
-    [pool({ connected: 1, computing: 1 }, 1, 0), 'One machine prepares for one job.'],
-    [pool({ connected: 1, idle: 1 }, 3, 0), 'One machine prepares for three jobs.'],
-    [pool({ connected: 1, computing: 1 }, 1, 1), 'One machine answers one item a second for one job.'],
-    [pool({ connected: 412, computing: 322, idle: 90 }, 3, 431.2), '322 machines answer 431 items a second for three jobs.'],
+    [pool({}, 0, 0), 'No machines have joined yet.'],
+    [pool({ connected: 1, coordinating: 1 }, 1, 0), 'No machines have joined yet.'],
+    [pool({ away: 3 }, 0, 0), 'No machines are online.'],
+    [pool({ connected: 1, idle: 1 }, 0, 0), 'One machine is waiting for a job.'],
+    [pool({ connected: 2, idle: 2 }, 0, 0, 1), 'Two machines are online and one job is waiting.'],
+    [pool({ connected: 2, computing: 2 }, 0, 0, 1), 'Two machines are preparing one job.'],
+    [pool({ connected: 2, computing: 2 }, 0, 0.2), 'Two machines are waiting for a job.'],
+    [pool({ connected: 3, idle: 2, coordinating: 1 }, 0, 0), 'Two machines are waiting for a job.'],
+    [pool({ connected: 1, quarantined: 1 }, 0, 0), 'One machine is online but quarantined.'],
+    [pool({ connected: 1, computing: 1 }, 1, 0), 'One machine is preparing one job.'],
+    [pool({ connected: 1, idle: 1 }, 3, 0), 'One machine is preparing three jobs.'],
+    [pool({ connected: 1, computing: 1 }, 1, 1), 'One machine is running one job at one item per second.'],
+    [pool({ connected: 412, computing: 322, idle: 90 }, 3, 431.2), '322 machines are running three jobs at 431 items per second.'],
   ])('%#', (of, text) => expect(words.pool_sentence(of)).toBe(text));
 });
 
 test('of very many jobs some are not listed', () => {
-  expect(words.left_out_sentence(3_400)).toBe('There are 3,400 jobs more than can be listed.');
-  expect(words.left_out_sentence(1)).toBe('There is one job more than can be listed.');
+  expect(words.left_out_sentence(3_400)).toBe('3,400 more jobs are not listed.');
+  expect(words.left_out_sentence(1)).toBe('One more job is not listed.');
 });
 test('what settled weeks ago is not just settled', () => {
-  expect([1_000, 20 * 86_400_000].map((age_ms) => words.settled_title(5e9, 5e9 + age_ms))).toEqual(['Just settled', 'Settled last']);
+  expect([1_000, 20 * 86_400_000].map((age_ms) => words.settled_title(5e9, 5e9 + age_ms))).toEqual(['Just settled', 'Last settled']);
 });
 
 test.each([
@@ -36,13 +36,13 @@ test.each([
   ['cancelled', '', 'cancelled'], ['cancelled', 'cancelled', 'cancelled'],
 ] as const)('%s because of “%s”', (state, reason, text) => expect(state + words.because({ state, reason })).toBe(text));
 test.each([
-  ['done', 'The same request finds the same job: this one ran on 2026-11-20.'], ['running', 'The same request finds the same job: this one was asked for on 2026-11-20.'],
-  ['failed', 'The same request failed on 2026-11-20: this begins it anew.'], ['cancelled', 'The same request of 2026-11-20 was cancelled: this begins it anew.'],
+  ['done', 'An identical job ran on 2026-11-20. Submitting opens that run.'], ['running', 'An identical job was submitted on 2026-11-20. Submitting opens that run.'],
+  ['failed', 'An identical job failed on 2026-11-20. Submitting starts a new run.'], ['cancelled', 'An identical job from 2026-11-20 was cancelled. Submitting starts a new run.'],
 ] as const)('a request that was there before, and is %s', (state, text) => expect(words.same_run_sentence({ state }, '2026-11-20')).toBe(text));
 test('a machine without a job says why, and what else it does', () => {
   expect(words.without_job({ state: 'idle', reason: 'its 4.0 GiB are too few' })).toBe('its 4.0 GiB are too few');
-  expect(words.without_job({ state: 'idle', reason: '' })).toBe('waits for work');
-  expect(words.without_job({ state: 'storing', reason: 'no job is running' })).toBe('keeps the pool’s records; no job is running');
+  expect(words.without_job({ state: 'idle', reason: '' })).toBe('waiting for work');
+  expect(words.without_job({ state: 'storing', reason: 'no job is running' })).toBe('holding job records; no job is running');
 });
 
 test.each([[8, 15.6 * 2 ** 30, '8 cores, 15.6 GiB'], [1, null, '1 core'], [null, null, '']])('hardware %#', (cores, memory_bytes, text) => expect(words.hardware({ cores, memory_bytes })).toBe(text));
@@ -66,8 +66,8 @@ test.each([
 
 test.each([
   [votes, '2 of 2 machines agree, bit for bit'],
-  [{ ...votes, disagree: 1, same_bits: false }, '2 of 2 machines agree, within what rounding allows; 1 disagreed'],
-  [{ ...votes, agree: 1 }, '1 of 2 machines agrees; the pool was too small for more'],
+  [{ ...votes, disagree: 1, same_bits: false }, '2 of 2 machines agree within the tolerance; 1 disagreed'],
+  [{ ...votes, agree: 1 }, '1 of 2 machines agrees; no other machine was available'],
   [{ ...votes, agree: 3 }, '3 machines agree, bit for bit'],
-  [{ ...votes, agree: 1, trusted_alone: true }, 'a machine that has long agreed with others answered alone'],
+  [{ ...votes, agree: 1, trusted_alone: true }, 'answered by one trusted machine, not cross-checked'],
 ])('agreement %#', (of, text) => expect(words.agreement(of)).toBe(text));

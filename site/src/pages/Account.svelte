@@ -13,7 +13,7 @@
   let { params }: { params: Record<string, string> } = $props();
 
   const parts = [
-    { key: 'profile', text: 'Profile', part: AccountProfile }, { key: 'sign-in', text: 'Sign-in', part: AccountSignIn }, { key: 'tokens', text: 'API tokens', part: AccountTokens },
+    { key: 'profile', text: 'Profile', part: AccountProfile }, { key: 'sign-in', text: 'Password and email', part: AccountSignIn }, { key: 'tokens', text: 'API tokens', part: AccountTokens },
     { key: 'notifications', text: 'Notifications', part: AccountMail }, { key: 'sessions', text: 'Sessions', part: AccountSessions }, { key: 'delete', text: 'Delete', part: AccountDelete },
   ].map((part) => ({ ...part, to: `/account/${part.key}` }));
   const at = $derived(parts.find((part) => part.key === params['tab']) ?? parts[0]!);
@@ -22,7 +22,7 @@
 <svelte:head><title>{at.text} · Account · muster</title></svelte:head>
 
 {#if session.known && !session.user}
-  <NeedsSignIn title="Account" why="What the pool knows of you, and what it sends you, is here once you are signed in." />
+  <NeedsSignIn title="Account" why="Sign in to manage your profile, tokens and notifications." />
 {:else}
   <h1>Account</h1>
   <Tabs label="Account" tabs={parts} at={at.key} />

@@ -47,7 +47,7 @@
 </div>
 {#if a === null || b === null}
   {@const [missing, there] = a === null ? ['A', 'B'] : ['B', 'A']}
-  <Empty says={a === b ? 'Pick a run A, then a run B: the list offers those that answered the same items.' : `Now pick a run ${missing}. The list offers those that answered the same items as ${there}.`} />
+  <Empty says={a === b ? 'Select two finished runs to compare them item by item.' : `Select run ${missing}. Only runs that share items with run ${there} are listed.`} />
 {:else}
   <Shown of={comparison} what="The comparison" bars={6}>
     {#snippet children(data)}
@@ -58,11 +58,11 @@
       {/snippet}
       {#if data.task === null}
         {@render task_picker()}
-        <Empty says="These two have no item {tasks.length > 1 ? `of ${task} ` : ''}in common, so nothing can be said about which is better."><a class="button" href={with_query({ b: null })}>Pick another B</a></Empty>
+        <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
         {@render task_picker()}
-        {#if !data.same_items}<p class="second">Not the same items: A has {count(data.items_a)}, B {count(data.items_b)}. What follows is about the {count(data.common)} that both answered.</p>{/if}
+        {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} items and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} items that they share.</p>{/if}
         <section class="card stack">
           <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '')}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
@@ -77,12 +77,12 @@
             <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
           {/if}
           <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
-          {#if data.test}<p class="caption">Tested in pairs, item by item, by {data.test === 'mcnemar' ? 'McNemar’s exact test' : 'a paired bootstrap'}{data.tasks.length > 1 ? `; p after Holm over these ${data.tasks.length} tasks` : ''}.</p>{/if}
+          {#if data.test}<p class="caption">The runs are compared item by item with {data.test === 'mcnemar' ? 'McNemar’s exact test' : 'a paired bootstrap'}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
         </section>
         <section class="card stack">
           <h2>Items</h2>
           <Fourfold counts={data.counts} />
-          {#if data.items.length === 0}<Empty says="There is no such item." />
+          {#if data.items.length === 0}<Empty says="No items match this filter." />
           {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
           <Pager next={data.next} />
         </section>

@@ -1,9 +1,11 @@
 <script lang="ts">
+  import LmEvalNote from '../parts/LmEvalNote.svelte';
+
   const pages = [
-    { to: '/docs/scores', title: 'What a score is', text: 'Values, intervals, rank ranges, votes, classes: what each column means, and what it does not.' },
-    { to: '/docs/lending', title: 'Lending a machine', text: 'What a lent machine gets to see, what it risks, how it leaves, and what quarantine is.' },
-    { to: '/docs/api', title: 'The API', text: 'Everything on these pages as JSON, with tokens for programs and a stream of what changes.' },
-    { to: '/docs/problems', title: 'Problems', text: 'What each error means and what to do about it.' },
+    { to: '/docs/scores', title: 'Understanding scores', text: 'Confidence intervals, ranks, votes, differences from lm-eval, and a glossary.' },
+    { to: '/docs/lending', title: 'Lending a machine', text: 'What a worker receives and uses, how to stop it, and what quarantine means.' },
+    { to: '/docs/api', title: 'API', text: 'The website’s data as JSON, with API tokens and a live event stream.' },
+    { to: '/docs/problems', title: 'Errors', text: 'What each error means and how to resolve it.' },
   ];
 </script>
 
@@ -11,26 +13,40 @@
 
 <h1>Docs</h1>
 <p class="prose">
-  muster gathers machines that people lend (a lab’s servers, office PCs, cluster nodes) into one pool and evaluates language models on it.
-  A researcher types one command and gets the benchmark table, with the numbers that lm-eval gives on one good machine, however many
-  machines leave on the way. Each answer is computed on two machines and compared.
+  muster evaluates language models on a pool of lent machines, such as lab servers, office PCs and cluster nodes. You submit a job with one
+  command and get a table of scores, even if machines leave during the run. By default, two machines compute each answer and the results
+  are compared.
 </p>
+<LmEvalNote />
 <ul class="plain-list cards">
   {#each pages as page (page.to)}
     <li class="card"><h2><a href={page.to}>{page.title}</a></h2><p class="second">{page.text}</p></li>
   {/each}
 </ul>
 <section class="stack tight prose">
-  <h2>Words of the first version</h2>
-  <p class="second">muster succeeds a student project whose manual uses other words. Its flags are accepted.</p>
+  <h2>Models and tasks</h2>
+  <p>The tasks are tinyMMLU and tinyHellaswag, with 100 multiple-choice items each.</p>
+  <p>
+    muster runs any causal language model that transformers can load without remote code, if it fits in one machine’s memory. Name the model as
+    on the Hugging Face Hub, for example <code>gpt2</code> or <code>EleutherAI/pythia-14m</code>. Models run in float32, bfloat16 or float16, on
+    CPUs or NVIDIA GPUs. GPU support has not been tested on a real GPU.
+  </p>
+  <p>
+    Every worker has the small native engine, which runs llama and gpt_neox models. Everything else requires workers with the optional
+    transformers engine, which <code>./dev setup transformers</code> installs.
+  </p>
+</section>
+<section class="stack tight prose">
+  <h2>Legacy names</h2>
+  <p class="second">muster replaces an earlier student project and still accepts its command-line flags. That project used these names.</p>
   <table class="table">
-    <thead><tr><th>Manual</th><th>muster</th><th>What it is</th></tr></thead>
+    <thead><tr><th>Legacy name</th><th>muster</th><th>Purpose</th></tr></thead>
     <tbody>
-      <tr><td>Server</td><td><code>muster server</code></td><td>the one address to know: who is in the pool, who does what</td></tr>
-      <tr><td>Master</td><td><code>muster coordinator</code></td><td>runs jobs: cuts them up, lends them out, settles answers</td></tr>
-      <tr><td>Slave</td><td><code>muster worker</code></td><td>a lent machine; computes, or stores</td></tr>
-      <tr><td>Storage node</td><td>a worker that stores</td><td>keeps jobs’ records; the first two to join</td></tr>
-      <tr><td>send.py</td><td><code>muster run</code></td><td>submit and wait</td></tr>
+      <tr><td>Server</td><td><code>muster server</code></td><td>Tracks the pool’s machines and their roles. All other programs connect to it.</td></tr>
+      <tr><td>Master</td><td><code>muster coordinator</code></td><td>Splits jobs, assigns items to workers and compares their answers.</td></tr>
+      <tr><td>Slave</td><td><code>muster worker</code></td><td>Runs on a lent machine and computes answers or stores records.</td></tr>
+      <tr><td>Storage node</td><td><code>muster worker</code></td><td>Stores job records. The first two workers to join take this role.</td></tr>
+      <tr><td>send.py</td><td><code>muster run</code></td><td>Submits a job and waits for its results.</td></tr>
     </tbody>
   </table>
 </section>

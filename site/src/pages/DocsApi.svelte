@@ -12,15 +12,15 @@
   const description = resource((signal) => GET('/openapi.json', { signal }) as unknown as Promise<{ data?: Description; response: Response }>);
   const methods = ['get', 'post', 'put', 'patch', 'delete'];
   const of_tag = (all: Description, tag: string) => Object.entries(all.paths).flatMap(([path, operations]) => methods.filter((method) => operations[method]?.tags?.includes(tag)).map((method) => ({ path, method, operation: operations[method]! })));
-  const needs = (operation: Operation) => (operation.security?.some((one) => Object.keys(one).length === 0) ? '' : 'session' in (operation.security?.[0] ?? {}) ? 'signed in' : '');
+  const needs = (operation: Operation) => (operation.security?.some((one) => Object.keys(one).length === 0) ? '' : 'session' in (operation.security?.[0] ?? {}) ? 'requires authentication' : '');
   const example = `curl -s ${location.origin}/api/v1/pool`;
 </script>
 
-<Article title="The API">
-  <p>Everything on these pages comes from here, and what a page can do a program can, but for the pages Account and Operator. Make a token under <a href="/account/tokens">Account, API tokens</a>, and send it as <code>Authorization: Bearer muster_…</code>.</p>
+<Article title="API">
+  <p>The website gets all its data from this API. An API token can do everything that you can do here, except for the actions on the Account and Operator pages. Create one under <a href="/account/tokens">Account › API tokens</a> and send it as <code>Authorization: Bearer muster_…</code>.</p>
   <p class="row"><code>{example}</code><Copy text={example} what="the command" /></p>
-  <p>The whole description, with every field, unit and error: <a href="/api/v1/openapi.json" download>openapi.json</a> (OpenAPI 3.1).</p>
-  <Shown of={description} what="The description" bars={8}>
+  <p><a href="/api/v1/openapi.json" download>openapi.json</a> (OpenAPI 3.1) describes every field, unit and error.</p>
+  <Shown of={description} what="The API description" bars={8}>
     {#snippet children(data)}
       <p class="second"><Marked text={data.info.description} /></p>
       {#each data.tags as tag (tag.name)}
@@ -29,7 +29,7 @@
           {#each of_tag(data, tag.name) as one (one.operation.operationId)}
             <li>
               <span class="mono"><span class="method">{one.method.toUpperCase()}</span> {one.path}</span>
-              <span>{one.operation.summary}{#if needs(one.operation) !== ''}<span class="third">, {needs(one.operation)}</span>{/if}</span>
+              <span>{one.operation.summary}{#if needs(one.operation) !== ''}{' '}<span class="third">({needs(one.operation)})</span>{/if}</span>
               {#if one.operation.description}<span class="second small-text"><Marked text={one.operation.description} /></span>{/if}
             </li>
           {/each}

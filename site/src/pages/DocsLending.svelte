@@ -3,25 +3,28 @@
 </script>
 
 <Article title="Lending a machine">
-  <p>A lent machine runs <code>muster worker</code>: it opens one line outward to the pool’s server, over TLS. No port of it has to be open, and nobody can log in to it by that. To begin: <a href="/join">lend a machine</a>.</p>
-  <h2>What it gets</h2>
+  <p>A lent machine runs <code>muster worker</code>. The worker makes one outbound TLS connection to the pool’s server. It needs no open ports and gives no one a login on your machine. To get started, <a href="/join">create a join command</a>.</p>
+  <h2>What the worker receives</h2>
   <ul>
-    <li>Prompts and the text of possible answers: questions of public benchmarks, and of researchers’ own task files.</li>
-    <li>A model’s name, whose public weights it fetches itself from the Hugging Face Hub into the Hub’s own cache. Only safetensors and tokenizer files are read; code that comes with a model is never run.</li>
-    <li>If it is among the first to join, records of running jobs, which it keeps for the pool.</li>
+    <li>It receives prompts and answer choices from public benchmarks.</li>
+    <li>It downloads each job’s model from the Hugging Face Hub into the standard Hub cache. It reads weights, configuration and tokenizer files, and never runs code that comes with a model.</li>
+    <li>If it is among the first workers to join, it also stores the records of running jobs.</li>
   </ul>
-  <h2>What it gives</h2>
-  <p>Processor time, memory for one model, disk for its weights. It takes its share of the cores beside what else runs there. Everybody sees its id, what it does and how many items it answered; its label only you and the pool’s operators.</p>
-  <h2>How it leaves</h2>
-  <p>Ctrl-C, or <code>docker stop -t 70</code>, at any moment: it works off what it has, for a minute at most, and has others copy what it stores; a second Ctrl-C ends it at once. Pulling the plug loses nothing either: others take over. <code>muster machine drain</code>, or Drain on <a href="/machines/mine">your machines’ page</a>, does the same from afar.</p>
-  <h2>What is checked</h2>
-  <p>Each of its answers is compared with another machine’s, of another owner where there is one. It must agree within what rounding allows: the same bits within an exact class, else a tolerance that the item’s page names.</p>
-  <h2 id="quarantine">When it is quarantined</h2>
-  <p>A machine that others outvote three times, without 200 agreeing items between, is quarantined: it stays connected and is lent to nobody. Its page shows each such item with both answers. That happens to honest machines whose memory or processor is broken, so look there first:</p>
+  <h2>Resources and privacy</h2>
+  <p>The worker uses CPU time, memory for one model and disk space for model weights. It shares the cores with your other programs, and <code>--threads</code> limits how many it uses.</p>
+  <p>The native engine runs llama and gpt_neox models on the CPU. With the optional transformers engine (<code>./dev setup transformers</code>), the worker can run any causal language model that fits in its memory. That engine also supports NVIDIA GPUs, but this has not been tested on a real GPU.</p>
+  <p>The machine’s ID, activity and item counts are public. Only you and the pool’s operators can see its label.</p>
+  <h2>Stopping the worker</h2>
+  <p>Press Ctrl-C or run <code>docker stop -t 70</code> at any time. The worker finishes its current items and hands over its stored records, which takes at most one minute. A second Ctrl-C stops it immediately. If the machine loses power, other machines take over its work.</p>
+  <p>To retire a machine remotely, run <code>muster machine drain</code> or select Drain under <a href="/machines/mine">My machines</a>. A drained machine is removed from the pool and cannot rejoin until an operator pardons it.</p>
+  <h2>How answers are checked</h2>
+  <p>By default, each answer is compared with that of another machine, which has a different owner if possible. Machines in the same exact numeric class must agree bit for bit. Other machines must agree within a tolerance that muster measures for each model and dtype. The tolerance is at least 1e-4 × (1 + tokens), and each item’s page shows it.</p>
+  <h2 id="quarantine">Quarantine</h2>
+  <p>A machine is quarantined when it is outvoted three times without agreeing on 200 items in between. It stays connected but receives no work. Its page lists each disputed item with both answers. Faulty hardware can cause this, so check the following:</p>
   <ol>
-    <li>Test the memory over a night (memtest86+).</li>
-    <li>Is it clocked higher than its maker says? Is its driver of this year?</li>
-    <li>Is the program that of the pool’s version? <code>muster --version</code></li>
+    <li>Run a memory test such as memtest86+ overnight.</li>
+    <li>Turn off overclocking and update the drivers.</li>
+    <li>Check that <code>muster --version</code> matches the pool’s version.</li>
   </ol>
-  <p>Then ask an operator to pardon it: <code>muster pardon MACHINE</code>. What it answered before stays as it was judged.</p>
+  <p>Then ask an operator to run <code>muster pardon MACHINE</code>. A pardon does not change earlier results.</p>
 </Article>

@@ -10,15 +10,15 @@
   const slug = $derived(params['slug']);
 </script>
 
-<Article title={slug === undefined ? 'Problems' : `Problem: ${list.data?.items.find((kind) => kind.slug === slug)?.title ?? slug}`}>
-  {#if slug === undefined}<p>Errors of the API are RFC 9457 problems; their <code>type</code> is the address of a page like these.</p>{/if}
+<Article title={slug === undefined ? 'Errors' : `Error: ${list.data?.items.find((kind) => kind.slug === slug)?.title ?? slug}`}>
+  {#if slug === undefined}<p>The API reports errors as RFC 9457 problem details. The <code>type</code> field links to one of the entries below.</p>{/if}
   {#if slug === 'no-answer'}
-    <p>Your browser got no answer from the server: it is away, it is being upgraded, or this device is offline. What was shown before stays, with its time; the pages ask again by themselves.</p>
+    <p>Your browser received no response. The server may be down or being upgraded, or this device may be offline. The website keeps showing the last data it loaded and retries automatically.</p>
   {:else}
-    <Shown of={list} what="The list of problems">
+    <Shown of={list} what="The list of errors">
       {#snippet children(data)}
         {@const shown = slug === undefined ? data.items : data.items.filter((kind) => kind.slug === slug)}
-        {#if shown.length === 0}<p>No problem is called <code>{slug}</code>.</p>{/if}
+        {#if shown.length === 0}<p>There is no error named <code>{slug}</code>.</p>{/if}
         <dl>
           {#each shown as kind (kind.slug)}
             <dt><a href="/docs/problems/{kind.slug}">{kind.title}</a> <span class="third">{kind.status}</span></dt>
@@ -28,5 +28,5 @@
       {/snippet}
     </Shown>
   {/if}
-  {#if slug !== undefined}<p><a href="/docs/problems">All problems</a></p>{/if}
+  {#if slug !== undefined}<p><a href="/docs/problems">All errors</a></p>{/if}
 </Article>

@@ -14,21 +14,27 @@
   ];
 </script>
 
-<Article title="What a score is">
-  <p>A score is measured on a sample of questions, so it is never exact. Two models whose scores differ by less than their sample can tell are not ranked one before the other here: they share a range of ranks.</p>
+<Article title="Understanding scores">
+  <p>A score is measured on a sample of questions, so it has a 95% confidence interval. When the intervals of two models overlap, the leaderboard gives them a range of ranks instead of ordering them.</p>
   <figure class="card">
     <div class="plot"><span></span><AxisLine {axis} most={5} /></div>
     {#each rows as row (row.name)}
       <div class="plot"><span class="small-text">{row.name}</span><Interval {axis} value={row.value} interval={{ low: row.low, high: row.high, low_50: row.low_50, high_50: row.high_50 }} chance={0.25} hollow={row.hollow} /></div>
     {/each}
-    <figcaption class="caption">A and B have the same value; A’s is known twelve times better. C is a part of the benchmark only, so it has no rank. The dotted line is what guessing gives: B may be no better than that.</figcaption>
+    <figcaption class="caption">In this example, A and B have the same score, but A’s interval is 12 times narrower. C is a partial run, so it has no rank. The dotted line is the score of random guessing, and B may be no better than that.</figcaption>
   </figure>
+  <h2 id="lm-eval">Differences from lm-eval</h2>
+  <p>The scores here are not the numbers that lm-eval prints for the same tasks. There are two differences:</p>
+  <ul>
+    <li>tinyHellaswag runs 0-shot. lm-eval runs it 10-shot.</li>
+    <li>For tinyMMLU and tinyHellaswag, muster shows the plain mean over the items, as <code>acc</code> and <code>acc_norm (raw)</code>. lm-eval reports <code>acc_norm</code> as a gp-IRT estimate of the score on the full benchmark.</li>
+  </ul>
   <h2>How an answer is settled</h2>
-  <p>Each item of a job goes to two machines, of two owners where the pool has several. When both say the same it is settled; when they do not, a third judges, and whoever was outvoted is charged. <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false }} /></span> is an item that two machines agreed on, <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 1, same_bits: true, trusted_alone: false }} /></span> one where a third machine said something else and did not count.</p>
+  <p>By default, each item goes to two machines, which have different owners if possible. The item is settled when their answers agree. Otherwise a third machine decides, and the outvoted machine gets a strike. The symbol <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false }} /></span> means that two machines agreed, and <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 1, same_bits: true, trusted_alone: false }} /></span> means that a third machine was outvoted.</p>
   <h2>Comparing two models</h2>
-  <p>Intervals that overlap do not prove that two models are equally good, since both answered the same items. The <a href="/compare">compare page</a> and a pinned row of the <a href="/leaderboard">leaderboard</a> test them in pairs, item by item, and can tell apart what the intervals cannot. For right and wrong that is McNemar’s exact test; for other metrics a paired bootstrap. Where several rows are tested at once, p is corrected after Holm.</p>
-  <p>There is no average over benchmarks: they have different sizes, chances and scales. And there is no score before a job’s last item: items come subject by subject, so the first ones are no sample of all.</p>
-  <h2>Words</h2>
+  <p>Overlapping intervals do not show that two models are equally good. Both models answered the same items, so a paired test can detect smaller differences. The <a href="/compare">Compare page</a> and the “set as baseline” links on the <a href="/leaderboard">leaderboard</a> use McNemar’s exact test for accuracy and a paired bootstrap for other metrics. When several tests are shown together, their p-values are Holm-corrected.</p>
+  <p>muster does not average over tasks, because they differ in size, chance level and scale. It shows no score until a job finishes, because the first items are not a random sample.</p>
+  <h2>Glossary</h2>
   <dl>
     {#each Object.entries(kDefinitions) as [term, [title, text]] (term)}
       <dt id={term}>{title}</dt>

@@ -14,14 +14,14 @@
   }
 </script>
 
-<Sheet title={is_sent ? 'Look into your mail' : 'Set a new password'}>
+<Sheet title={is_sent ? 'Check your email' : 'Reset your password'}>
   {#if is_sent}
-    <p>If <strong>{email.trim()}</strong> has an account, a mail is on its way. Its link is good for an hour, once.</p>
+    <p>If <strong>{email.trim()}</strong> belongs to an account, it will receive a reset link. The link works once and expires after one hour.</p>
   {:else}
     <form class="stack" onsubmit={ask} novalidate>
-      <Field label="E-mail" type="email" bind:value={email} problem={form.wrong('email')} autocomplete="email" name="email" />
+      <Field label="Email" type="email" bind:value={email} problem={form.wrong('email')} autocomplete="email" name="email" />
       {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-      <p><button class="primary" disabled={form.is_busy}>Send me a link</button></p>
+      <p><button class="primary" disabled={form.is_busy}>Send reset link</button></p>
     </form>
   {/if}
 </Sheet>

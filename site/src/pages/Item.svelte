@@ -1,5 +1,6 @@
 <script lang="ts">
   // What exactly was asked and answered?
+  import Cell from '../parts/Cell.svelte';
   import Choices from '../parts/Choices.svelte';
   import Copy from '../parts/Copy.svelte';
   import Definition from '../parts/Definition.svelte';
@@ -10,7 +11,7 @@
   import VoteList from '../parts/VoteList.svelte';
   import When from '../parts/When.svelte';
   import { GET } from '../lib/api.ts';
-  import { count, margin } from '../lib/format.ts';
+  import { counted, margin } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { is_by_length, item_path, run_path } from '../lib/words.ts';
@@ -28,11 +29,11 @@
   const verdict = $derived.by(() => {
     const data = item.data;
     if (!data) return '';
-    if (!data.settled) return 'This item is not settled.';
+    if (!data.settled) return 'This item is not settled yet.';
     const gold = data.choices.find((choice) => choice.gold)?.label, said = data.choices.find((choice) => choice.chosen)?.label;
-    if (said === undefined) return `The model’s choice is ${data.right ? 'right' : 'not right'}.`;
-    if (data.asked_elsewhere || data.right) return `The model chose ${said}, which is ${data.right ? 'right' : 'not right'}.`;
-    return `The model chose ${said}; the right answer is ${gold}.`;
+    if (said === undefined) return `The model’s choice is ${data.right ? 'correct' : 'wrong'}.`;
+    if (data.asked_elsewhere || data.right) return `The model chose ${said}, which is ${data.right ? 'correct' : 'wrong'}.`;
+    return `The model chose ${said}, but the correct answer is ${gold}.`;
   });
 </script>
 
@@ -51,10 +52,10 @@
   {#snippet children(data)}
     <header class="stack tight">
       <h1>{data.task} item {data.number}</h1>
-      <p class="second small-text facts"><span>of {count(data.items)}, counted from 0</span>{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
-      <p class="row baseline"><span class="verdict">{verdict}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
+      <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
+      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={data.right ? 'right' : 'wrong'} size={16} />{/if}{verdict}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
     </header>
-    {#if data.asked_elsewhere}<p class="card second">Asked by another release of muster, whose text is not here.</p>
+    {#if data.asked_elsewhere}<p class="card second">The prompt is not available because another muster release created this item.</p>
     {:else}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
     <Choices item={data} />
     {#if data.settled}<VoteList item={data} />{/if}
@@ -65,5 +66,5 @@
 <style>
   .facts { display: flex; flex-wrap: wrap; gap: 0.1rem 1.25rem; align-items: center; min-width: 0 }
   .model { max-width: 30rem; min-width: 0; display: inline-flex }
-  .verdict { font-size: var(--size-17) }
+  .verdict { display: inline-flex; align-items: baseline; gap: 0.5rem; font-size: var(--size-17) }
 </style>

@@ -6,6 +6,7 @@
   import ItemExplorer from '../parts/ItemExplorer.svelte';
   import JobFiles from '../parts/JobFiles.svelte';
   import Linked from '../parts/Linked.svelte';
+  import LmEvalNote from '../parts/LmEvalNote.svelte';
   import Missing from '../parts/Missing.svelte';
   import ModelLink from '../parts/ModelLink.svelte';
   import Progress from '../parts/Progress.svelte';
@@ -23,7 +24,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { about, span } from '../lib/time.ts';
-  import { because, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';
+  import { because, capital, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';
   import { with_query } from '../router.svelte.ts';
   let { params }: { params: Record<string, string> } = $props();
 
@@ -89,8 +90,8 @@
   // Of a run that ended early. What settled last may not have been told any more.
   function what_is_left(data: Schemas['JobDetail']): string {
     const kept = data.task_details.reduce((sum, task) => sum + (task.counts.settled ?? 0), 0), settled = Math.max(kept, data.settled);
-    const sentence = `${count(settled)} of ${data.total === null ? '?' : count(data.total)} items were settled`;
-    return kept === 0 ? `${sentence}.` : `${sentence}; ${kept === settled ? 'they' : `${count(kept)} of them`} stay to be looked at, without a score.`;
+    const sentence = `${data.total === null ? count(settled) : `${count(settled)} of ${count(data.total)}`} items were settled`;
+    return kept === 0 ? `${sentence}.` : `${sentence}. You can view ${kept === settled ? 'them' : `${count(kept)} of them`}, but the run has no score.`;
   }
 </script>
 
@@ -111,26 +112,26 @@
       <p class="facts second small-text">
         <span class="job">job <Ident id={data.job} what="job" /></span><span>run {data.run}{#if data.runs.length > 1}{' of '}<a href="#runs">{data.runs.length}</a>{/if}</span>
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
-        <span>accepted <When ms={data.accepted_at_ms} /></span><span>{data.model.dtype}</span>
-        <span>{data.adaptive ? 'trusted machines answer alone' : counted(data.votes_wanted, 'vote')}</span>
+        <span>submitted <When ms={data.accepted_at_ms} /></span><span>{data.model.dtype}</span>
+        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
       </p>
     </header>
 
-    <section class={['card', 'standing', data.state]} aria-label="How it stands">
+    <section class={['card', 'standing', data.state]} aria-label="Status">
       {#if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}
         <div class="row apart baseline"><p class="big">{progress(data.settled, data.total)}</p><p class="second">{data.seconds_left === null ? '' : about(data.seconds_left)}</p></div>
         <Progress settled={data.settled} total={data.total} label={progress(data.settled, data.total)} />
-        {#if data.state === 'waiting'}<p><strong>Waits</strong>{because(data)}</p>{/if}
+        {#if data.state === 'waiting'}<p><strong>Waiting</strong>{because(data)}</p>{/if}
         <p class="row small-text second">
-          <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> at work</span>
+          <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> working</span>
           {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
-          <span>The score appears when all items are done; early items are not representative.</span>
+          <span>Scores appear when all items are settled.</span>
         </p>
       {:else if data.state === 'waiting'}
-        <p class="big">Waits</p>
-        <p>{data.reason === '' ? 'It is accepted; its requests are being built.' : because(data).replace(/^:? /, '')}</p>
-        <p class="second small-text">It begins by itself when that is over. <a href="/join">Lend a machine</a></p>
+        <p class="big">Waiting</p>
+        <p>{data.reason === '' ? 'The job was accepted and is being prepared.' : capital(data.reason)}</p>
+        <p class="second small-text">The job starts automatically as soon as it can. <a href="/join">Lend a machine</a></p>
       {:else if data.state === 'failed'}
         <p class="big">Failed</p>
         <p><Linked parts={parts_of(data, data.reason)} /></p>
@@ -139,8 +140,9 @@
         <p class="big">Cancelled</p>
         <p class="second">{['', 'cancelled'].includes(data.reason) ? '' : data.reason + '. '}{what_is_left(data)}</p>
       {:else}
-        <p class="row apart baseline"><span class="big">Done</span><span class="second small-text">{counted(data.settled, 'item')}{data.ended_at_ms === null ? '' : ` in ${span((data.ended_at_ms - data.accepted_at_ms) / 1000)}`}{disputed.length > 0 ? '; a vote disagreed on ' : ''}{#each disputed as { task, counts }, i (task)}{i > 0 ? ', ' : ''}<a href={with_query({ task, only: 'disagreed', q: null, from: null })} data-changes="list">{counted(counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${task}` : ''}</a>{/each}</span></p>
+        <p class="row apart baseline"><span class="big">Done</span><span class="second small-text">{counted(data.settled, 'item')}{data.ended_at_ms === null ? '' : ` in ${span((data.ended_at_ms - data.accepted_at_ms) / 1000)}`}{disputed.length > 0 ? '; machines disagreed on ' : ''}{#each disputed as { task, counts }, i (task)}{i > 0 ? ', ' : ''}<a href={with_query({ task, only: 'disagreed', q: null, from: null })} data-changes="list">{counted(counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${task}` : ''}</a>{/each}</span></p>
         <ScoreTable {scores} model={data.model.name} />
+        <LmEvalNote />
       {/if}
     </section>
 
@@ -148,21 +150,21 @@
       <div class="columns">
         <div class="stack">
           <details class="card" bind:open={wants_reasons}>
-            <summary><h2>Why: {happened === 0 ? 'nothing to tell' : happened === 1 ? 'one thing happened' : `${happened} things happened`}</h2></summary>
-            {#if happened === 0}<p class="second">{data.runs.some((other) => other.run > data.run) ? 'What happened is kept of a job’s latest run alone.' : 'It never waited, and every answer counted.'}</p>
-            {:else}<Shown of={reasons} what="What was recorded">{#snippet children(page)}<Reasons reasons={page.items} of_job parts={(text) => parts_of(data, text)} />{/snippet}</Shown>{/if}
+            <summary><h2>Event log ({count(happened)})</h2></summary>
+            {#if happened === 0}<p class="second">{data.runs.some((other) => other.run > data.run) ? 'Events are kept only for a job’s latest run.' : 'No delays or rejected answers were recorded.'}</p>
+            {:else}<Shown of={reasons} what="The event log">{#snippet children(page)}<Reasons reasons={page.items} of_job parts={(text) => parts_of(data, text)} />{/snippet}</Shown>{/if}
           </details>
           {#if !session.lacks('shares')}<details class="card" id="machines" bind:open={wants_machines}>
             <summary><h2>Machines</h2></summary>
             <Shown of={machines} what="The list of machines">
               {#snippet children(page)}
-                {#if page.items.length === 0}<p class="second">{is_over ? 'Of no machine an answer is kept.' : 'Nothing yet: it is told as items settle.'}</p>
+                {#if page.items.length === 0}<p class="second">{is_over ? 'No answers were recorded.' : 'Machines appear here as items are settled.'}</p>
                 {:else}
                   <table class="table">
-                    <thead><tr><th>Machine</th><th class="right">Items</th><th class="right">Agreed</th><th class="right">Outvoted</th><th>Now</th></tr></thead>
+                    <thead><tr><th>Machine</th><th class="right">Items</th><th class="right">Agreed</th><th class="right">Outvoted</th><th>Status</th></tr></thead>
                     <tbody>
                       {#each page.items as share (share.machine)}
-                        <tr><td><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a></td><td class="right">{count(share.items)}</td><td class="right">{count(share.items_agreed)}</td><td class="right">{count(share.items_charged)}</td><td>{share.is_lent ? 'at work' : ''}</td></tr>
+                        <tr><td><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a></td><td class="right">{count(share.items)}</td><td class="right">{count(share.items_agreed)}</td><td class="right">{count(share.items_charged)}</td><td>{share.is_lent ? 'working' : ''}</td></tr>
                       {/each}
                     </tbody>
                   </table>
@@ -179,7 +181,7 @@
         </div>
         <div class="stack">
           <section class="card stack tight">
-            <h2>The same on a command line</h2>
+            <h2>Equivalent command</h2>
             <Command command={data.command} />
             {#if !session.lacks('items')}<JobFiles detail={data} />{/if}
           </section>
@@ -198,9 +200,9 @@
     {/snippet}
     {#if data.task_details.length > 0 && data.total !== null && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
 
-    <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel it" safe="Let it run" danger={cancel} problem={cancel_problem}>
+    <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
       <p><bdi>{data.model.name}</bdi> on {data.tasks.join(', ')}, run {data.run}.</p>
-      <p>{data.settled === 0 ? 'Nothing is settled yet, so nothing is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. What the server has of them stays to be looked at, but gives no score. Running it again begins anew.`}</p>
+      <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers remain viewable, but the run gets no score. A new run starts from the beginning.`}</p>
     </Confirm>
   {/snippet}
 </Shown>

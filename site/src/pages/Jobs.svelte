@@ -62,12 +62,12 @@
   ]);
   function what_is_missing(): string {
     const job = `${shown_states.join(' or ')} job`.trim();
-    if (filters.q) return `No ${job}${is_mine ? ' of yours' : ''} has “${filters.q}” in its model’s name, or as its id.`;
-    if (!is_of_all) return `There is no such ${job}.`;
-    if (is_mine) return 'You have not run anything yet.';
-    if (shown_states.length > 1) return `No job is ${shown_states.join(' or ')}.`;
-    return shown_states.length === 0 ? 'No job has been run yet.'
-      : { running: 'Nothing runs.', waiting: 'Nothing waits.', done: 'No job is done yet.', failed: 'Nothing failed.', cancelled: 'Nothing was cancelled.' }[shown_states[0]!];
+    if (filters.q) return `No ${job}s${is_mine ? ' of yours' : ''} match “${filters.q}”.`;
+    if (!is_of_all) return `No ${job}s match this filter.`;
+    if (is_mine) return 'You have not submitted any jobs yet.';
+    if (shown_states.length > 1) return `There are no ${job}s.`;
+    return shown_states.length === 0 ? 'No jobs have been submitted yet.'
+      : { running: 'No jobs are running.', waiting: 'No jobs are waiting.', done: 'No jobs have finished yet.', failed: 'No jobs have failed.', cancelled: 'No jobs were cancelled.' }[shown_states[0]!];
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void page.at_ms, untrack(what_is_missing)));
@@ -81,11 +81,11 @@
   <a class="button primary" href="/submit">Run an evaluation</a>
 </div>
 <div class="row apart">
-  <Filters name="state" {choices} label="Which jobs" />
-  <Search label="search model or id" />
+  <Filters name="state" {choices} label="Filter jobs" />
+  <Search label="Search by model or job ID" />
 </div>
-{#if filters.machine}<p class="second">Those that machine <a class="mono" href="/machines/{filters.machine}">{filters.machine.slice(0, 8)}</a> answered items of. <a href="/jobs">All jobs</a></p>{/if}
-{#if filters.model}<p class="second">Of {filters.model}. <a href="/jobs">All jobs</a></p>{/if}
+{#if filters.machine}<p class="second">Showing jobs that machine <a class="mono" href="/machines/{filters.machine}">{filters.machine.slice(0, 8)}</a> worked on. <a href="/jobs">All jobs</a></p>{/if}
+{#if filters.model}<p class="second">Showing jobs for {filters.model}. <a href="/jobs">All jobs</a></p>{/if}
 <NewRows count={fresh} again={() => void page.load()} />
 <section class="card" aria-label="Jobs">
   <Shown of={page} what="The list of jobs" bars={8}>

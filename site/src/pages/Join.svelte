@@ -9,22 +9,24 @@
   import When from '../parts/When.svelte';
   import WhoAsks from '../parts/WhoAsks.svelte';
   import { DELETE, GET, POST, answer, type Problem, type Schemas } from '../lib/api.ts';
+  import { join_method } from '../lib/join.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
 
   const ways: { kind: Schemas['JoinCommand']['kind']; text: string; about: string }[] = [
-    { kind: 'docker', text: 'Docker', about: 'With the image muster-worker. The container may read nothing of the machine, and is not root.' },
-    { kind: 'program', text: 'The bare program', about: 'Linux on x86-64, as new as Debian 12. It runs where it is unpacked, and needs no rights.' },
+    { kind: 'docker', text: 'Docker', about: 'Uses the muster-worker image. The container does not run as root and cannot read your files.' },
+    { kind: 'program', text: 'Linux binary', about: 'Requires x86-64 Linux as recent as Debian 12. Unpack it anywhere; it does not need root.' },
   ];
   const downloads = resource((signal) => GET('/downloads', { signal }));
-  let kind = $state<Schemas['JoinCommand']['kind']>('docker');
+  let picked = $state<Schemas['JoinCommand']['kind'] | null>(null);
   let token = $state.raw<Schemas['NewJoinToken'] | null>(null);
   let standing = $state.raw<Schemas['JoinToken'] | null>(null);
   let problem = $state.raw<Problem | null>(null);
   let not_revoked = $state('');
   let is_busy = $state(false);
   const offered = $derived(token === null ? ways : ways.filter((way) => token!.commands.some((command) => command.kind === way.kind)));
+  const kind = $derived(join_method(picked, offered.map((way) => way.kind), downloads.data?.items ?? []));
   const command = $derived(token?.commands.find((one) => one.kind === kind)?.command ?? token?.commands[0]?.command ?? '');
 
   async function make() {
@@ -60,68 +62,70 @@
   });
 </script>
 
-<svelte:head><title>{standing?.state === 'used' ? 'It has joined' : 'Lend a machine'} · muster</title></svelte:head>
+<svelte:head><title>{standing?.state === 'used' ? 'Machine joined' : 'Lend a machine'} · muster</title></svelte:head>
 
 <div class="stack tight">
   <h1>Lend a machine</h1>
-  <p class="lead second">A download and a command. The machine opens one line outward and answers questions until you stop it; no port has to be open.</p>
+  <p class="lead second">Download the worker and run one command. The worker makes one outbound connection, so you do not need to open any ports.</p>
 </div>
 
 <div class="grid">
   <ol class="plain-list steps">
     <li class="card stack">
-      <h2><span class="number">1</span> How does it run?</h2>
+      <h2><span class="number">1</span> Choose how to run the worker</h2>
       <fieldset class="stack tight">
-        <legend class="visually-hidden">How does it run?</legend>
+        <legend class="visually-hidden">Choose how to run the worker</legend>
         {#each offered as way (way.kind)}
-          <label class="way"><input type="radio" name="way" value={way.kind} bind:group={kind} /><span><strong>{way.text}</strong><br /><span class="second small-text">{way.about}</span></span></label>
+          <label class="way"><input type="radio" name="way" value={way.kind} checked={way.kind === kind} onclick={() => (picked = way.kind)} /><span><strong>{way.text}</strong><br /><span class="second small-text">{way.about}</span></span></label>
         {/each}
       </fieldset>
     </li>
     <li class="card stack">
-      <h2><span class="number">2</span> The command</h2>
+      <h2><span class="number">2</span> Run the join command</h2>
       {#if !session.known}<WhoAsks /><p class="second">&nbsp;</p>
       {:else if session.lacks('accounts')}
-        <p>Whoever runs the pool makes it, on the server’s machine: <span class="second">it has a token, which lets machines in for 24 hours.</span></p>
+        <p>Ask the pool’s operator to run this on the server. <span class="second">It prints a join command that is valid for 24 hours.</span></p>
         <Command command="muster token create --owner NAME {kind === 'program' ? '--print_join_command' : '--print_docker_command'}" label="Copy" />
       {:else if !session.user}
-        <p>Sign in to get a command that lets your machine in. <span class="second">It has a token that is good for 24 hours and one machine.</span></p>
-        <p class="row"><a class="button primary" href="/sign-in?back=/join">Sign in</a><a class="button" href="/register">Make an account</a></p>
+        <p>Sign in to create a join command. <span class="second">Its token admits one machine and is valid for 24 hours.</span></p>
+        <p class="row"><a class="button primary" href="/sign-in?back=/join">Sign in</a><a class="button" href="/register">Create account</a></p>
       {:else if !token}
-        <p><button class="primary" disabled={is_busy} onclick={make}>Make the command</button></p>
+        <p><button class="primary" disabled={is_busy} onclick={make}>Create join command</button></p>
       {:else}
         {#if downloads.data}<BeforeJoining {kind} files={downloads.data.items} />{/if}
         <Command {command} label="Copy" />
-        {#if standing?.state === 'open'}<p class="row"><span class="second small-text">Shown this once. It lets one machine in, and ends <When ms={token.expires_at_ms} how="ahead" />.</span><button class="small" onclick={revoke}>Revoke</button></p>
-        {:else if standing?.state === 'used'}<p class="row"><span class="second small-text">It has let its machine in; each takes a command of its own.</span><button class="small" disabled={is_busy} onclick={make}>Make another</button></p>
-        {:else}<p class="second small-text">It lets no machine in any more.</p>{/if}
-        {#if not_revoked !== ''}<p role="alert">It is not revoked: {not_revoked}</p>{/if}
+        {#if standing?.state === 'open'}<p class="row"><span class="second small-text">This command is shown only once. It admits one machine and expires <When ms={token.expires_at_ms} how="ahead" />.</span><button class="small" onclick={revoke}>Revoke</button></p>
+        {:else if standing?.state === 'used'}<p class="row"><span class="second small-text">This command has been used. Each machine needs its own command.</span><button class="small" disabled={is_busy} onclick={make}>Create another</button></p>
+        {:else}<p class="second small-text">This command is no longer valid.</p>{/if}
+        {#if not_revoked !== ''}<p role="alert">The token could not be revoked: {not_revoked}</p>{/if}
       {/if}
-      {#if problem}<ProblemBox {problem} what="A token" again={make} /><p class="second small-text">Nothing was used up.</p>{/if}
+      {#if problem}<ProblemBox {problem} what="The join command" failed="created" again={make} />{/if}
       {#if downloads.problem}<ProblemBox problem={downloads.problem} what="The downloads" again={() => void downloads.load()} />{/if}
       <Downloads files={downloads.data?.items ?? []} />
     </li>
     <li class="card stack">
-      <h2><span class="number">3</span> It joins</h2>
-      {#if !standing}<p class="second">This page will say so when it is there.</p>
-      {:else if standing.state === 'open'}<p class="row"><Shape of="waiting" /><span><span role="status">No machine has used it yet</span>; made <When ms={standing.created_at_ms} />.</span></p>
-        <p class="second small-text">One that is refused says why itself: {#if kind === 'docker'}see its <code>docker logs</code>{:else}in its terminal{/if}.</p>
+      <h2><span class="number">3</span> Wait for the machine to join</h2>
+      {#if !standing}<p class="second">This page updates when the machine joins.</p>
+      {:else if standing.state === 'open'}<p class="row"><Shape of="waiting" /><span><span role="status">Waiting for the machine.</span> The command was created <When ms={standing.created_at_ms} />.</span></p>
+        <p class="second small-text">If the worker cannot join, it prints the reason {#if kind === 'docker'}in <code>docker logs</code>{:else}in its terminal{/if}.</p>
       {:else if standing.state === 'used'}
         {#each standing.machines as machine (machine)}<JoinedMachine {machine} />{/each}
         {#if !session.lacks('machines')}<p><a class="button" href="/machines/mine">My machines</a></p>{/if}
-      {:else}<p class="row" role="status"><Shape of="cancelled" />The token is {standing.state}. <button class="small" onclick={make}>Make another</button></p>{/if}
+      {:else}<p class="row" role="status"><Shape of="cancelled" />The token is {standing.state}. <button class="small" onclick={make}>Create another</button></p>{/if}
     </li>
   </ol>
   <aside class="card stack">
-    <h2>What you risk</h2>
+    <h2>What to expect</h2>
     <ul>
-      <li>It gets prompts and the names of public models, whose weights it fetches itself. It runs no code that comes with a model.</li>
-      <li>It takes its share of the cores and the memory of one model; for a graphics card it has no use yet. Ctrl-C, or <code>docker stop -t 70</code>, ends it within a minute, and nothing is lost.</li>
-      <li>Everybody sees its id and what it gave. Its label only you and the operators see.</li>
-      <li>Its answers are compared with others’. One that is often outvoted is set aside, and told why.</li>
+      <li>The worker receives prompts and downloads model weights. It never runs code that comes with a model.</li>
+      <li>It uses CPU time and memory for one model. Add <code class="no-wrap">--threads N</code> to limit the cores that it uses.</li>
+      <li>Models other than llama and gpt_neox, and NVIDIA GPUs, require the optional transformers engine.</li>
+      <li>Ctrl-C or <code>docker stop -t 70</code> stops the worker within a minute without losing work.</li>
+      <li>The machine’s ID and item counts are public. Only you and the operators can see its label.</li>
+      <li>Its answers are compared with those of other machines. A machine that is outvoted repeatedly is quarantined.</li>
     </ul>
     <p><a href="/docs/lending">More about lending</a></p>
-    {#if session.user}<p class="small-text second">You can also give a colleague a command of his own: each lets in one machine.</p>{/if}
+    {#if session.user}<p class="small-text second">You can also create a command for a colleague. Each command admits one machine.</p>{/if}
   </aside>
 </div>
 

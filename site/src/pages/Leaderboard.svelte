@@ -8,6 +8,7 @@
   import Empty from '../parts/Empty.svelte';
   import Interval from '../parts/Interval.svelte';
   import IntervalKey from '../parts/IntervalKey.svelte';
+  import LmEvalNote from '../parts/LmEvalNote.svelte';
   import ModelLink from '../parts/ModelLink.svelte';
   import NewRows from '../parts/NewRows.svelte';
   import Pager from '../parts/Pager.svelte';
@@ -60,10 +61,10 @@
   const more = $derived(kMoreColumns.filter((column) => (place.query.get('cols') ?? '').split(',').includes(column)).slice(0, room));
   const sorted_by = (task: string) => with_query({ task: [task, ...shown_tasks.filter((other) => other !== task)].join(','), metric: null, shots: null });
   const versus = (versus: Schemas['Versus']): string =>
-    versus.verdict === 'pinned' ? 'this one'
+    versus.verdict === 'pinned' ? 'baseline'
     : versus.verdict === 'incomparable' ? 'no items in common'
     : versus.verdict === 'other_metric' ? 'only the main metric is tested'
-    : versus.verdict === 'unclear' ? `no difference seen (${p_value(versus.p!)})`
+    : versus.verdict === 'unclear' ? `no significant difference (${p_value(versus.p!)})`
     : `${versus.verdict} by ${score(Math.abs(versus.difference!))} (${p_value(versus.p!)})`;
   const has_partial = $derived(board.data?.items.some((row) => row.cells[0]?.partial) ?? false);
   const has_unknown = $derived(board.data?.items.some((row) => row.cells[0] && row.cells[0].value !== null && !row.cells[0].interval) ?? false);
@@ -79,12 +80,12 @@
   </span>
 </div>
 <div class="row no-print">
-  <Search label="search models" />
+  <Search label="Search models" />
   <BoardTasks tasks={tasks.data?.items ?? []} shown={shown_tasks} {more} {room} />
-  <label class="visually-hidden" for="show">Which runs</label>
+  <label class="visually-hidden" for="show">Filter runs</label>
   <select id="show" value={view.show ?? 'full'} onchange={(event) => go(with_query({ show: event.currentTarget.value === 'all' ? 'all' : null }))}>
-    <option value="full">full runs</option>
-    <option value="all">parts of a benchmark, too</option>
+    <option value="full">Full runs only</option>
+    <option value="all">Include partial runs</option>
   </select>
 </div>
 <NewRows count={fresh} what={fresh === 1 ? 'new result' : 'new results'} again={() => void board.load()} />
@@ -98,18 +99,19 @@
     {#snippet children(data)}
       {@const first = data.columns[0]}
       {#if data.pinned}
-        <p class="row small-text"><span>Tested in pairs against <strong>{data.pinned.model}</strong>, on the same items; p after Holm over the rows shown. Intervals that overlap may still differ so.</span><a href={with_query({ pin: null }, true)}>Clear</a></p>
+        <p class="row small-text"><span>Each row is compared item by item with <strong>{data.pinned.model}</strong>. The p-values are Holm-corrected for the rows shown. A difference can be significant even when the intervals overlap.</span><a href={with_query({ pin: null }, true)}>Clear</a></p>
       {/if}
       {#if data.items.length === 0}
-        {@const of_which = `${view.show ? '' : 'the whole of '}${shown_tasks.join(' or ')}`}
-        {#if data.models === 0}<Empty says="No committed result yet."><a class="button" href="/submit">Run one</a></Empty>
+        {@const of_which = `${view.show ? '' : 'all items of '}${shown_tasks.join(' or ')}`}
+        {#if data.models === 0}<Empty says="There are no results yet."><a class="button" href="/submit">Run an evaluation</a></Empty>
         {:else}
-          <Empty says={view.q ? `No model with “${view.q}” in its name has run ${of_which}.` : `No model has run ${of_which} yet.`}>
-            {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<a class="button" href="/submit">Run one</a>{/if}
-            {#if !view.show}<a class="button" href={with_query({ show: 'all' })}>Show parts of benchmarks</a>{/if}
+          <Empty says={view.q ? `No model matching “${view.q}” has been evaluated on ${of_which}.` : `No model has been evaluated on ${of_which} yet.`}>
+            {#if view.q}<a class="button" href={with_query({ q: null })}>Clear</a>{:else}<a class="button" href="/submit">Run an evaluation</a>{/if}
+            {#if !view.show}<a class="button" href={with_query({ show: 'all' })}>Include partial runs</a>{/if}
           </Empty>
         {/if}
       {:else if first}
+        <LmEvalNote />
         <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0)} partial={has_partial} unknown={has_unknown} />
         <table class="table board">
           <thead>
@@ -117,13 +119,13 @@
               <th class="rank"><Definition term="rank" text="Rank" /></th>
               <th class="model"><Definition term="model" text="Model" /></th>
               <th class="right value"><Definition term="score" text={first.task} />{@render about(first)}</th>
-              <th class="plot"><span class="visually-hidden">Interval</span>{#if first.axis}<AxisLine axis={first.axis} most={5} />{/if}</th>
+              <th class="plot"><span class="visually-hidden">Confidence interval</span>{#if first.axis}<AxisLine axis={first.axis} most={5} />{/if}</th>
               <th class="right n"><Definition term="n" text="n" /></th>
               {#each more as column (column)}<th class="right more"><Definition term={column} text={kDefinitions[column][0]} /></th>{/each}
               {#each data.columns.slice(1) as column (column.task)}
                 <th class="right other"><a href={sorted_by(column.task)} title="Sort by {column.task}">{column.task}</a>{@render about(column)}</th>
               {/each}
-              {#if data.pinned}<th class="versus">Against it</th>{/if}
+              {#if data.pinned}<th class="versus">Versus baseline</th>{/if}
             </tr>
           </thead>
           <tbody>
@@ -136,14 +138,14 @@
                   <span class="about second">
                     <span class="mono">@{row.model.commit.slice(0, 4)}</span><span>{row.model.dtype}</span>
                     {#if cell}<span>{#if cell.items_below > 0}<a href="{run_path(cell.job, cell.run)}?task={encodeURIComponent(first.task)}&only=below">{cell.votes} of {cell.votes_wanted} votes</a>{:else}{counted(cell.votes_wanted, 'vote')}{/if}</span>{/if}
-                    {#if cell && !row.versus && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Test the rows shown against this one, on the same items">test against<span class="visually-hidden"> {row.model.name}</span></a>{/if}
+                    {#if cell && !row.versus && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.name}</span></a>{/if}
                   </span>
                 </td>
                 <td class="right value strong">{#if cell}<a href={run_path(cell.job, cell.run)} title={cell.note}>{score(cell.value)}</a>{:else}{kNone}{/if}</td>
                 <td class="plot">
                   {#if cell && first.axis}
                     <Interval axis={first.axis} value={cell.value} interval={cell.interval} chance={first.chance} best={first.best} hollow={cell.partial} />
-                    <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.partial ? ', a part of the benchmark' : ''}</span>
+                    <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.partial ? ', partial run' : ''}</span>
                   {/if}
                 </td>
                 <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}?task={encodeURIComponent(first.task)}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{:else}{kNone}{/if}</td>
@@ -159,7 +161,7 @@
       {/if}
     {/snippet}
   </Shown>
-  {#if board.problem && view.pin}<p><a class="button small" href={with_query({ pin: null }, true)}>Show it without the test</a></p>{/if}
+  {#if board.problem && view.pin}<p><a class="button small" href={with_query({ pin: null }, true)}>Clear the comparison</a></p>{/if}
 </section>
 {#if board.data && board.data.items.length > 0}
   <Pager next={board.data.next} says="{count(board.data.first)}–{count(board.data.first + board.data.items.length - 1)} of {count(board.data.matching)}" />

@@ -17,7 +17,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
-  import { capital, run_path, without_job } from '../lib/words.ts';
+  import { capital, machine_state, run_path, without_job } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // svelte-ignore state_referenced_locally
@@ -36,7 +36,7 @@
   const may_act = $derived(detail.data !== null && (detail.data.mine || session.is_operator));
 </script>
 
-<svelte:head><title>{short(machine)} {detail.data ? `${detail.data.state} · ` : ''}muster</title></svelte:head>
+<svelte:head><title>{short(machine)} {detail.data ? `${machine_state(detail.data.state)} · ` : ''}muster</title></svelte:head>
 
 <Shown of={detail} what="This machine" bars={6}>
   {#snippet missing(problem)}<Missing {problem} what="machine" asked={machine} />{/snippet}
@@ -46,23 +46,23 @@
         <h1 class="row"><Shape of={data.state} size={18} /> Machine <span class="id">{short(machine)}</span>{#if data.label}<span class="second label" dir="auto">{data.label}</span>{/if}</h1>
         {#if may_act}<MachineActs machine={data} taken={(changed) => detail.change(() => changed)} />{/if}
       </div>
-      <p class="big">{capital(data.state)}{data.leaving ? ', leaving' : ''}{#if data.job}: answers <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.model}</bdi></a> {data.job.tasks.join(', ')}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to get back</a>{/if}</p>
+      <p class="big">{capital(machine_state(data.state))}{data.leaving ? ', leaving' : ''}{#if data.job}: evaluating <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.model}</bdi></a> on {data.job.tasks.join(', ')}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>
       <p class="facts second small-text">
         <Ident id={machine} what="machine" />
-        {#if data.since_ms !== null}<span>{data.state} since <When ms={data.since_ms} how="local" /></span>{/if}
+        {#if data.since_ms !== null}<span>{machine_state(data.state)} since <When ms={data.since_ms} how="local" /></span>{/if}
         {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
         {#if data.items_day}<span>{counted(data.items_day, 'item')} in 24 hours</span>{/if}
-        {#if data.stores !== 'no'}<span>{data.stores === 'yes' ? 'keeps the pool’s records' : 'copies the pool’s records'}</span>{/if}
-        {#if data.owner}<span>of <bdi>{data.owner.name}</bdi></span>{/if}
+        {#if data.stores !== 'no'}<span>{data.stores === 'yes' ? 'holding job records' : 'copying job records'}</span>{/if}
+        {#if data.owner}<span>owned by <bdi>{data.owner.name}</bdi></span>{/if}
       </p>
     </header>
 
     {#if data.charges.length > 0}
       <section class="card">
-        <h2>Answers that others outvoted</h2>
+        <h2>Outvoted answers</h2>
         <Charges charges={data.charges} />
         {#if data.state === 'quarantined'}
-          <p class="prose">It is lent to nobody until an operator pardons it (<code>muster pardon {short(machine)}</code>). What to look at first: the machine’s memory (a test over night), and whether another muster or engine is installed beside it. <a href="/docs/lending#quarantine">More</a></p>
+          <p class="prose">This machine receives no work until an operator pardons it (<code>muster pardon {short(machine)}</code>). First, run a memory test overnight and check whether another version of muster or its engine is installed. <a href="/docs/lending#quarantine">More about quarantine</a></p>
         {/if}
       </section>
     {/if}
@@ -70,12 +70,12 @@
     {#if data.state !== 'coordinating' && data.totals}
       <div class="columns">
         <section class="card stack">
-          <h2>What it gave</h2>
+          <h2>Contribution</h2>
           <p><strong class="sum">{counted(data.totals.items, 'item')}</strong>{#if data.totals.items > 0}{' '}<span class="second">{share(data.totals.items_agreed, data.totals.items)} <Definition term="agreed" text="agreed" /></span>{/if}</p>
-          <Shown of={days} what="Its days" bars={2}>{#snippet children(data)}<Days days={data.days} />{/snippet}</Shown>
+          <Shown of={days} what="The daily activity" bars={2}>{#snippet children(data)}<Days days={data.days} />{/snippet}</Shown>
         </section>
         <section class="card">
-          <h2>Helped with</h2>
+          <h2>Recent jobs</h2>
           <HelpedWith shares={data.helped_with} />
         </section>
       </div>
@@ -83,25 +83,25 @@
 
     <div class="columns">
       <section class="card">
-        <h2>What it is</h2>
+        <h2>Details</h2>
         <dl>
           {#if data.cores}<dt>Cores</dt><dd>{data.cores}</dd>{/if}
           {#if data.cpu}<dt>Processor</dt><dd>{data.cpu}</dd>{/if}
           {#if data.memory_bytes}<dt>Memory</dt><dd>{bytes(data.memory_bytes)}</dd>{/if}
           {#if data.class}<dt><Definition term="class" text="Class" /></dt><dd>{data.class}</dd>{/if}
           {#if data.version}<dt>Version</dt><dd>{data.version}</dd>{/if}
-          {#if data.role}<dt>Used for</dt><dd>{data.role === 'auto' ? 'what is needed' : data.role}</dd>{/if}
+          {#if data.role}<dt>Role</dt><dd>{data.role === 'auto' ? 'assigned automatically' : data.role}</dd>{/if}
           <dt>Agreed in a row</dt><dd>{counted(data.agreed, 'item')}</dd>
           <dt><Definition term="strikes" text="Strikes" /></dt><dd>{data.strikes}</dd>
-          {#if data.refused > 0}<dt>Messages refused</dt><dd>{count(data.refused)}</dd>{/if}
-          {#if data.first_seen_ms}<dt>First heard</dt><dd><When ms={data.first_seen_ms} how="local" /></dd>{/if}
-          {#if data.last_seen_ms}<dt>Last heard</dt><dd><When ms={data.last_seen_ms} /></dd>{/if}
+          {#if data.refused > 0}<dt>Rejected messages</dt><dd>{count(data.refused)}</dd>{/if}
+          {#if data.first_seen_ms}<dt>First seen</dt><dd><When ms={data.first_seen_ms} how="local" /></dd>{/if}
+          {#if data.last_seen_ms}<dt>Last seen</dt><dd><When ms={data.last_seen_ms} /></dd>{/if}
         </dl>
       </section>
       <details class="card" bind:open={wants_reasons}>
-        <summary><h2>Why: what was recorded</h2></summary>
-        <Shown of={reasons} what="What was recorded">
-          {#snippet children(page)}{#if page.items.length === 0}<p class="second">Nothing was.</p>{:else}<Reasons reasons={page.items} />{/if}{/snippet}
+        <summary><h2>Event log</h2></summary>
+        <Shown of={reasons} what="The event log">
+          {#snippet children(page)}{#if page.items.length === 0}<p class="second">No events were recorded.</p>{:else}<Reasons reasons={page.items} />{/if}{/snippet}
         </Shown>
       </details>
     </div>

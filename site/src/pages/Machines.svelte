@@ -11,6 +11,7 @@
   import { counted } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { capital, machine_state } from '../lib/words.ts';
   import { place, with_query } from '../router.svelte.ts';
 
   const kStates: Schemas['MachineState'][] = ['computing', 'storing', 'idle', 'coordinating', 'quarantined', 'away', 'removed'];
@@ -31,24 +32,24 @@
   });
   const choices = $derived([
     { value: '', text: 'All', count: counts?.connected ?? null },
-    ...kStates.filter((one) => chosen.includes(one) || one !== 'removed').map((one) => ({ value: one as string, text: one.charAt(0).toUpperCase() + one.slice(1), count: one === 'removed' ? undefined : (counts?.[one as keyof typeof counts] ?? null) })),
+    ...kStates.filter((one) => chosen.includes(one) || one !== 'removed').map((one) => ({ value: one as string, text: capital(machine_state(one)), count: one === 'removed' ? undefined : (counts?.[one as keyof typeof counts] ?? null) })),
   ]);
 </script>
 
 <svelte:head><title>{counts ? counted(counts.connected, 'machine') : 'Machines'} · muster</title></svelte:head>
 
 <div class="row apart"><h1>Machines</h1><a class="button" href="/join">Lend a machine</a></div>
-<div class="row apart"><Filters name="state" {choices} label="Which machines" /><Search label="search machine id" /></div>
+<div class="row apart"><Filters name="state" {choices} label="Filter machines" /><Search label="Search by machine ID" /></div>
 <section class="card" aria-label="Machines">
   <Shown of={page} what="The list of machines" bars={8}>
     {#snippet children(data)}
       {#if data.items.length === 0}
-        {#if q}<Empty says="No machine that is {chosen.length > 0 ? chosen.join(' or ') : 'here'} has “{q}” in its id.">{#if chosen.length === 0}<a class="button" href={with_query({ state: 'away,removed' })}>Look among those that left</a>{/if}<a class="button" href="/machines">All machines</a></Empty>
-        {:else if chosen.length > 0}<Empty says="No machine is {chosen.join(' or ')}."><a class="button" href="/machines">All machines</a></Empty>
-        {:else}<Empty says="No machine has joined yet."><a class="button" href="/join">Lend the first</a></Empty>{/if}
+        {#if q}<Empty says="No {chosen.length > 0 ? chosen.map(machine_state).join(' or ') : 'online'} machines match “{q}”.">{#if chosen.length === 0}<a class="button" href={with_query({ state: 'away,removed' })}>Search offline and removed machines</a>{/if}<a class="button" href="/machines">All machines</a></Empty>
+        {:else if chosen.length > 0}<Empty says="No machines are {chosen.map(machine_state).join(' or ')}."><a class="button" href="/machines">All machines</a></Empty>
+        {:else}<Empty says="No machines have joined yet."><a class="button" href="/join">Lend a machine</a></Empty>{/if}
       {:else}<MachineRows machines={data.items} />{/if}
     {/snippet}
   </Shown>
 </section>
 {#if page.data}<Pager next={page.data.next} />{/if}
-<p class="caption">In the order they joined.</p>
+<p class="caption">Machines are listed in the order in which they joined.</p>

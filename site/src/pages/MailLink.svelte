@@ -20,7 +20,7 @@
 
   async function confirm(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const got = await form.send(event.currentTarget, { password: password === '' ? 'your password' : '' }, () => answer(POST('/auth/verify', { body: { token, password } })));
+    const got = await form.send(event.currentTarget, { password: password === '' ? 'Enter your password.' : '' }, () => answer(POST('/auth/verify', { body: { token, password } })));
     if (got === null || got === true) return;
     session.take(got);
     is_done = true;
@@ -31,23 +31,23 @@
   }
 </script>
 
-<Sheet title={is_verify ? 'Confirm your address' : 'Stop a kind of mail'}>
+<Sheet title={is_verify ? 'Confirm your email address' : 'Unsubscribe'}>
   {#if token.length < 16}
-    <p>This link is not whole: open it from the mail.</p>
+    <p>This link is incomplete. Open the full link from the email.</p>
   {:else if is_done}
-    <p>It is confirmed, and you are signed in. <a href="/">The pool</a></p>
+    <p>Your email address is confirmed and you are signed in. <a href="/">View the pool</a></p>
   {:else if off}
-    <p>“{kMailWords[off.kind]}” will not come any more. <a href="/account/notifications">All kinds</a></p>
+    <p>You will no longer receive “{kMailWords[off.kind]}” emails. <a href="/account/notifications">Notification settings</a></p>
   {:else if is_verify}
     <form class="stack" onsubmit={confirm} novalidate>
-      <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} hint="the one of your account here" autocomplete="current-password" name="password" />
+      <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} hint="Enter the password of your muster account." autocomplete="current-password" name="password" />
       {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-      <p class="row apart"><button class="primary" disabled={form.is_busy}>Confirm</button><a href="/forgot">Forgot the password?</a></p>
+      <p class="row apart"><button class="primary" disabled={form.is_busy}>Confirm</button><a href="/forgot">Forgot your password?</a></p>
     </form>
     {#if form.problem}<p class="second small-text"><a href="/register">Register again</a> or <a href="/sign-in">sign in</a></p>{/if}
   {:else}
-    <p class="second">One press, and {kind ? `“${kind}” does` : 'mails of this kind do'} not come any more.</p>
+    <p class="second">Do you want to stop receiving {kind ? `“${kind}” emails` : 'emails of this type'}?</p>
     {#if form.problem}<p role="alert">{capital(form.problem.detail ?? form.problem.title)}</p>{/if}
-    <p><button class="primary" disabled={form.is_busy} onclick={stop}>Stop it</button></p>
+    <p><button class="primary" disabled={form.is_busy} onclick={stop}>Unsubscribe</button></p>
   {/if}
 </Sheet>

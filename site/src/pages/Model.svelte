@@ -6,6 +6,7 @@
   import Interval from '../parts/Interval.svelte';
   import Empty from '../parts/Empty.svelte';
   import JobRows from '../parts/JobRows.svelte';
+  import LmEvalNote from '../parts/LmEvalNote.svelte';
   import Missing from '../parts/Missing.svelte';
   import Shown from '../parts/Shown.svelte';
   import When from '../parts/When.svelte';
@@ -42,14 +43,14 @@
 <Shown of={detail} what="This model" bars={6}>
   {#snippet missing(problem)}
     <Missing {problem} what="model" {asked} />
-    {#if organisation !== 'dir'}<p><a class="button primary" href="/submit?model={encodeURIComponent(asked)}">Run it</a></p>{/if}
+    {#if organisation !== 'dir'}<p><a class="button primary" href="/submit?model={encodeURIComponent(asked)}">Evaluate this model</a></p>{/if}
   {/snippet}
   {#snippet children(data)}
     <header class="stack tight">
       <div class="row apart">
         <div class="row named"><h1 dir="auto">{data.model.name}</h1><Copy text={data.model.name} what="the model’s name" /></div>
         <span class="row no-print">
-          {#if data.hub_url}<a class="button" href={data.hub_url} rel="noopener">On the Hub</a>{/if}
+          {#if data.hub_url}<a class="button" href={data.hub_url} rel="noopener">View on Hugging Face</a>{/if}
           {#if !data.model.is_directory}<a class="button" href="/submit?model={encodeURIComponent(data.model.name + (commit === '' ? '' : '@' + data.model.commit))}">Run again</a>{/if}
           {#if compared}<a class="button" href="/compare?a={run_word(compared.job, compared.run)}">Compare with…</a>{/if}
         </span>
@@ -65,25 +66,25 @@
     <section class="card">
       <h2>Scores</h2>
       {#if data.scores.length === 0}
-        <Empty says={data.jobs.length === 0 ? 'It was never run here.' : 'No run of a whole benchmark is done yet.'}>
-          {#if !data.model.is_directory}<a class="button primary" href="/submit?model={encodeURIComponent(data.model.name)}">Run it</a>{/if}
+        <Empty says={data.jobs.length === 0 ? 'This model has not been evaluated yet.' : 'No full run has finished yet.'}>
+          {#if !data.model.is_directory}<a class="button primary" href="/submit?model={encodeURIComponent(data.model.name)}">Evaluate this model</a>{/if}
         </Empty>
       {:else}
         <table class="table">
           <thead>
-            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Value" /></th><th class="plot"><span class="visually-hidden">Interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next above</th></tr>
+            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next higher</th></tr>
           </thead>
           <tbody>
             {#each data.scores as one (one.column.task + one.column.metric + one.column.filter + one.column.shots)}
               <tr>
-                <td><a href={run_path(one.cell.job, one.cell.run)}>{one.column.task}</a><span class="phone second">{metric_and_shots(one.column)}, n {count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
-                <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="less is better">↓</span>{/if}</td>
+                <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}>{one.column.task}</a><span class="phone second">{metric_and_shots(one.column)}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
+                <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
                 <td class="right strong">{score(one.cell.value)}</td>
                 <td class="plot">
                   {#if one.cell.value !== null}
                     <Interval axis={one.column.is_proportion ? axis : axis_of(ends(one.cell))} value={one.cell.value} interval={one.cell.interval} chance={one.column.chance} hollow={one.cell.partial} />
                     <span class="visually-hidden">{one.cell.interval ? `between ${score(one.cell.interval.low)} and ${score(one.cell.interval.high)}` : 'no interval'}</span>
-                  {:else}<span class="second">{one.cell.note ? `no number: ${one.cell.note}` : 'no number'}</span>{/if}
+                  {:else}<span class="second">{one.cell.note ? `No score: ${one.cell.note}` : 'No score'}</span>{/if}
                 </td>
                 <td class="right wide">{count(one.cell.n)}</td>
                 <td class="wide">{one.cell.votes} of {one.cell.votes_wanted}</td>
@@ -93,13 +94,14 @@
             {/each}
           </tbody>
         </table>
+        <LmEvalNote />
       {/if}
     </section>
 
     <div class="columns">
       {#if data.histories.length > 0 || data.commits.length > 1}
         <section class="card stack">
-          <h2>Over commits</h2>
+          <h2>Scores by commit</h2>
           {#each data.histories as history (history.column.task + history.column.metric)}
             {@const own = axis_of(history.points.flatMap((point) => ends(point.cell)))}
             <div class="stack tight">
@@ -112,7 +114,7 @@
           {/each}
           <ul class="plain-list small-text stack tight">
             {#each data.commits as one (one.commit)}
-              <li class="row"><a class="mono" href={model_path({ ...data.model, commit: one.commit }, true)}>{one.commit.slice(0, 8)}</a><span>{counted(one.runs, 'run')}</span><span class="second">first <When ms={one.first_run_ms} /></span></li>
+              <li class="row"><a class="mono" href={model_path({ ...data.model, commit: one.commit }, true)}>{one.commit.slice(0, 8)}</a><span>{counted(one.runs, 'run')}</span><span class="second">first run <When ms={one.first_run_ms} /></span></li>
             {/each}
           </ul>
         </section>
@@ -120,7 +122,7 @@
       <section class="card">
         <h2>Runs</h2>
         <!-- Other directories may be called as this one is: a list by its name would have theirs. -->
-        {#if data.jobs.length === 0}<p class="second">None.</p>{:else}<JobRows jobs={data.jobs} brief of_one />{#if !data.model.is_directory}<p class="more"><a href="/jobs?model={encodeURIComponent(data.model.name)}">All of them</a></p>{/if}{/if}
+        {#if data.jobs.length === 0}<p class="second">There are no runs yet.</p>{:else}<JobRows jobs={data.jobs} brief of_one />{#if !data.model.is_directory}<p class="more"><a href="/jobs?model={encodeURIComponent(data.model.name)}">All runs</a></p>{/if}{/if}
       </section>
     </div>
   {/snippet}

@@ -17,7 +17,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
-  import { capital, run_path, without_job } from '../lib/words.ts';
+  import { capital, machine_state, run_path, without_job } from '../lib/words.ts';
   import { place } from '../router.svelte.ts';
 
   const mine = resource((signal) => GET('/me/machines', { params: { query: { cursor: place.query.get('cursor') ?? undefined } }, signal }), { when: () => session.user !== null });
@@ -37,14 +37,14 @@
 <svelte:head><title>My machines · muster</title></svelte:head>
 
 {#if session.known && !session.user}
-  <NeedsSignIn title="My machines" why="What your machines do and gave is here once you are signed in." />
+  <NeedsSignIn title="My machines" why="Sign in to see your machines and their activity." />
 {:else}
-  <div class="row apart"><h1>My machines</h1><a class="button" href="/join">Lend another</a></div>
+  <div class="row apart"><h1>My machines</h1><a class="button" href="/join">Lend a machine</a></div>
   <WhoAsks />
   <Shown of={mine} what="Your machines" bars={5}>
     {#snippet children(data)}
       {#if data.items.length === 0}
-        <Empty says="None of your machines has joined."><a class="button primary" href="/join">Lend a machine</a></Empty>
+        <Empty says="You have not lent any machines yet."><a class="button primary" href="/join">Lend a machine</a></Empty>
       {:else}
         <p><strong class="sum">{counted(data.totals.items, 'item')}</strong> <span class="second">in the last {data.days} days{#if data.totals.items > 0}, {share(data.totals.items_agreed, data.totals.items)} <Definition term="agreed" text="agreed" />{/if}</span></p>
         <ul class="plain-list stack">
@@ -55,8 +55,8 @@
                 <MachineActs {machine} small taken={(changed) => mine.change((data) => with_machine_event(data, changed))} />
               </div>
               <p>
-                {capital(machine.state)}{machine.leaving ? ', leaving' : ''}{#if machine.job}: answers <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.model}</bdi></a> {machine.job.tasks.join(', ')}{:else}: {without_job(machine)}{/if}{#if machine.items_per_s}, {rate(machine.items_per_s)} items/s{/if}
-                {#if machine.state === 'quarantined'}{#if machine.strikes > 0}<a href="/machines/{machine.machine}">See what it answered</a>{' · '}{/if}<a href="/docs/lending#quarantine">How to get back</a>{/if}
+                {capital(machine_state(machine.state))}{machine.leaving ? ', leaving' : ''}{#if machine.job}: evaluating <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.model}</bdi></a> on {machine.job.tasks.join(', ')}{:else}: {without_job(machine)}{/if}{#if machine.items_per_s}, {rate(machine.items_per_s)} items/s{/if}
+                {#if machine.state === 'quarantined'}{#if machine.strikes > 0}<a href="/machines/{machine.machine}">View outvoted answers</a>{' · '}{/if}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}
               </p>
               {#if machine.class}<p class="caption"><Definition term="class" /> {machine.class}</p>{/if}
               <MachineDaysRow machine={machine.machine} is_at_work={machine.state === 'computing'} />
@@ -64,11 +64,11 @@
           {/each}
         </ul>
         <Pager next={data.next} />
-        <section class="card"><h2>Helped with</h2><HelpedWith shares={data.helped_with} of_many /></section>
+        <section class="card"><h2>Recent jobs</h2><HelpedWith shares={data.helped_with} of_many /></section>
       {/if}
     {/snippet}
   </Shown>
-  {#if session.user}<section class="card"><h2>Tokens for machines</h2><JoinTokens /></section>{/if}
+  {#if session.user}<section class="card"><h2>Join tokens</h2><JoinTokens /></section>{/if}
 {/if}
 
 <style>

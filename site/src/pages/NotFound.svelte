@@ -14,11 +14,11 @@
 
 <svelte:head><title>Not found · muster</title></svelte:head>
 
-<h1>There is no such page</h1>
-<p class="prose">Asked for was <code dir="auto">{place.path}</code>.</p>
-{#if is_id}<p class="second prose">That looks like an id: <a href={path_to(last)}>look for it among jobs</a>. A job’s is 16 hex digits; is it on another pool?</p>{/if}
-<form class="row" onsubmit={search}><input class="find" type="search" bind:value={text} aria-label="search model or id" placeholder="search model or id" /><button>Search</button></form>
-<p class="row"><a class="button" href="/">The pool</a><a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/jobs">Jobs</a><a class="button" href="/join">Lend a machine</a></p>
+<h1>Page not found</h1>
+<p class="prose">There is no page at <code dir="auto">{place.path}</code>.</p>
+{#if is_id}<p class="second prose">This address ends in what looks like an ID. <a href={path_to(last)}>Search for it among the jobs</a>, or check whether it belongs to another pool.</p>{/if}
+<form class="row" onsubmit={search}><input class="find" type="search" bind:value={text} aria-label="Search by model or job ID" placeholder="Search by model or job ID" /><button>Search</button></form>
+<p class="row"><a class="button" href="/">Pool overview</a><a class="button" href="/leaderboard">Leaderboard</a><a class="button" href="/jobs">Jobs</a><a class="button" href="/join">Lend a machine</a></p>
 
 <style>
   .find { max-width: 20rem }

@@ -37,7 +37,7 @@
   const needs = $derived(health.data?.needs ?? []);
   const parts = $derived([
     { key: 'machines', text: 'Machines', part: OperatorMachines }, { key: 'jobs', text: 'Jobs', part: OperatorJobs }, { key: 'users', text: 'Users', part: OperatorUsers }, { key: 'tokens', text: 'Tokens', part: OperatorTokens },
-    { key: 'mail', text: 'Mail', part: null }, { key: 'audit', text: 'Audit', part: OperatorAudit }, { key: 'health', text: 'Health', part: null },
+    { key: 'mail', text: 'Email', part: null }, { key: 'audit', text: 'Audit log', part: OperatorAudit }, { key: 'health', text: 'Health', part: null },
   ].filter((part) => !session.lacks('operator') || ['users', 'audit'].includes(part.key)).map((part) => ({ ...part, to: `/operator/${part.key}` })));
   const at = $derived(parts.find((part) => part.key === params['tab']) ?? parts[0]!);
 </script>
@@ -45,19 +45,19 @@
 <svelte:head><title>{needs.length > 0 ? `(${needs.length}) ` : ''}{at.text} · Operator · muster</title></svelte:head>
 
 {#if session.known && !session.user}
-  <NeedsSignIn title="Operator" why="This is for the pool’s operators." />
+  <NeedsSignIn title="Operator" why="Sign in with an operator account to manage the pool." />
 {:else if session.known && !session.is_operator}
-  <h1>For operators</h1>
-  <p class="prose">This page is for the pool’s operators; an operator can make you one.</p>
-  <p><a class="button" href="/">The pool</a></p>
+  <h1>Operators only</h1>
+  <p class="prose">This page requires the operator role. Ask an operator if you need it.</p>
+  <p><a class="button" href="/">Pool overview</a></p>
 {:else}
   <h1>Operator</h1>
   <p class={['needs', health.problem && 'dimmed']} aria-live="polite">
     {#if health.data === null}&nbsp;
-    {:else if needs.length === 0}<span><Shape of="done" /> Nothing needs you.</span>
-    {:else}<strong>Needs you:</strong> {#each needs as need (need.kind + need.text)}<a href={need.link}>{need.text}</a>{/each}{/if}
+    {:else if needs.length === 0}<span><Shape of="done" /> Nothing needs attention.</span>
+    {:else}<strong>Needs attention:</strong> {#each needs as need (need.kind + need.text)}<a href={need.link}>{need.text}</a>{/each}{/if}
   </p>
-  {#if health.problem && at.key !== 'health'}<ProblemBox problem={health.problem} what="What needs you" again={() => void health.load()} />{/if}
+  {#if health.problem && at.key !== 'health'}<ProblemBox problem={health.problem} what="The pool’s health" again={() => void health.load()} />{/if}
   <Tabs label="Operator" tabs={parts} at={at.key} />
   {#if !session.is_operator}<WhoAsks />
   {:else if at.part}<at.part />

@@ -17,31 +17,31 @@
       const asked = name.trim();
       if (asked === '') return;
       const got = await answer(GET('/auth/names/{name}', { params: { path: { name: asked } } }));
-      if (asked === name.trim() && got?.data) free = got.data.free ? 'free' : got.data.reason;
+      if (asked === name.trim() && got?.data) free = got.data.free ? 'This name is available.' : got.data.reason;
     }, 300);
   }
   async function register(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const own = { name: name.trim() === '' ? 'a name' : '', email: email_problem(email.trim()), password: password_problem(password) };
+    const own = { name: name.trim() === '' ? 'Enter a name.' : '', email: email_problem(email.trim()), password: password_problem(password) };
     const got = await form.send(event.currentTarget, own, () => answer(POST('/auth/register', { body: { name: name.trim(), email: email.trim(), password } })));
     if (got !== null) is_sent = true;
   }
 </script>
 
 {#if is_sent}
-  <Sheet title="Look into your mail">
-    <p>A mail is on its way to <strong>{email.trim()}</strong>. Open the link in it within 24 hours, on any device: the page there asks for your password and signs you in.</p>
-    <p class="second small-text">Nothing there after some minutes? Look among unwanted mail, or <button class="small" onclick={() => (is_sent = false)}>try again</button></p>
+  <Sheet title="Check your email">
+    <p>A confirmation link will be sent to <strong>{email.trim()}</strong>. Open it within 24 hours on any device, and enter your password to sign in.</p>
+    <p class="second small-text">If no email arrives within a few minutes, check your spam folder or <button class="small" onclick={() => (is_sent = false)}>try again</button></p>
   </Sheet>
 {:else}
-  <Sheet title="Make an account">
+  <Sheet title="Create account">
     <form class="stack" onsubmit={register} novalidate>
-      <Field label="Name" bind:value={name} oninput={typed} hint={free || 'whoever is signed in sees it beside what you run'} problem={form.wrong('name')} autocomplete="username" maxlength={64} name="name" dir="auto" />
-      <Field label="E-mail" type="email" bind:value={email} problem={form.wrong('email')} hint="nobody else sees it" autocomplete="email" name="email" />
-      <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} hint="twelve characters or more" autocomplete="new-password" name="password" />
+      <Field label="Name" bind:value={name} oninput={typed} hint={free || 'Signed-in users see this name next to your jobs.'} problem={form.wrong('name')} autocomplete="username" maxlength={64} name="name" dir="auto" />
+      <Field label="Email" type="email" bind:value={email} problem={form.wrong('email')} hint="Only you and the operators can see this address." autocomplete="email" name="email" />
+      <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} hint="Use at least 12 characters." autocomplete="new-password" name="password" />
       {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-      <p><button class="primary" disabled={form.is_busy}>Make it</button></p>
+      <p><button class="primary" disabled={form.is_busy}>Create account</button></p>
     </form>
-    <p class="second small-text">Have one? <a href="/sign-in">Sign in</a></p>
+    <p class="second small-text">Already have an account? <a href="/sign-in">Sign in</a></p>
   </Sheet>
 {/if}

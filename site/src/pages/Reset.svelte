@@ -19,16 +19,16 @@
   }
 </script>
 
-<Sheet title={is_set ? 'The new password holds' : 'A new password'}>
+<Sheet title={is_set ? 'Password changed' : 'Choose a new password'}>
   {#if is_set}
-    <p>You are signed out everywhere, and your API tokens are revoked. <a href="/sign-in">Sign in</a> with the new one.</p>
+    <p>You have been signed out on all devices, and your API tokens have been revoked. <a href="/sign-in">Sign in</a> with your new password.</p>
   {:else if token.length < 16}
-    <p>This link is not whole: open it from the mail, or <a href="/forgot">ask for another</a>.</p>
+    <p>This link is incomplete. Open the full link from the email, or <a href="/forgot">request a new one</a>.</p>
   {:else}
     <form class="stack" onsubmit={set} novalidate>
-      <Field label="New password" type="password" bind:value={password} problem={form.wrong('password')} hint="twelve characters or more" autocomplete="new-password" name="password" />
+      <Field label="New password" type="password" bind:value={password} problem={form.wrong('password')} hint="Use at least 12 characters." autocomplete="new-password" name="password" />
       {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-      <p class="row apart"><button class="primary" disabled={form.is_busy}>Set it</button>{#if form.problem?.status === 410}<a href="/forgot">Ask for another link</a>{/if}</p>
+      <p class="row apart"><button class="primary" disabled={form.is_busy}>Set password</button>{#if form.problem?.status === 410}<a href="/forgot">Request a new link</a>{/if}</p>
     </form>
   {/if}
 </Sheet>

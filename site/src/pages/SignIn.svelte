@@ -13,7 +13,7 @@
 
   async function sign_in(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const got = await form.send(event.currentTarget, { login: login.trim() === '' ? 'your name, or your address' : '', password: password === '' ? 'your password' : '' }, () => answer(POST('/auth/sign-in', { body: { login: login.trim(), password } })));
+    const got = await form.send(event.currentTarget, { login: login.trim() === '' ? 'Enter your name or email address.' : '', password: password === '' ? 'Enter your password.' : '' }, () => answer(POST('/auth/sign-in', { body: { login: login.trim(), password } })));
     if (got === null || got === true) return;
     session.take(got);
     go(back, { replace: true });
@@ -22,10 +22,10 @@
 
 <Sheet title="Sign in">
   <form class="stack" onsubmit={sign_in} novalidate>
-    <Field label="Name or e-mail" bind:value={login} problem={form.wrong('login')} autocomplete="username" autocapitalize="none" spellcheck="false" name="login" />
+    <Field label="Name or email" bind:value={login} problem={form.wrong('login')} autocomplete="username" autocapitalize="none" spellcheck="false" name="login" />
     <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} autocomplete="current-password" name="password" />
     {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-    <p class="row apart"><button class="primary" disabled={form.is_busy}>Sign in</button><a href="/forgot">Forgot the password?</a></p>
+    <p class="row apart"><button class="primary" disabled={form.is_busy}>Sign in</button><a href="/forgot">Forgot your password?</a></p>
   </form>
-  <p class="second small-text">No account yet? <a href="/register">Make one</a></p>
+  <p class="second small-text">No account yet? <a href="/register">Create an account</a></p>
 </Sheet>

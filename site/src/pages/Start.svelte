@@ -83,28 +83,28 @@
   {#if pool.data}
     <h1 class:dimmed={pool.problem || pool.data.silence}>{pool_sentence(pool.data)}</h1>
     {#if pool.data.silence}
-      <p><Shape of="failed" /> <strong>The pool’s server has not answered since {since(pool.data.silence.since_ms, now.ms)}.</strong> What is here is as it was then.</p>
+      <p><Shape of="failed" /> <strong>The pool’s server has not responded since {since(pool.data.silence.since_ms, now.ms)}.</strong> This page shows the last known state.</p>
     {/if}
   {:else}
-    <h1 class="coming">{pool.problem ? 'The pool cannot be seen.' : 'The pool'}</h1>
+    <h1 class="coming">{pool.problem ? 'The pool’s status is unavailable.' : 'The pool'}</h1>
   {/if}
   <p class="lead second">
-    People lend machines; muster asks language models questions on them. Each question goes to two machines that do not trust
-    one another, and only what both say counts. So the scores come with how sure they are.
+    muster evaluates language models on machines that people lend. By default, two machines compute each answer and must
+    agree. Scores come with confidence intervals.
   </p>
-  <p class="row"><a class="button primary" href="/join">Lend a machine</a><a class="button" href="/submit">Evaluate a model</a><a class="button" href="/leaderboard">See scores</a></p>
+  <p class="row"><a class="button primary" href="/join">Lend a machine</a><a class="button" href="/submit">Evaluate a model</a><a class="button" href="/leaderboard">View scores</a></p>
 </section>
 
 {#if here === 0}
   <section class="card">
-    <h2>{away > 0 ? 'Lend a machine' : 'Lend the first'}</h2>
-    {#if away > 0}<p><a href="/machines?state=away">{counted(away, 'machine')}</a> {away === 1 ? 'was' : 'were'} here before.</p>{/if}
-    <Empty says="{away > 0 ? '' : 'No machine has joined yet. '}On the server’s machine these two lines make a pool; a second machine makes it one whose answers are compared.">
+    <h2>{away > 0 ? 'Lend a machine' : 'Lend the first machine'}</h2>
+    {#if away > 0}<p><a href="/machines?state=away">{counted(away, 'machine')}</a> {away === 1 ? 'is' : 'are'} offline.</p>{/if}
+    <Empty says="Run these two commands on the server’s machine to start evaluating models. Add a second machine to have answers cross-checked.">
       <div class="commands">
         {#each ['muster coordinator', 'muster worker'] as line (line)}<span class="row"><code>{line}</code><Copy text={line} what="the command" /></span>{/each}
       </div>
     </Empty>
-    <p><a class="button" href="/join">Lend a machine from elsewhere</a></p>
+    <p><a class="button" href="/join">Lend another machine</a></p>
   </section>
 {/if}
 
@@ -113,17 +113,17 @@
     {#if here !== 0}
       <section class={['card', !pool.data && !pool.problem && 'machines-room']}>
         <h2>Machines</h2>
-        <Shown of={pool} what="The pool" bars={4}>
+        <Shown of={pool} what="The pool’s status" bars={4}>
           {#snippet children(data)}
             <div class="stack tight">
               {#if data.machines.quarantined > 0}
-                <p class="row small-text"><Shape of="quarantined" /><a href="/machines?state=quarantined">{counted(data.machines.quarantined, 'machine')} quarantined</a><span class="second">lent to nobody</span></p>
+                <p class="row small-text"><Shape of="quarantined" /><a href="/machines?state=quarantined">{counted(data.machines.quarantined, 'machine')} quarantined</a><span class="second">excluded from jobs</span></p>
               {/if}
               {#if data.storage.copies < data.storage.copies_wanted}
-                <p class="row small-text"><Shape of="waiting" />copies {data.storage.copies} of {data.storage.copies_wanted}: another storage node is wanted</p>
+                <p class="row small-text"><Shape of="waiting" />Job records have {data.storage.copies} of {data.storage.copies_wanted} copies. Add another worker.</p>
               {/if}
               {#if here === 1}
-                <p class="second small-text">One machine: each answer has one vote until a second joins.</p>
+                <p class="second small-text">Answers are not cross-checked until a second machine joins.</p>
               {/if}
               {#if is_small}
                 {#if machines.data}<MachineCards machines={machines.data.items} />{:else}<div class="card-room"></div>{/if}
@@ -136,15 +136,15 @@
       </section>
     {/if}
     <section class={['card', !going.data && !going.problem && 'running-room']}>
-      <h2>Running and waiting</h2>
+      <h2>Active jobs</h2>
       <Shown of={going} what="The list of jobs" bars={2}>
         {#snippet children(page)}
           {#if page.items.length > 0}<JobRows jobs={page.items} brief />
-          {:else}<p class="second">Nothing runs. <a href="/submit">Run an evaluation</a></p>{/if}
+          {:else}<p class="second">No jobs are running. <a href="/submit">Run an evaluation</a></p>{/if}
         {/snippet}
       </Shown>
       {#if pool.data && pool.data.jobs.running + pool.data.jobs.waiting > kMostGoing}
-        <p class="more small-text"><a href="/jobs?state=running,waiting">All {count(pool.data.jobs.running + pool.data.jobs.waiting)}</a></p>
+        <p class="more small-text"><a href="/jobs?state=running,waiting">All {count(pool.data.jobs.running + pool.data.jobs.waiting)} active jobs</a></p>
       {/if}
       {#if pool.data && pool.data.left_out > 0}<p class="more small-text second">{left_out_sentence(pool.data.left_out)}</p>{/if}
     </section>
@@ -153,16 +153,16 @@
     {#if pool.data?.settled}<SettledCard item={pool.data.settled} />{:else if !pool.data && !pool.problem}<div class="card settled-room"></div>{/if}
     {#if pool.data && pool.data.rates.items_per_s.some((value) => value > 0)}
       <section class="card">
-        <h2 class="row apart">Items a second <span class="now">{rate(pool.data.items_per_s)}</span></h2>
+        <h2 class="row apart">Items per second <span class="now">{rate(pool.data.items_per_s)}</span></h2>
         <Rates values={pool.data.rates.items_per_s} until_ms={pool.data.rates.until_ms} every_ms={pool.data.rates.every_ms} />
       </section>
     {:else if !pool.data && !pool.problem}<div class="card rates-room"></div>{/if}
     <section class="card">
-      <h2>Scores just in</h2>
+      <h2>Latest scores</h2>
       <Shown of={done} what="The latest results" bars={2}>
         {#snippet children(page)}
           {#if page.items.length > 0}<ScoresIn jobs={ended_last(page.items)} />
-          {:else}<p class="second">No committed result yet. <a href="/submit">Run an evaluation</a></p>{/if}
+          {:else}<p class="second">There are no results yet. <a href="/submit">Run an evaluation</a></p>{/if}
         {/snippet}
       </Shown>
     </section>

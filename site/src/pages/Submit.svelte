@@ -8,7 +8,7 @@
   import WhoAsks from '../parts/WhoAsks.svelte';
   import { GET, POST, answer, patience, type Schemas } from '../lib/api.ts';
   import { Form } from '../lib/form.svelte.ts';
-  import { bytes, count, counted, parameters } from '../lib/format.ts';
+  import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
@@ -16,7 +16,7 @@
   import { run_path, same_run_sentence } from '../lib/words.ts';
   import { go, place } from '../router.svelte.ts';
 
-  const kVotes = [['2', '2'], ['1', '1'], ['3', '3'], ['4', '4'], ['5', '5'], ['auto', 'auto: trusted machines alone']] as const;  // The usual one first.
+  const kVotes = [['2', '2'], ['1', '1'], ['3', '3'], ['4', '4'], ['5', '5'], ['auto', 'auto (1 if trusted)']] as const;  // The usual one first.
   let model = $state(place.query.get('model') ?? '');
   let tasks = $state((place.query.get('tasks') ?? '').split(',').filter((name) => name !== ''));
   let limit = $state(place.query.get('limit') ?? '');
@@ -27,8 +27,8 @@
   const form = new Form();
   const known = resource((signal) => GET('/tasks', { signal }));
 
-  const limit_wrong = $derived(limit.trim() === '' || Number(limit) > 0 ? '' : 'a number above 0; below 1 it is a share');
-  const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'a whole number');
+  const limit_wrong = $derived(limit.trim() === '' || Number(limit) > 0 ? '' : 'Enter a number of items, or a fraction between 0 and 1.');
+  const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
     redundancy: votes === 'auto' ? ('auto' as const) : Number(votes),
@@ -58,11 +58,11 @@
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
     Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot'),
   });
-  const all_wrong = $derived(Object.entries(wrong).flatMap(([what, text]) => (text === '' ? [] : [`${what}: ${text}`])).join('; '));
+  const all_wrong = $derived(Object.entries(wrong).flatMap(([what, text]) => (text === '' ? [] : [`${what}: ${text}`])).join(' · '));
   const model_hint = $derived(
     estimate?.model ? [parameters(estimate.model.parameters) + ' parameters', estimate.bytes === null ? '' : bytes(estimate.bytes), estimate.model.dtype].filter((part) => part !== '').join(', ')
-    : estimate && request.model !== '' ? 'its name is checked when the job starts'
-    : 'a name on the Hugging Face Hub');
+    : estimate && request.model !== '' ? 'The name is checked when you submit the job.'
+    : 'Enter a causal language model from the Hugging Face Hub.');
 
   // What is typed is in the URL, so that it is there again after signing in, and can be sent to somebody.
   $effect(() => {
@@ -80,7 +80,7 @@
 
   async function run(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const own = { model: request.model === '' ? 'which model?' : '', tasks: tasks.length === 0 ? 'pick one task at least' : '', limit: limit_wrong, num_fewshot: shots_wrong };
+    const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong };
     const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: request as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
     if (got !== null && got !== true) go(run_path(got.job, got.run));
   }
@@ -93,28 +93,28 @@
 
 <h1>Run an evaluation</h1>
 {#if session.known && (!session.user || session.lacks('submit'))}
-  <p class="prose">{session.lacks('accounts') || session.lacks('submit') ? 'It is done on a command line, by who has a login of the pool.' : 'It takes an account; the same is done on a command line by who has a login of the pool.'}</p>
+  <p class="prose">{session.lacks('accounts') || session.lacks('submit') ? 'This website cannot submit jobs. Log in to the pool with muster login and use the command line.' : 'Sign in to submit a job here, or use the command line if you are logged in to the pool there.'}</p>
   {#if !session.lacks('submit')}<WayIn />{/if}
   <div class="line"><Command command="muster run --llm_name ORG/NAME --tasks tinyMMLU" /></div>
 {:else if session.user?.role === 'lender'}
-  <p class="prose">Your account lends machines; to evaluate models ask an operator of the pool.</p>
+  <p class="prose">Your account can only lend machines. Ask an operator for the researcher role to evaluate models.</p>
 {:else}
   <form class="grid" onsubmit={run} novalidate>
     <div class="stack">
       <div class="card stack">
-        <Field label="Model" bind:value={model} placeholder="ORG/NAME or ORG/NAME@REVISION" hint={model_hint} problem={wrong.Model} autocomplete="off" autocapitalize="none" spellcheck="false" maxlength={300} />
+        <Field label="Model" bind:value={model} placeholder="gpt2, ORG/NAME or ORG/NAME@REVISION" hint={model_hint} problem={wrong.Model} autocomplete="off" autocapitalize="none" spellcheck="false" maxlength={300} />
         <fieldset>
           <legend>Tasks{#if wrong.Tasks !== ''}: <strong>{wrong.Tasks}</strong>{/if}</legend>
-          {#if known.problem}<p>The list of tasks could not be had: {known.problem.detail}. <button type="button" class="small" onclick={() => void known.load()}>Try again</button></p>{/if}
+          {#if known.problem}<p>The list of tasks could not be loaded: {known.problem.detail} <button type="button" class="small" onclick={() => void known.load()}>Try again</button></p>{/if}
           <div class="tasks">
             {#each known.data?.items ?? [] as task (task.task)}
-              <label><input type="checkbox" value={task.task} bind:group={tasks} aria-invalid={wrong.Tasks !== '' ? 'true' : undefined} /><span><strong>{task.task}</strong> <span class="second">{count(task.documents)}</span><br /><span class="second small-text">{task.title}</span></span></label>
+              <label><input type="checkbox" value={task.task} bind:group={tasks} aria-invalid={wrong.Tasks !== '' ? 'true' : undefined} /><span><strong>{task.task}</strong> <span class="second">{counted(task.documents, 'item')}</span><br /><span class="second small-text">{task.title}</span></span></label>
             {/each}
           </div>
         </fieldset>
         <div class="numbers">
-          <Field label="Limit (items a task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
-          <Field label="Shots" bind:value={shots} placeholder="the task’s own" inputmode="numeric" problem={wrong.Shots} />
+          <Field label="Limit (items per task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
+          <Field label="Shots" bind:value={shots} placeholder="task default" inputmode="numeric" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
       </div>
@@ -123,28 +123,28 @@
       <p class="row">
         <button class="primary" disabled={form.is_busy}>Run</button>
         {#if all_wrong !== ''}<span class="small-text">{all_wrong}</span>
-        {:else if estimate?.same}<span class="second">{same_run_sentence(estimate.same, local(estimate.same.accepted_at_ms).slice(0, 10))} <a href={run_path(estimate.same.job, estimate.same.run)}>See it</a></span>{/if}
+        {:else if estimate?.same}<span class="second">{same_run_sentence(estimate.same, local(estimate.same.accepted_at_ms).slice(0, 10))} <a href={run_path(estimate.same.job, estimate.same.run)}>View run</a></span>{/if}
       </p>
     </div>
     <div class="stack">
       <section class="card stack tight" aria-live="polite">
         <h2>Estimate</h2>
         {#if estimate_problem !== ''}<p>{estimate_problem}</p>
-        {:else if !estimate || estimate.items === null}<p class="second">Say which model and tasks.</p>
+        {:else if !estimate || estimate.items === null}<p class="second">Choose a model and at least one task to see an estimate.</p>
         {:else}
           {#if seconds}
             <p class="big">about {span(seconds.low)}{is_shared ? ` to ${span(seconds.high)}` : ''}</p>
-            <p class="second">at the speed of its fastest run here{is_shared ? ': alone, or beside what runs now' : ''}</p>
-          {:else if estimate.machines > 0}<p class="second">How long it takes is known once a run of this model is done here.</p>{/if}
+            <p class="second">This is based on the model’s fastest run in this pool.{is_shared ? ' The longer time allows for the jobs that are running now.' : ''}</p>
+          {:else if estimate.machines > 0}<p class="second">A time estimate is available after this model’s first run.</p>{/if}
           <p>{counted(estimate.items, 'item')}{estimate.requests === null ? '' : `, ${counted(estimate.requests, 'request')}`}</p>
-          {#if estimate.machines === 0}<p class="row"><Shape of="waiting" />No machine is here; the job will wait.</p>
+          {#if estimate.machines === 0}<p class="row"><Shape of="waiting" />No machines are online, so the job will wait.</p>
           {:else}<p class="second">on {counted(estimate.machines, 'machine')}, {estimate.idle} idle</p>{/if}
-          {#if estimate.fits === false}<p class="row"><Shape of="waiting" />No machine that is here has the memory; the job will wait for one.</p>{/if}
+          {#if estimate.fits === false}<p class="row"><Shape of="waiting" />No online machine has enough memory for this model.</p>{/if}
         {/if}
       </section>
       {#if estimate}
         <section class="card stack tight">
-          <h2>The same on a command line</h2>
+          <h2>Equivalent command</h2>
           <Command command={estimate.command} />
         </section>
       {/if}

@@ -18,7 +18,7 @@
     confirm?.ask();
   }
   async function deleted(): Promise<boolean> {
-    const got = await form.send(null, { password: password === '' ? 'your password' : '' }, () => answer(POST('/me/delete', { body: { password } })));
+    const got = await form.send(null, { password: password === '' ? 'Enter your password.' : '' }, () => answer(POST('/me/delete', { body: { password } })));
     if (got === null) return false;
     session.end();
     go('/');
@@ -27,15 +27,15 @@
 </script>
 
 <section class="card stack">
-  <h2>Delete the account</h2>
+  <h2>Delete account</h2>
   <div class="columns">
-    <div><h3>What goes</h3><ul><li>name, address, password</li><li>tokens and sessions</li><li>your machines’ labels; the machines are sent away</li></ul></div>
-    <div><h3>What stays</h3><ul><li>results and jobs, without your name</li><li>what your machines answered, under their ids</li></ul></div>
+    <div><h3>Deleted</h3><ul><li>Your name, email address and password</li><li>Your tokens and sessions</li><li>Your machines’ labels (the machines are disconnected)</li></ul></div>
+    <div><h3>Kept</h3><ul><li>Your jobs and results, without your name</li><li>Your machines’ answers, under their IDs</li></ul></div>
   </div>
-  <p><button onclick={ask}>Delete the account…</button></p>
+  <p><button onclick={ask}>Delete account…</button></p>
 </section>
-<Confirm bind:this={confirm} title="Delete the account {user.name}?" act="Delete it" safe="Keep it" danger={deleted} problem={form.says}>
-  <p>It is done at once, and a mail says so. It cannot be undone.</p>
+<Confirm bind:this={confirm} title="Delete the account {user.name}?" act="Delete account" danger={deleted} problem={form.says}>
+  <p>The account is deleted immediately and you receive a confirmation email. This cannot be undone.</p>
   <Field label="Password" type="password" bind:value={password} problem={form.wrong('password')} autocomplete="current-password" />
 </Confirm>
 

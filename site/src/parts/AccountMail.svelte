@@ -27,14 +27,14 @@
     if (got?.problem) {
       problem = got.problem;
       show(kind, before, how);  // Unless he has chosen anew.
-    } else if (last === sent && !problem) says = 'saved';
+    } else if (last === sent && !problem) says = 'Saved';
   }
 </script>
 
 <section class="card stack">
   <h2 class="row">Notifications <span class="second small-text" role="status">{says}</span></h2>
-  <p class="second small-text">To {user.email}. Mails about your password, address and tokens always come.</p>
-  {#if problem}<p role="alert">Not saved: {problem.detail ?? problem.title}</p>{/if}
+  <p class="second small-text">Notifications go to {user.email}. Security emails about your password, address and tokens are always sent.</p>
+  {#if problem}<p role="alert">The setting could not be saved: {problem.detail ?? problem.title}</p>{/if}
   <Shown of={settings} what="Your settings" bars={7}>
     {#snippet children(data)}
       <div class="list">
@@ -42,7 +42,7 @@
           <fieldset>
             <legend>{kMailWords[one.kind]}</legend>
             {#each hows_of(one.kind) as how (how)}
-              <label><input type="radio" name={one.kind} checked={one.how === how} onchange={() => choose(one.kind, how, one.how)} /> {one.kind === 'weekly' && how !== 'off' ? 'on' : kHowWords[how]}</label>
+              <label><input type="radio" name={one.kind} checked={one.how === how} onchange={() => choose(one.kind, how, one.how)} /> {one.kind === 'weekly' && how !== 'off' ? 'On' : kHowWords[how]}</label>
             {/each}
           </fieldset>
         {/each}

@@ -21,7 +21,7 @@
       return;
     }
     session.user = got;
-    says = 'saved';
+    says = 'Saved';
   }
   async function sign_out() {
     const got = await form.send(null, {}, () => answer(POST('/auth/sign-out')));
@@ -34,10 +34,10 @@
 <section class="card stack">
   <dl>
     <dt>Name</dt><dd dir="auto">{user.name}</dd>
-    <dt>E-mail</dt><dd>{user.email}{#if user.email_pending}<br /><span class="second">{user.email_pending} once its link is used</span>{/if}</dd>
-    <dt>May</dt><dd>{user.role === 'operator' ? 'do everything: operator' : user.role === 'lender' ? 'lend machines' : 'evaluate models and lend machines'}</dd>
-    <dt>Since</dt><dd><When ms={user.created_at_ms} how="local" /></dd>
-    <dt><label for="zone">Time zone of mails</label></dt>
+    <dt>Email</dt><dd>{user.email}{#if user.email_pending}<br /><span class="second">{user.email_pending} (awaiting confirmation)</span>{/if}</dd>
+    <dt>Role</dt><dd>{user.role === 'operator' ? 'Operator (full access)' : user.role === 'lender' ? 'Lender (can lend machines)' : 'Researcher (can evaluate models and lend machines)'}</dd>
+    <dt>Registered</dt><dd><When ms={user.created_at_ms} how="local" /></dd>
+    <dt><label for="zone">Time zone for emails</label></dt>
     <dd class="row"><select id="zone" value={user.zone ?? 'UTC'} onchange={(event) => choose(event.currentTarget)}>{#each zones as zone (zone)}<option value={zone}>{zone}</option>{/each}</select><span class="second" role="status">{says}</span></dd>
   </dl>
   {#if form.problem}<p role="alert">{form.problem.detail ?? form.problem.title}</p>{/if}

@@ -14,15 +14,15 @@
 </script>
 
 <section class="card stack">
-  <div class="row apart"><h2>Where you are signed in</h2><button class="small" onclick={() => end(null)} disabled={form.is_busy}>Sign out the others</button></div>
+  <div class="row apart"><h2>Active sessions</h2><button class="small" onclick={() => end(null)} disabled={form.is_busy}>Sign out other sessions</button></div>
   {#if form.problem}<p role="alert">{form.problem.detail ?? form.problem.title}</p>{/if}
   <Shown of={sessions} what="Your sessions" bars={2}>
     {#snippet children(page)}
       <table class="table">
-        <thead><tr><th>Device</th><th>From</th><th>Last seen</th><th><span class="visually-hidden">End</span></th></tr></thead>
+        <thead><tr><th>Device</th><th>IP address</th><th>Last seen</th><th><span class="visually-hidden">Actions</span></th></tr></thead>
         <tbody>
           {#each page.items as one (one.id)}
-            <tr><td>{one.agent}</td><td class="mono">{one.address}</td><td>{#if one.current}this one{:else}<When ms={one.seen_at_ms} />{/if}</td><td>{#if !one.current}<button class="small" onclick={() => end(one.id)}>Sign out<span class="visually-hidden"> {one.agent}</span></button>{/if}</td></tr>
+            <tr><td>{one.agent}</td><td class="mono">{one.address}</td><td>{#if one.current}This session{:else}<When ms={one.seen_at_ms} />{/if}</td><td>{#if !one.current}<button class="small" onclick={() => end(one.id)}>Sign out<span class="visually-hidden"> {one.agent}</span></button>{/if}</td></tr>
           {/each}
         </tbody>
       </table>

@@ -12,17 +12,17 @@
   async function change_password(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
     password_says = '';
-    const got = await password_form.send(event.currentTarget, { old: old === '' ? 'the password you have' : '', new: password_problem(fresh) }, () => answer(POST('/me/password', { body: { old, new: fresh } })));
+    const got = await password_form.send(event.currentTarget, { old: old === '' ? 'Enter your current password.' : '', new: password_problem(fresh) }, () => answer(POST('/me/password', { body: { old, new: fresh } })));
     if (got === null) return;
-    password_says = 'The new password holds; other devices are signed out, and API tokens are revoked.';
+    password_says = 'Your password has been changed. Other devices have been signed out and your API tokens revoked.';
     old = fresh = '';
   }
   async function change_email(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
     email_says = '';
-    const got = await email_form.send(event.currentTarget, { email: email_problem(email.trim()), password: password === '' ? 'your password' : '' }, () => answer(POST('/me/email', { body: { email: email.trim(), password } })));
+    const got = await email_form.send(event.currentTarget, { email: email_problem(email.trim()), password: password === '' ? 'Enter your password.' : '' }, () => answer(POST('/me/email', { body: { email: email.trim(), password } })));
     if (got === null) return;
-    email_says = `A mail is on its way to ${email.trim()}. ${user.email} holds until its link is used.`;
+    email_says = `A confirmation link will be sent to ${email.trim()}. Your address remains ${user.email} until you open it.`;
     session.user = { ...user, email_pending: email.trim() };
     password = '';
   }
@@ -32,16 +32,16 @@
   <form class="card stack" onsubmit={change_password} novalidate>
     <h2>Password</h2>
     <input class="visually-hidden" type="text" autocomplete="username" value={user.name} readonly tabindex="-1" aria-hidden="true" />
-    <Field label="Password you have" type="password" bind:value={old} problem={password_form.wrong('old')} autocomplete="current-password" />
-    <Field label="New password" type="password" bind:value={fresh} problem={password_form.wrong('new')} hint="twelve characters or more" autocomplete="new-password" />
+    <Field label="Current password" type="password" bind:value={old} problem={password_form.wrong('old')} autocomplete="current-password" />
+    <Field label="New password" type="password" bind:value={fresh} problem={password_form.wrong('new')} hint="Use at least 12 characters." autocomplete="new-password" />
     {#if password_form.says !== ''}<p role="alert">{password_form.says}</p>{/if}
-    <p class="row"><button disabled={password_form.is_busy}>Change it</button><span role="status">{password_says}</span></p>
+    <p class="row"><button disabled={password_form.is_busy}>Change password</button><span role="status">{password_says}</span></p>
   </form>
   <form class="card stack" onsubmit={change_email} novalidate>
-    <h2>E-mail</h2>
-    <Field label="New address" type="email" bind:value={email} problem={email_form.wrong('email')} hint="now {user.email}" autocomplete="email" />
+    <h2>Email</h2>
+    <Field label="New email address" type="email" bind:value={email} problem={email_form.wrong('email')} hint="Your current address is {user.email}." autocomplete="email" />
     <Field label="Password" type="password" bind:value={password} problem={email_form.wrong('password')} autocomplete="current-password" />
     {#if email_form.says !== ''}<p role="alert">{email_form.says}</p>{/if}
-    <p class="row"><button disabled={email_form.is_busy}>Change it</button><span role="status">{email_says}</span></p>
+    <p class="row"><button disabled={email_form.is_busy}>Change email</button><span role="status">{email_says}</span></p>
   </form>
 </div>

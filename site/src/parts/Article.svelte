@@ -6,7 +6,7 @@
 
 <svelte:head><title>{title} · muster</title></svelte:head>
 
-<nav class="small-text" aria-label="Where this is"><a href="/docs">Docs</a></nav>
+<nav class="small-text" aria-label="Breadcrumb"><a href="/docs">Docs</a></nav>
 <h1>{title}</h1>
 <div class="article prose">{@render children()}</div>
 

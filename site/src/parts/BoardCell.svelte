@@ -10,7 +10,7 @@
 {#if cell}
   <a href={run_path(cell.job, cell.run)} title={cell.note || `n ${cell.n}`}>{score(cell.value)}</a>
   {#if column.axis && cell.interval}<span class="plot"><Interval axis={column.axis} value={cell.value} interval={cell.interval} hollow={cell.partial} height={12} /></span>{/if}
-{:else}<span class="second" title="never run">{kNone}</span>{/if}
+{:else}<span class="second" title="Not evaluated">{kNone}</span>{/if}
 
 <style>
   .plot { display: block; width: 5.5rem; margin-left: auto }

@@ -30,19 +30,19 @@
 <button class="wide" popovertarget="board-tasks" bind:this={button}>Columns ({shown.length + more.length})</button>
 <div id="board-tasks" popover bind:this={box} onbeforetoggle={placed}>
   <fieldset>
-    <legend>Benchmarks, four at most</legend>
+    <legend>Tasks (up to 4)</legend>
     {#each tasks as task (task.task)}
       <label><input type="checkbox" checked={shown.includes(task.task)} onchange={(event) => toggled(task.task, event.currentTarget.checked)} /> {task.task} <span class="third">{count(task.documents)}</span></label>
     {/each}
   </fieldset>
   <fieldset class="more">
-    <legend>More, as there is room</legend>
+    <legend>Extra columns (if space allows)</legend>
     {#each kMoreColumns as column (column)}
       <label><input type="checkbox" checked={more.includes(column)} disabled={!more.includes(column) && more.length >= room} onchange={(event) => toggled_more(column, event.currentTarget.checked)} /> {kDefinitions[column][0]}</label>
     {/each}
   </fieldset>
 </div>
-<label class="phone visually-hidden" for="board-task">Benchmark</label>
+<label class="phone visually-hidden" for="board-task">Task</label>
 <select class="phone" id="board-task" value={shown[0]} onchange={(event) => go(with_query({ task: [event.currentTarget.value, ...shown.filter((other) => other !== event.currentTarget.value)].slice(0, kMost).join(','), metric: null, shots: null }))}>
   {#each tasks as task (task.task)}<option value={task.task}>{task.task}</option>{/each}
 </select>

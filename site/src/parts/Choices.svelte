@@ -5,6 +5,7 @@
   import { axis_of, place } from '../lib/scale.ts';
   import { is_by_length } from '../lib/words.ts';
   import AxisLine from './AxisLine.svelte';
+  import ChoiceMark from './ChoiceMark.svelte';
   import Definition from './Definition.svelte';
   let { item }: { item: Schemas['Item'] } = $props();
 
@@ -24,8 +25,8 @@
   <table class="table">
     <thead>
       <tr>
-        <th colspan="2">Choice</th><th class="right value"><Definition term="loglikelihood" text="Log-likelihood, nats" /></th>
-        <th class="plot"><span class="visually-hidden">On an axis</span>{#if has_values}<AxisLine {axis} most={5} />{/if}</th>
+        <th colspan="2">Choice</th><th class="right value"><Definition term="loglikelihood" text="Log-likelihood (nats)" /></th>
+        <th class="plot"><span class="visually-hidden">Plot</span>{#if has_values}<AxisLine {axis} most={5} />{/if}</th>
         <th class="right wide">{by_length ? 'Per character' : 'Per token'}</th><th class="right wide">Tokens</th><th class="wide greedy">Greedy</th><th>Result</th>
       </tr>
     </thead>
@@ -34,7 +35,7 @@
         <tr class={{ chosen: choice.chosen }}>
           <td class="label strong">{choice.label}</td>
           <td class="text" dir="auto">{choice.stands_for ?? choice.text}</td>
-          <td class="right strong">{nats(choice.loglikelihood)}</td>
+          <td class="right strong nats">{nats(choice.loglikelihood)}</td>
           <td class="plot">
             {#if has_values}
               <svg width="100%" height="20" aria-hidden="true">
@@ -49,7 +50,7 @@
           <td class="right wide">{by_length ? nats(choice.per_character ?? null) : per_token(choice)}</td>
           <td class="right wide">{choice.tokens ?? kNone}</td>
           <td class="wide greedy">{choice.is_greedy === null ? kNone : choice.is_greedy ? 'yes' : 'no'}</td>
-          <td class="which">{choice.chosen ? (choice.gold ? 'chosen, right' : 'chosen') : choice.gold ? 'right answer' : ''}</td>
+          <td class="which"><ChoiceMark chosen={choice.chosen} correct={choice.gold} /></td>
         </tr>
       {/each}
     </tbody>
@@ -68,7 +69,16 @@
   .dot { fill: var(--text) }
   .hollow { fill: var(--card); stroke: var(--text); stroke-width: 1.5 }
   .greedy { padding-left: 1.25rem !important }
-  .which { min-width: 4.5rem }
-  @media (max-width: 479px) { .plot { display: none } .value { white-space: normal !important; width: 7rem } .value :global(button) { white-space: normal } .which { width: 3.25rem } }
-  @media (max-width: 639px) { .wide { display: none } .plot { width: 22%; min-width: 3.5rem; padding-inline: 0 0.5rem !important } .which { min-width: 3rem } }
+  .which { white-space: nowrap }
+  /* On a phone, a choice's text takes the whole row, and its value and result go below it. */
+  @media (max-width: 639px) {
+    .table, .table thead, .table tbody { display: block }
+    .table tr { display: grid; grid-template-columns: 1.25rem minmax(0, 1fr) auto; gap: 0.15rem 0.25rem; padding: 0.5rem; border-bottom: 1px solid var(--hairline) }
+    .table tbody tr:last-child { border-bottom: 0 }
+    .table th, .table td { width: auto; max-width: none; height: auto; padding: 0 !important; border: 0 }
+    .table .wide, .table .plot { display: none }
+    .table thead tr { display: flex; justify-content: space-between }
+    .table .text { grid-column: 2 / -1 }
+    .table .nats { grid-column: 2; text-align: left }
+  }
 </style>

@@ -9,16 +9,16 @@
 </script>
 
 {#snippet said(answer: Schemas['CompareAnswer'], href: string, who: string)}
-  <a {href} class="said" data-row={who === 'A' ? '' : undefined}><Cell look={answer.right ? 'right' : 'wrong'} />{answer.chosen ?? kNone}<span class="visually-hidden"> chosen by {who}, {answer.right ? 'right' : 'wrong'}</span></a>
+  <a {href} class="said" data-row={who === 'A' ? '' : undefined}><Cell look={answer.right ? 'right' : 'wrong'} />{answer.chosen ?? kNone}<span class="visually-hidden"> chosen by {who}, {answer.right ? 'correct' : 'wrong'}</span></a>
 {/snippet}
 
 <table class="table">
-  <thead><tr><th>Item</th><th>Question</th><th class="narrow">Gold</th><th class="narrow">A chose</th><th class="narrow">B chose</th><th class="right margins"><Definition term="margin" text="Margin A / B" /></th></tr></thead>
+  <thead><tr><th>Item</th><th>Question</th><th class="narrow">Correct</th><th class="narrow">A chose</th><th class="narrow">B chose</th><th class="right margins"><Definition term="margin" text="Margin A / B" /></th></tr></thead>
   <tbody>
     {#each items as item (item.number)}
       <tr>
         <td>{item.number}</td>
-        <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'asked by another release of muster, whose text is not here'}</span></td>
+        <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not available (created by another muster release)'}</span></td>
         <td>{item.gold ?? kNone}</td>
         <td>{@render said(item.a, item_path(a.job, a.run, task, item.number), 'A')}</td>
         <td>{@render said(item.b, item_path(b.job, b.run, task, item.number), 'B')}</td>

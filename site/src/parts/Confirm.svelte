@@ -1,7 +1,7 @@
 <script lang="ts">
   // Asks once, names what it is about, says what is lost. The safe button has the focus; Esc is safe, too.
   import type { Snippet } from 'svelte';
-  let { title, act, safe = 'Leave it', danger, word = '', problem = '', children }: {
+  let { title, act, safe = 'Cancel', danger, word = '', problem = '', children }: {
     title: string; act: string; safe?: string; danger: () => Promise<boolean>; word?: string; problem?: string; children: Snippet;
   } = $props();
   let dialog = $state<HTMLDialogElement>();
@@ -26,7 +26,7 @@
     <h2 {id}>{title}</h2>
     <div class="second stack tight">{@render children()}</div>
     {#if word !== ''}
-      <label class="stack tight">Type {word} to go on <input bind:value={typed} autocomplete="off" spellcheck="false" /></label>
+      <label class="stack tight">Type {word} to confirm <input bind:value={typed} autocomplete="off" spellcheck="false" /></label>
     {/if}
     {#if problem !== ''}<p role="alert">{problem}</p>{/if}
     <div class="row">

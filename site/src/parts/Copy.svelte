@@ -1,7 +1,7 @@
 <script lang="ts">
   // Copies a text, and says that it did.
   let { text, what, label = '' }: { text: string; what: string; label?: string } = $props();
-  let said = $state<'' | 'copied' | 'not copied: the browser forbids it'>('');
+  let said = $state<'' | 'Copied' | 'Your browser blocked copying.'>('');
   let timer: ReturnType<typeof setTimeout> | undefined;
   let box = $state<HTMLElement>();
 
@@ -12,7 +12,7 @@
     } catch {
       is_copied = copy_selected();
     }
-    said = is_copied ? 'copied' : 'not copied: the browser forbids it';
+    said = is_copied ? 'Copied' : 'Your browser blocked copying.';
     clearTimeout(timer);
     timer = setTimeout(() => (said = ''), 2500);
   }
@@ -36,7 +36,7 @@
 <span class="copy" bind:this={box}>
   <button class={['small', label === '' && 'quiet']} onclick={copy} aria-label={label === '' ? `Copy ${what}` : undefined} title={label === '' ? `Copy ${what}` : undefined}>
     <svg width="14" height="14" viewBox="0 0 16 16" aria-hidden="true" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linejoin="round">
-      {#if said === 'copied'}<path d="M2.5 8.5l3.5 3.5 7.5-8" stroke-linecap="round" />
+      {#if said === 'Copied'}<path d="M2.5 8.5l3.5 3.5 7.5-8" stroke-linecap="round" />
       {:else}<rect x="5.5" y="5.5" width="8" height="8.5" rx="1.5" /><path d="M10.5 5.5V3.5A1.5 1.5 0 0 0 9 2H4a1.5 1.5 0 0 0-1.5 1.5v6A1.5 1.5 0 0 0 4 11h1.5" />{/if}
     </svg>
     {label}

@@ -8,13 +8,13 @@
 </script>
 
 <figure>
-  <svg viewBox="0 0 {days.length * 10} 70" width="100%" height="70" preserveAspectRatio="none" role="img" aria-label="Items a day, {days.length} days; at most {count(most)}">
+  <svg viewBox="0 0 {days.length * 10} 70" width="100%" height="70" preserveAspectRatio="none" role="img" aria-label="Items per day over {days.length} days, with a peak of {count(most)}">
     {#each days as day, i (day.day)}
       <rect x={i * 10 + 1} width="8" y={68 - height(day.items)} height={height(day.items)}><title>{day.day}: {counted(day.items, 'item')}</title></rect>
-      {#if day.items === 0}<rect class="none" x={i * 10 + 1} width="8" y="67" height="1"><title>{day.day}: nothing</title></rect>{/if}
+      {#if day.items === 0}<rect class="none" x={i * 10 + 1} width="8" y="67" height="1"><title>{day.day}: no items</title></rect>{/if}
     {/each}
   </svg>
-  <figcaption class="caption"><span>{days[0]?.day}</span><span>items a day, at most {count(most)}</span><span>{days.at(-1)?.day}</span></figcaption>
+  <figcaption class="caption"><span>{days[0]?.day}</span><span>items per day, peak {count(most)}</span><span>{days.at(-1)?.day}</span></figcaption>
 </figure>
 
 <style>

@@ -14,7 +14,7 @@
         <li>
           <a href="/downloads/{file.name}" download>{file.name}</a>
           <span class="second no-wrap">{bytes(file.bytes)}</span>
-          {#if file.sha256 === null}<span class="second">its checksum is being made</span>
+          {#if file.sha256 === null}<span class="second">computing checksum…</span>
           {:else}<span class="second no-wrap">sha256 <span class="mono" title={file.sha256}>{short(file.sha256)}…</span><Copy text={file.sha256} what="the checksum of {file.name}" /></span>{/if}
         </li>
       {/each}

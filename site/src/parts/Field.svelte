@@ -11,7 +11,7 @@
   <label for={id}>{label}</label>
   <span class="input">
     <input {id} {...rest} type={is_password && shows ? 'text' : (rest.type ?? 'text')} bind:value aria-invalid={problem !== '' ? 'true' : undefined} aria-describedby={problem !== '' || hint !== '' ? `${id}-says` : undefined} />
-    {#if is_password}<button type="button" class="small" aria-pressed={shows} onclick={() => (shows = !shows)}>{shows ? 'hide' : 'show'}</button>{/if}
+    {#if is_password}<button type="button" class="small" aria-pressed={shows} onclick={() => (shows = !shows)}>{shows ? 'Hide' : 'Show'}</button>{/if}
   </span>
   {#if problem !== '' || hint !== ''}<span id="{id}-says" class={problem !== '' ? 'problem' : 'second'}>{problem || hint}</span>{/if}
 </div>

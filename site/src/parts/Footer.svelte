@@ -4,26 +4,26 @@
   import { chosen, type Theme } from '../lib/theme.svelte.ts';
   import { zone } from '../lib/time.ts';
   const pool = resource((signal) => GET('/pool', { signal }));
-  const themes: [Theme, string][] = [['system', 'as the system'], ['light', 'light'], ['dark', 'dark']];
+  const themes: [Theme, string][] = [['system', 'System'], ['light', 'Light'], ['dark', 'Dark']];
 </script>
 
 <footer>
   <div class="inside">
-    <nav aria-label="More">
+    <nav aria-label="Footer">
       <a href="/docs">Docs</a>
-      <a href="/docs/scores">What a score is</a>
+      <a href="/docs/scores">Understanding scores</a>
       <a href="/docs/api">API</a>
       <a href="/machines">Machines</a>
     </nav>
     {#if pool.data?.version}<span>muster {pool.data.version}</span>{/if}
-    <span>Times are of {zone()}.</span>
+    <span>Time zone: {zone()}</span>
     <span class="theme">
       <label for="theme">Theme</label>
       <select id="theme" class="small" value={chosen.theme} onchange={(event) => chosen.choose(event.currentTarget.value as Theme)}>
         {#each themes as [theme, text] (theme)}<option value={theme}>{text}</option>{/each}
       </select>
     </span>
-    <span class="keys">Press <kbd>?</kbd> for keys.</span>
+    <span class="keys">Press <kbd>?</kbd> for keyboard shortcuts.</span>
   </div>
 </footer>
 

@@ -4,8 +4,8 @@
   import Filters from './Filters.svelte';
   let { counts }: { counts: Schemas['Comparison']['counts'] } = $props();
   const parts = $derived([
-    { key: 'both_right', text: 'Both right', n: counts.both_right }, { key: 'only_a', text: 'Only A', n: counts.only_a },
-    { key: 'only_b', text: 'Only B', n: counts.only_b }, { key: 'both_wrong', text: 'Both wrong', n: counts.both_wrong },
+    { key: 'both_right', text: 'Both correct', n: counts.both_right }, { key: 'only_a', text: 'Only A correct', n: counts.only_a },
+    { key: 'only_b', text: 'Only B correct', n: counts.only_b }, { key: 'both_wrong', text: 'Both wrong', n: counts.both_wrong },
   ]);
   const all = $derived(parts.reduce((sum, part) => sum + part.n, 0));
   const from = (i: number) => parts.slice(0, i).reduce((sum, part) => sum + part.n, 0);
@@ -17,7 +17,7 @@
       {#if part.n > 0}<svg x="{(from(i) / all) * 100}%" width="{(part.n / all) * 100}%" height="26"><rect class={part.key} width="100%" height="26" /></svg>{/if}
     {/each}
   </svg></div>
-  <Filters name="only" label="Which items" choices={[{ value: '', text: 'All', count: all }, ...parts.map(({ key, text, n }) => ({ value: key, text, count: n }))]}>
+  <Filters name="only" label="Filter items" choices={[{ value: '', text: 'All', count: all }, ...parts.map(({ key, text, n }) => ({ value: key, text, count: n }))]}>
     {#snippet mark(key)}<svg class="mark" width="12" height="12" aria-hidden="true"><rect class={key} x="1" y="1" width="10" height="10" /></svg>{/snippet}
   </Filters>
 </div>

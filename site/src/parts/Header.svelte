@@ -28,15 +28,15 @@
 
 <header>
   <div class="inside">
-    <a class="brand" href="/" aria-label="muster, start"><Logo /><span>muster</span></a>
-    <nav class="wide" aria-label="Pages">
+    <a class="brand" href="/" aria-label="muster home page"><Logo /><span>muster</span></a>
+    <nav class="wide" aria-label="Main">
       {#each links as link (link.to)}
         <a href={link.to} aria-current={link.at(place.next) ? 'page' : undefined}>{link.text}</a>
       {/each}
     </nav>
     <div class="end">
       <LiveDot />
-      <nav class="wide" aria-label="You">
+      <nav class="wide" aria-label="User">
         {#each more as link (link.to)}
           <a href={link.to} aria-current={place.next.startsWith(link.to) ? 'page' : undefined}>{link.text}</a>
         {/each}

@@ -7,7 +7,7 @@
   let { shares, of_many = false }: { shares: Schemas['MachineShare'][]; of_many?: boolean } = $props();
 </script>
 
-{#if shares.length === 0}<p class="second">Nothing yet.</p>{/if}
+{#if shares.length === 0}<p class="second">No jobs yet.</p>{/if}
 <ul class="plain-list">
   {#each shares as share (`${share.machine}.${share.job.job}.${share.job.run}`)}
     <li><a class="cut" href={run_path(share.job.job, share.job.run)} dir="auto" title={share.job.model}>{share.job.model}</a><span class="second small-text">{share.job.tasks.join(', ')}</span><span class="small-text">{counted(share.items, 'item')}{#if share.last_ms !== null}<span class="second">, <When ms={share.last_ms} /></span>{/if}{#if of_many}<span class="second">, by{' '}</span><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a>{/if}</span></li>

@@ -5,12 +5,12 @@
 </script>
 
 <p class="caption">
-  <span>Dot: the value. Line: <Definition term="interval" text="how sure it is" />, thin 95 %, thick 50 %.</span>
-  {#if chance}<span>Dotted: <Definition term="chance" text="chance" />.</span>{/if}
-  {#if best}<span>Shaded: the best one’s interval.</span>{/if}
-  {#if partial}<span>Hollow: a part of the benchmark only.</span>{/if}
-  {#if unknown}<span>Square: no interval is known.</span>{/if}
-  {#if zero}<span>Upright: no difference.</span>{/if}
+  <span>Dot: score. Line: <Definition term="interval" text="confidence interval" /> (thin 95%, thick 50%).</span>
+  {#if chance}<span>Dotted line: <Definition term="chance" text="chance level" />.</span>{/if}
+  {#if best}<span>Shaded: the top model’s interval.</span>{/if}
+  {#if partial}<span>Hollow dot: partial run.</span>{/if}
+  {#if unknown}<span>Square: no interval available.</span>{/if}
+  {#if zero}<span>Vertical line: no difference.</span>{/if}
 </p>
 
 <style>

@@ -59,12 +59,12 @@
   });
   const all_choices = $derived([
     { value: '', text: 'All', count: task.items },
-    { value: 'right', text: 'Right', count: counts?.right ?? task.counts.right },
+    { value: 'right', text: 'Correct', count: counts?.right ?? task.counts.right },
     { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong },
-    { value: 'disagreed', text: 'Disagreed', count: counts?.disagreed ?? task.counts.disagreed },
-    { value: 'below', text: 'Below votes', count: counts?.below ?? task.counts.below },
+    { value: 'disagreed', text: 'Disputed', count: counts?.disagreed ?? task.counts.disagreed },
+    { value: 'below', text: 'Too few votes', count: counts?.below ?? task.counts.below },
     { value: 'ties', text: 'Ties', count: counts?.ties ?? task.counts.ties },
-    ...(is_over && room.open === 0 ? [] : [{ value: 'open', text: 'Open', count: counts?.open ?? null }]),  // A run that failed has some.
+    ...(is_over && room.open === 0 ? [] : [{ value: 'open', text: 'Pending', count: counts?.open ?? null }]),  // A run that failed has some.
   ]);
   // Of what a filter lets through more may have settled since its list was asked for: it waits, and what is read stays.
   // `listed` is asked first: worked out once another filter is chosen, it would take the list of the one before for that one's.
@@ -72,8 +72,8 @@
   const fresh = $derived(only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
   const choices = $derived(q ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
   function what_is_missing(): string {
-    if (q) return only ? `None of these has “${q}” in its prompt.` : `No prompt has “${q}” in it.`;
-    return only ? { right: 'No item was answered right.', wrong: 'No item was answered wrong.', disagreed: 'No item was disputed.', below: 'Every item has the votes it wants.', ties: 'No item is a tie.', open: 'Every item is settled.' }[only] : 'There are no items.';
+    if (q) return only ? `No prompts in this filter contain “${q}”.` : `No prompts contain “${q}”.`;
+    return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', open: 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));
@@ -91,7 +91,7 @@
     {/if}
   </div>
   {#if is_hidden}
-    <p class="second">This task is a file of its researcher’s: its items are his alone to see.</p>
+    <p class="second">This task is private. Only the user who submitted it can see its items.</p>
   {:else}
     {#if marks.data || !marks.problem}
       <!-- Until the marks are there every item is drawn open: the map has its size from the beginning. -->
@@ -100,7 +100,7 @@
         <ItemMap marks={marks.data?.marks ?? '0'.repeat(task.items)} subjects={task.subjects} task={name} open={(number) => item_path(job, run, name, number)} />
       </div>
     {/if}
-    {#if marks.problem}<ProblemBox problem={marks.problem} what="The map of items" again={() => void marks.load()} />{/if}
+    {#if marks.problem}<ProblemBox problem={marks.problem} what="The item map" again={() => void marks.load()} />{/if}
   {/if}
 </section>
 
@@ -110,8 +110,8 @@
   <section class="card stack" id="list" aria-labelledby="list-title">
     <h2 id="list-title" class="visually-hidden">List of items</h2>
     <div class="row apart">
-      <Filters name="only" {choices} label="Which items" />
-      <Search label="search in prompts" />
+      <Filters name="only" {choices} label="Filter items" />
+      <Search label="Search prompts" />
     </div>
     <NewRows count={fresh} again={() => void items.load()} />
     <Shown of={items} what="The list of items" bars={8}>
@@ -121,12 +121,12 @@
       {/snippet}
     </Shown>
     {#if in_order && task.items > kPage}
-      <nav class="row no-print" aria-label="Pages of this list">
-        <span class="second small-text">items {count(from)} to {count(last - 1)} of {count(task.items)}</span>
-        {#if from > 0}<a class="button small" href={with_query({ from: from > kPage ? String(from - kPage) : null })}>Before</a>{/if}
+      <nav class="row no-print" aria-label="Pagination">
+        <span class="second small-text">Items {count(from)} to {count(last - 1)} of {count(task.items)}</span>
+        {#if from > 0}<a class="button small" href={with_query({ from: from > kPage ? String(from - kPage) : null })}>Previous</a>{/if}
         {#if last < task.items}<a class="button small" href={with_query({ from: String(from + kPage) })}>Next</a>{/if}
       </nav>
-    {:else if !in_order && items.data}<Pager next={items.data.next} says={items.data.matching === null ? '' : `${count(items.data.matching)} in all`} />{/if}
+    {:else if !in_order && items.data}<Pager next={items.data.next} says={items.data.matching === null ? '' : `${count(items.data.matching)} in total`} />{/if}
   </section>
 {/if}
 

@@ -6,10 +6,10 @@
   import { with_query } from '../router.svelte.ts';
   let { counts, is_over }: { counts: MarkCounts; is_over: boolean } = $props();
   const all = $derived([
-    { look: 'right' as const, text: 'right', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong },
-    { look: 'disagreed' as const, text: 'a vote disagreed', n: counts.disagreed },
-    { look: 'open' as const, text: 'open', n: counts.open },
-    { look: 'below' as const, text: 'fewer votes than wanted', n: counts.below },
+    { look: 'right' as const, text: 'correct', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong },
+    { look: 'disagreed' as const, text: 'disputed', n: counts.disagreed },
+    { look: 'open' as const, text: 'pending', n: counts.open },
+    { look: 'below' as const, text: 'too few votes', n: counts.below },
   ].filter((entry) => entry.n > 0 || (!is_over && entry.look === 'open')));
 </script>
 

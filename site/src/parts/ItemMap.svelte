@@ -10,12 +10,11 @@
 
   const kLabel = 18, kGap = 10;  // Above a subject's cells, and below them.
   const looks: Record<Look, { figure: Figure; colour: keyof Colours }> = {
-    open: { figure: 'dot', colour: 'idle' }, right: { figure: 'square', colour: 'control' },
-    wrong: { figure: 'frame', colour: 'control' }, disagreed: { figure: 'diamond', colour: 'disagreed' },
+    open: { figure: 'dot', colour: 'idle' }, right: { figure: 'tick', colour: 'settled' },
+    wrong: { figure: 'cross', colour: 'failed' }, disagreed: { figure: 'diamond', colour: 'disagreed' },
   };
 
-  // With fewer votes than wanted: not as high as the others.
-  const kLow = { right: 'low', wrong: 'low-frame' } as const;
+  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', disagreed: 'disputed' };
   const kRing = 3;  // Room around the cells for the ring of the focus.
 
   let canvas = $state<HTMLCanvasElement>();
@@ -57,8 +56,10 @@
     const inner = size - (size > 12 ? 5 : size > 7 ? 3 : size > 5 ? 2 : 1);
     // A dispute is what one looks for: a little larger than the others.
     const wide = look === 'disagreed' ? Math.min(size, inner + 2) : inner, gap = Math.floor((size - wide) / 2);
-    if (bits & kBelow && (look === 'right' || look === 'wrong')) figure(context, kLow[look], x + gap, y + gap, wide, colours.waiting);
-    else figure(context, shape, x + gap, y + gap, wide, colours[colour]);
+    // An item with too few votes is underlined, and its symbol shrinks to make room.
+    const is_below = (bits & kBelow) !== 0, inset = is_below ? Math.round(wide / 8) : 0;
+    figure(context, shape, x + gap + inset, y + gap, wide - 2 * inset, colours[colour]);
+    if (is_below) figure(context, 'underline', x + gap, y + gap, wide, colours.waiting);
   }
 
   $effect(() => {
@@ -109,7 +110,7 @@
   }
   function moved(event: MouseEvent & { currentTarget: HTMLElement }) {
     const number = number_at(event);
-    event.currentTarget.title = number === null ? '' : `item ${number}: ${look_of(bits_of(marks, number))}`;
+    event.currentTarget.title = number === null ? '' : `Item ${number}: ${kLookWords[look_of(bits_of(marks, number))]}`;
   }
   function pressed(event: KeyboardEvent) {
     const steps: Record<string, number> = { ArrowRight: 1, ArrowLeft: -1, ArrowDown: layout.across, ArrowUp: -layout.across };
@@ -118,8 +119,8 @@
     else return;
     event.preventDefault();
   }
-  const says = $derived(at === null ? '' : `Item ${at}: ${look_of(bits_of(marks, at))}. Enter opens it.`);
-  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${counts.right} right, ${counts.wrong} wrong, ${counts.disagreed} disagreed, ${counts.open} open. Arrow keys go from item to item.`);
+  const says = $derived(at === null ? '' : `Item ${at}: ${kLookWords[look_of(bits_of(marks, at))]}. Press Enter to open it.`);
+  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${counts.right} correct, ${counts.wrong} wrong, ${counts.disagreed} disputed, ${counts.open} pending. Use the arrow keys to move between items.`);
 </script>
 
 <div class="map" bind:clientWidth={outer}>

@@ -8,13 +8,12 @@
   import Cell from './Cell.svelte';
   let { items, job, run, task }: { items: Schemas['ItemRow'][]; job: string; run: number; task: string } = $props();
 
-  const look = (item: Schemas['ItemRow']) => (!item.settled ? 'open' : item.votes.disagree > 0 ? 'disagreed' : item.right ? 'right' : 'wrong');
 </script>
 
 <table class="table">
   <thead>
     <tr>
-      <th>Item</th><th>Question</th><th class="answer"><Definition term="gold" text="Gold" /></th><th class="answer">Chosen</th>
+      <th>Item</th><th>Question</th><th class="answer"><Definition term="gold" text="Correct" /></th><th class="answer">Chosen</th>
       <th class="right answer"><Definition term="margin" text="Margin" /></th><th class="votes"><Definition term="votes" text="Votes" /></th>
     </tr>
   </thead>
@@ -23,13 +22,13 @@
       <tr>
         <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class="text cut" dir="auto" title={item.question}>{item.question || 'asked by another release of muster, whose text is not here'}</span>
+          <span class="text cut" dir="auto" title={item.question}>{item.question || 'Text not available (created by another muster release)'}</span>
           <span class="phone second">
-            {#if item.settled}<Cell look={look(item)} /> chose {item.chosen ?? kNone}, gold {item.gold ?? kNone}, {margin(item.margin)} <Pips votes={item.votes} bare />{:else}not settled{/if}
+            {#if item.settled}<Cell look={item.right ? 'right' : 'wrong'} /> chose {item.chosen ?? kNone}, correct {item.gold ?? kNone}, margin {margin(item.margin)} <Pips votes={item.votes} bare />{:else}not settled yet{/if}
           </span>
         </td>
         <td class="answer">{item.gold ?? kNone}</td>
-        <td class="answer">{#if item.settled}<span class="said"><Cell look={item.right ? 'right' : 'wrong'} />{item.chosen ?? kNone}<span class="visually-hidden">{item.right ? ', right' : ', wrong'}</span></span>{:else}<span class="second">open</span>{/if}</td>
+        <td class="answer">{#if item.settled}<span class="said"><Cell look={item.right ? 'right' : 'wrong'} />{item.chosen ?? kNone}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span></span>{:else}<span class="second">pending</span>{/if}</td>
         <td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>
         <td class="votes"><Pips votes={item.votes} /></td>
       </tr>

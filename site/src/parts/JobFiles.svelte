@@ -18,9 +18,9 @@
 
 {#if detail.state === 'done'}
   <ul class="plain-list">
-    <li><a href="{base}/results.json" download>results.json</a> <span class="second">lm-eval’s results file</span></li>
+    <li><a href="{base}/results.json" download>results.json</a> <span class="second">results in lm-eval’s format</span></li>
     {#each session.lacks('samples') ? [] : detail.task_details as task (task.task)}
-      <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl" download>samples_{task.task}.jsonl</a> <span class="second">every item, a line each</span></li>
+      <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl" download>samples_{task.task}.jsonl</a> <span class="second">one line per item</span></li>
     {/each}
   </ul>
   <details ontoggle={ask}>

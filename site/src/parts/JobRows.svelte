@@ -30,7 +30,7 @@
 {#if !brief}
   <div class="head small-text" style:--by={by_width}>
     <span></span><span><Definition term="model" text="Model" /></span><span><Definition term="progress" text="Progress" /></span>
-    <span><Definition term="votes" text="Votes" /></span><span><Definition term="accepted" text="Accepted" /></span>{#if by_width !== '0px'}<span><Definition term="by" text="By" /></span>{/if}
+    <span><Definition term="votes" text="Votes" /></span><span><Definition term="accepted" text="Submitted" /></span>{#if by_width !== '0px'}<span><Definition term="by" text="User" /></span>{/if}
   </div>
 {/if}
 <ul class={['plain-list', brief && 'brief']} style:--by={by_width}>

@@ -6,9 +6,9 @@
 
   const places: Record<string, string> = { p: '/', l: '/leaderboard', j: '/jobs', c: '/compare' };
   const list: [string[], string][] = [
-    [['/'], 'search on this page'], [['j', 'k'], 'next and previous row'], [['Enter'], 'open the row'],
-    [['[', ']'], 'previous and next item'], [['g', 'p'], 'the pool'], [['g', 'l'], 'the leaderboard'], [['g', 'j'], 'jobs'],
-    [['g', 'c'], 'compare'], [['?'], 'this list'],
+    [['/'], 'Search this page'], [['j', 'k'], 'Next or previous row'], [['Enter'], 'Open the selected row'],
+    [['[', ']'], 'Previous or next item'], [['g', 'p'], 'Go to Pool'], [['g', 'l'], 'Go to Leaderboard'], [['g', 'j'], 'Go to Jobs'],
+    [['g', 'c'], 'Go to Compare'], [['?'], 'Show this list'],
   ];
 
   function is_writing(target: EventTarget | null): boolean {
@@ -52,7 +52,7 @@
 
 <svelte:window onkeydown={pressed} />
 <dialog bind:this={dialog} aria-labelledby="keys-title">
-  <h2 id="keys-title">Keys</h2>
+  <h2 id="keys-title">Keyboard shortcuts</h2>
   <dl>
     {#each list as [keys, what] (what)}
       <dt>{#each keys as key (key)}<kbd>{key}</kbd>{' '}{/each}</dt>

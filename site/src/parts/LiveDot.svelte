@@ -7,9 +7,9 @@
 </script>
 
 {#if silence || live.state === 'lost'}
-  <span class="dot lost" role="status" title={silence ? 'The pool’s server does not answer.' : undefined}>
+  <span class="dot lost" role="status" title={silence ? 'The pool’s server is not responding.' : undefined}>
     <svg width="10" height="10" viewBox="0 0 10 10" aria-hidden="true"><circle cx="5" cy="5" r="3.5" fill="none" stroke="var(--failed)" stroke-width="1.5" /></svg>
-    not live since {clock(silence?.since_ms ?? live.since_ms)}{#if silence}<span class="visually-hidden">: the pool’s server does not answer</span>{/if}
+    not live since {clock(silence?.since_ms ?? live.since_ms)}{#if silence}<span class="visually-hidden">: the pool’s server is not responding</span>{/if}
   </span>
 {:else if live.state === 'live'}
   <span class="dot"><svg width="10" height="10" viewBox="0 0 10 10" aria-hidden="true"><circle cx="5" cy="5" r="4" fill="var(--settled)" /></svg>live</span>

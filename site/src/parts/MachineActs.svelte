@@ -64,15 +64,15 @@
   {:else}{@render acts()}{/if}
 </span>
 
-<Confirm bind:this={drain} title="Drain {name}?" act="Drain it" danger={() => act('drain')} {problem}><p>It is given nothing new, and removed once nothing would be lost with it.</p></Confirm>
-<Confirm bind:this={remove} title="Remove {name}?" act="Remove it" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>It is sent away at once and let in no more until an operator pardons it. What it was answering is given to others.</p></Confirm>
-<Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine it" danger={() => act('quarantine')} {problem}><p>It is lent to nobody until it is pardoned. It stays connected.</p></Confirm>
-<Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon it" safe="Leave it out" danger={() => act('pardon')} {problem}><p>It is lent again; its strikes are forgotten. What it answered before stays as it was judged.</p></Confirm>
+<Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. It cannot rejoin until an operator pardons it.</p></Confirm>
+<Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. It cannot rejoin until an operator pardons it.</p></Confirm>
+<Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned.</p></Confirm>
+<Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon machine" danger={() => act('pardon')} {problem}><p>The machine can receive work again and its strikes are cleared. Earlier results do not change.</p></Confirm>
 <dialog bind:this={rename} aria-label="Rename {name}">
   <form class="stack" onsubmit={renamed}>
-    <label class="stack tight">What you call it <input bind:value={label} maxlength="96" dir="auto" autocomplete="off" /></label>
+    <label class="stack tight">Label <input bind:value={label} maxlength="96" dir="auto" autocomplete="off" /></label>
     {#if problem !== ''}<p role="alert">{problem}</p>{/if}
-    <div class="row"><button type="button" onclick={() => rename?.close()}>Leave it</button><button class="primary">Rename</button></div>
+    <div class="row"><button type="button" onclick={() => rename?.close()}>Cancel</button><button class="primary">Rename</button></div>
   </form>
 </dialog>
 

@@ -2,20 +2,20 @@
   // A small pool: a card a machine, with what it does and gave.
   import type { Schemas } from '../lib/api.ts';
   import { counted, rate, short } from '../lib/format.ts';
-  import { without_job } from '../lib/words.ts';
+  import { machine_state, without_job } from '../lib/words.ts';
   import Shape from './Shape.svelte';
   let { machines }: { machines: Schemas['Machine'][] } = $props();
 
-  const does = (machine: Schemas['Machine']) => (machine.job && machine.state === 'computing' ? `answers ${machine.job.model}` : without_job(machine));
+  const does = (machine: Schemas['Machine']) => (machine.job && machine.state === 'computing' ? `evaluating ${machine.job.model}` : without_job(machine));
 </script>
 
 <ul class="plain-list">
   {#each machines as machine (machine.machine)}
     <li>
       <a href="/machines/{machine.machine}">
-        <span class="row"><Shape of={machine.state} /><span class="mono strong">{short(machine.machine)}</span><span class="second small-text">{machine.state}</span></span>
+        <span class="row"><Shape of={machine.state} /><span class="mono strong">{short(machine.machine)}</span><span class="second small-text">{machine_state(machine.state)}</span></span>
         <span class="does cut" title={does(machine)}>{does(machine)}</span>
-        <span class="caption">{machine.items_per_s ? `${rate(machine.items_per_s)} items a second` : machine.items_day ? `${counted(machine.items_day, 'item')} in 24 hours` : machine.stores === 'yes' && machine.state !== 'storing' ? 'keeps records, too' : ' '}</span>
+        <span class="caption">{machine.items_per_s ? `${rate(machine.items_per_s)} items/s` : machine.items_day ? `${counted(machine.items_day, 'item')} in 24 hours` : machine.stores === 'yes' && machine.state !== 'storing' ? 'also holds job records' : ' '}</span>
       </a>
     </li>
   {/each}

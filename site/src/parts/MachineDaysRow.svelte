@@ -11,7 +11,7 @@
   listen(() => (is_at_work ? ['pool'] : []), { pool: () => days.again(kCalm_ms) });
 </script>
 
-<div><Shown of={days} what="Its days" bars={2}>{#snippet children(data)}<Days days={data.days} />{/snippet}</Shown></div>
+<div><Shown of={days} what="The daily activity" bars={2}>{#snippet children(data)}<Days days={data.days} />{/snippet}</Shown></div>
 
 <style>
   div { min-height: 95px; max-width: 40rem }

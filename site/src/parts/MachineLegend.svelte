@@ -2,6 +2,7 @@
   // How many machines do what: each a link to the list that has just so many rows.
   import type { Schemas } from '../lib/api.ts';
   import { count } from '../lib/format.ts';
+  import { machine_state } from '../lib/words.ts';
   import Shape from './Shape.svelte';
   let { counts }: { counts: Schemas['MachineCounts'] } = $props();
   const states = ['computing', 'storing', 'idle', 'coordinating', 'quarantined', 'away'] as const;
@@ -9,7 +10,7 @@
 
 <ul class="plain-list">
   {#each states.filter((state) => counts[state] > 0) as state (state)}
-    <li><a href="/machines?state={state}"><Shape of={state} />{state} <strong>{count(counts[state])}</strong></a></li>
+    <li><a href="/machines?state={state}"><Shape of={state} />{machine_state(state)} <strong>{count(counts[state])}</strong></a></li>
   {/each}
 </ul>
 

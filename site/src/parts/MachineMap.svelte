@@ -47,7 +47,7 @@
   <!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions -->
   <canvas bind:this={canvas} aria-hidden="true" onclick={clicked} onmousemove={moved}></canvas>
 </div>
-{#if cells.length > kMostInPlace}<p class="caption">Sorted by state.</p>{/if}
+{#if cells.length > kMostInPlace}<p class="caption">Machines are sorted by state.</p>{/if}
 
 <style>
   .map { min-width: 0; overflow: hidden }

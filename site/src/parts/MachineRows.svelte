@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { Schemas } from '../lib/api.ts';
   import { count, kNone, short } from '../lib/format.ts';
-  import { hardware, run_path, without_job } from '../lib/words.ts';
+  import { hardware, machine_state, run_path, without_job } from '../lib/words.ts';
   import Definition from './Definition.svelte';
   import StateWord from './StateWord.svelte';
   let { machines }: { machines: Schemas['Machine'][] } = $props();
@@ -10,8 +10,8 @@
 <table class="table">
   <thead>
     <tr>
-      <th><Definition term="machine" text="Machine" /></th><th><Definition term="state" text="State" /></th><th class="what"><Definition term="does" text="What it does, or why not" /></th>
-      <th class="right"><Definition term="items_day" text="Items, 24 h" /></th><th class="right wide"><Definition term="agreed" text="Agreed" /></th><th class="right wide"><Definition term="strikes" text="Strikes" /></th>
+      <th><Definition term="machine" text="Machine" /></th><th><Definition term="state" text="State" /></th><th class="what"><Definition term="does" text="Activity" /></th>
+      <th class="right"><Definition term="items_day" text="Items (24 h)" /></th><th class="right wide"><Definition term="agreed" text="Agreed" /></th><th class="right wide"><Definition term="strikes" text="Strikes" /></th>
       <th class="wide"><Definition term="hardware" text="Hardware" /></th><th class="wide"><Definition term="version" text="Version" /></th>
     </tr>
   </thead>
@@ -19,7 +19,7 @@
     {#each machines as machine (machine.machine)}
       <tr>
         <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}{' '}<span class="second" dir="auto">{machine.label}</span>{/if}</td>
-        <td><StateWord of={machine.state} word={machine.leaving ? `${machine.state}, leaving` : machine.state} /></td>
+        <td><StateWord of={machine.state} word={machine.leaving ? `${machine_state(machine.state)}, leaving` : machine_state(machine.state)} /></td>
         <td class="what"><span class="sentence second">{#if machine.job}<a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.model}</bdi></a> {machine.job.tasks.join(', ')}{:else}{without_job(machine)}{/if}</span></td>
         <td class="right">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td>
         <td class="right wide">{count(machine.agreed)}</td>
@@ -43,4 +43,5 @@
     .table td.what { grid-column: 1 / -1; grid-row: 2 }
     .sentence { -webkit-line-clamp: 3; line-clamp: 3 }
   }
+  @media (max-width: 639px) { .table td.wide { display: none } }
 </style>

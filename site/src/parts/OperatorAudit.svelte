@@ -16,19 +16,19 @@
   }
 </script>
 
-<div class="row"><Search name="actor" label="who, a whole name" /><Search name="target" label="to whom or what, whole" /><Search name="action" label="what, like token.create" /></div>
-<section class="card" aria-label="Audit">
+<div class="row"><Search name="actor" label="User (exact name)" /><Search name="target" label="Target (exact)" /><Search name="action" label="Action, e.g. token.create" /></div>
+<section class="card" aria-label="Audit log">
   <Shown of={page} what="The audit log" bars={8}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<Empty says="Nothing of that kind was done." />
+      {#if data.items.length === 0}<Empty says="No entries match these filters." />
       {:else}
         <table class="table">
-          <thead><tr><th>When</th><th>Who</th><th>What</th><th>To</th><th>More</th><th>From</th></tr></thead>
+          <thead><tr><th>Time</th><th>User</th><th>Action</th><th>Target</th><th>Details</th><th>IP address</th></tr></thead>
           <tbody>
             {#each data.items as entry (entry.id)}
               {@const to = page_of(entry)}
               <tr>
-                <td class="when"><When ms={entry.at_ms} how="utc" /></td><td>{#if entry.actor}<a href={with_query({ actor: entry.actor.name })} dir="auto">{entry.actor.name}</a>{:else}nobody{/if}</td><td class="no-wrap">{entry.action}</td>
+                <td class="when"><When ms={entry.at_ms} how="utc" /></td><td>{#if entry.actor}<a href={with_query({ actor: entry.actor.name })} dir="auto">{entry.actor.name}</a>{:else}none{/if}</td><td class="no-wrap">{entry.action}</td>
                 <td>{#if to}<a class="mono" href={to}>{entry.target}</a>{:else}{entry.target}{/if}</td><td class="second">{entry.detail}</td><td class="mono">{entry.address}</td>
               </tr>
             {/each}

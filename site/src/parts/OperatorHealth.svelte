@@ -11,20 +11,20 @@
 <Shown of={health} what="The pool’s health" bars={8}>
   {#snippet children(data)}
     <section class="card">
-      <h2>Parts</h2>
+      <h2>Components</h2>
       <table class="table">
-        <thead><tr><th>Part</th><th>How it is</th><th>Version</th></tr></thead>
+        <thead><tr><th>Component</th><th>Status</th><th>Version</th></tr></thead>
         <tbody>
           {#each data.parts as part (part.part)}
-            <tr><td>{#if part.machine}<a href="/machines/{part.machine}">{part.part}</a>{:else}{part.part}{/if}</td><td><Shape of={part.ok ? 'done' : 'failed'} /> {part.ok ? 'well' : 'not well'}: {part.says}</td><td>{part.version ?? kNone}</td></tr>
+            <tr><td>{#if part.machine}<a href="/machines/{part.machine}">{part.part}</a>{:else}{part.part}{/if}</td><td><Shape of={part.ok ? 'done' : 'failed'} /> {part.ok ? 'Healthy' : 'Unhealthy'}: {part.says}</td><td>{part.version ?? kNone}</td></tr>
           {/each}
         </tbody>
       </table>
     </section>
     <div class="columns">
-      <section class="card stack tight"><h2>Storage and mail</h2>
-        <p>copies {data.storage.copies} of {data.storage.copies_wanted}{data.storage.joining > 0 ? `, ${counted(data.storage.joining, 'machine')} copying` : ''}</p>
-        <p>{#if data.oldest_due_ms === null}No mail is due.{:else}The mail that waits longest was made <When ms={data.oldest_due_ms} />.{/if}</p>
+      <section class="card stack tight"><h2>Storage and email</h2>
+        <p>Job records have {data.storage.copies} of {data.storage.copies_wanted} copies.{data.storage.joining > 0 ? ` They are being copied to ${counted(data.storage.joining, 'machine')}.` : ''}</p>
+        <p>{#if data.oldest_due_ms === null}No emails are queued.{:else}The oldest queued email was created <When ms={data.oldest_due_ms} />.{/if}</p>
       </section>
       <section class="card stack tight"><h2>Versions</h2>{#each data.versions as one (one.version)}<p>{one.version}: {counted(one.machines, 'machine')}</p>{/each}</section>
     </div>

@@ -14,8 +14,8 @@
   listen(() => ['pool'], { job: (event) => page.change((data) => with_job_event(data, event)), resync: () => page.again() });
 </script>
 
-<p class="second small-text">{#if owner !== undefined}Those of <bdi>{owner}</bdi>{:else}Those that run, wait or failed{/if}; a job’s page has Cancel. <a href="/jobs">All jobs</a></p>
+<p class="second small-text">{#if owner !== undefined}Showing jobs submitted by <bdi>{owner}</bdi>{:else}Showing running, waiting and failed jobs{/if}. Open a job to cancel it. <a href="/jobs">All jobs</a></p>
 <section class="card" aria-label="Jobs">
-  <Shown of={page} what="The list of jobs" bars={6}>{#snippet children(data)}{#if data.items.length === 0}<Empty says={owner !== undefined ? 'There is none.' : 'Nothing runs, waits or failed.'} />{:else}<JobRows jobs={data.items} />{/if}{/snippet}</Shown>
+  <Shown of={page} what="The list of jobs" bars={6}>{#snippet children(data)}{#if data.items.length === 0}<Empty says={owner !== undefined ? 'This user has no jobs.' : 'There are no running, waiting or failed jobs.'} />{:else}<JobRows jobs={data.items} />{/if}{/snippet}</Shown>
 </section>
 {#if page.data}<Pager next={page.data.next} />{/if}

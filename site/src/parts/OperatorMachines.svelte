@@ -4,6 +4,7 @@
   import { count, kNone, rate, short } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { capital, machine_state } from '../lib/words.ts';
   import { place, with_query } from '../router.svelte.ts';
   import Definition from './Definition.svelte';
   import Empty from './Empty.svelte';
@@ -24,21 +25,21 @@
   const taken = (changed: Schemas['MachineDetail']) => page.change((data) => with_machine_event(data, changed));
 </script>
 
-<Filters name="state" label="Which machines" choices={[{ value: '', text: 'All' }, ...kStates.map((one) => ({ value: one as string, text: one }))]} />
-<div class="row"><Search label="search machine id or label" /><Search label="owner’s whole name" name="owner" /></div>
+<Filters name="state" label="Filter machines" choices={[{ value: '', text: 'All' }, ...kStates.map((one) => ({ value: one as string, text: capital(machine_state(one)) }))]} />
+<div class="row"><Search label="Search by ID or label" /><Search label="Owner (exact name)" name="owner" /></div>
 <section class="card" aria-label="Machines">
   <Shown of={page} what="The list of machines" bars={8}>
     {#snippet children(data)}
-      {#if data.items.length === 0 && chosen.length > 0}<Empty says="There is no such machine." />
-      {:else if data.items.length === 0}<Empty says="No such machine is here."><a class="button" href={with_query({ state: 'away,removed' })}>Look among those that left</a></Empty>
+      {#if data.items.length === 0 && chosen.length > 0}<Empty says="No machines match these filters." />
+      {:else if data.items.length === 0}<Empty says="No online machines match these filters."><a class="button" href={with_query({ state: 'away,removed' })}>Search offline and removed machines</a></Empty>
       {:else}
         <table class="table">
           <thead>
             <tr>
               <th><Definition term="machine" text="Machine" /></th><th class="mid"><Definition term="owner" text="Owner" /></th><th><Definition term="state" text="State" /></th>
-              <th class="right widest"><Definition term="speed" text="Items/s" /></th><th class="right wide"><Definition term="items_day" text="Items, 24 h" /></th><th class="right wide"><Definition term="agreed" text="Agreed" /></th>
-              <th class="right mid"><Definition term="strikes" text="Strikes" /></th><th class="wide"><Definition term="heard" text="Heard" /></th><th class="wide"><Definition term="version" text="Version" /></th>
-              <th class="widest"><Definition term="class" text="Class" /></th><th><span class="visually-hidden">Acts</span></th>
+              <th class="right widest"><Definition term="speed" text="Items/s" /></th><th class="right wide"><Definition term="items_day" text="Items (24 h)" /></th><th class="right wide"><Definition term="agreed" text="Agreed" /></th>
+              <th class="right mid"><Definition term="strikes" text="Strikes" /></th><th class="wide"><Definition term="heard" text="Last seen" /></th><th class="wide"><Definition term="version" text="Version" /></th>
+              <th class="widest"><Definition term="class" text="Class" /></th><th><span class="visually-hidden">Actions</span></th>
             </tr>
           </thead>
           <tbody>
@@ -46,7 +47,7 @@
               <tr>
                 <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}<br /><span class="second" dir="auto">{machine.label}</span>{/if}</td>
                 <td class="mid"><span class="owner cut" dir="auto" title={machine.owner?.name}>{machine.owner?.name ?? kNone}</span></td>
-                <td><StateWord of={machine.state} word={machine.leaving ? 'leaving' : machine.state} />{#if machine.state === 'quarantined'}<br /><span class="second reason">{machine.reason}</span>{/if}</td>
+                <td><StateWord of={machine.state} word={machine.leaving ? 'leaving' : machine_state(machine.state)} />{#if machine.state === 'quarantined'}<br /><span class="second reason">{machine.reason}</span>{/if}</td>
                 <td class="right widest">{machine.items_per_s ? rate(machine.items_per_s) : kNone}</td><td class="right wide">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td><td class="right wide">{count(machine.agreed)}</td><td class="right mid">{machine.strikes}</td>
                 <td class="wide">{#if machine.last_seen_ms}<When ms={machine.last_seen_ms} />{:else}{kNone}{/if}</td><td class="wide">{machine.version}</td>
                 <td class="widest"><span class="class cut" title={machine.class}>{machine.class?.replace('approximate-', '') || kNone}</span></td>

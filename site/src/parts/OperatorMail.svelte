@@ -11,7 +11,7 @@
   import When from './When.svelte';
   let { tried }: { tried: () => void } = $props();
   const kStates: Schemas['MailState'][] = ['dead', 'due', 'sending', 'sent'];
-  const kWords = { dead: 'Undeliverable', due: 'To be sent', sending: 'Being sent', sent: 'Sent' };
+  const kWords = { dead: 'Undeliverable', due: 'Queued', sending: 'Sending', sent: 'Sent' };
   const chosen = $derived(kStates.filter((one) => place.query.get('state') === one));
   const page = resource((signal) => GET('/operator/mail', { params: { query: { state: chosen.length > 0 ? chosen : undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
   let read = $state.raw<Schemas['MailDetail'] | null>(null);
@@ -31,20 +31,20 @@
   }
 </script>
 
-<Filters name="state" label="Which mails" choices={[{ value: '', text: 'All' }, ...kStates.map((one) => ({ value: one as string, text: kWords[one], count: page.data?.counts[one] ?? null }))]} />
+<Filters name="state" label="Filter emails" choices={[{ value: '', text: 'All' }, ...kStates.map((one) => ({ value: one as string, text: kWords[one], count: page.data?.counts[one] ?? null }))]} />
 {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
-<section class="card" aria-label="Mail">
-  <Shown of={page} what="The mail queue" bars={5}>
+<section class="card" aria-label="Email">
+  <Shown of={page} what="The email queue" bars={5}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<Empty says="There is no such mail." />
+      {#if data.items.length === 0}<Empty says="No emails match this filter." />
       {:else}
         <table class="table">
-          <thead><tr><th>Kind</th><th>To</th><th>State</th><th class="wide">Made</th><th class="wide">Error</th><th>Acts</th></tr></thead>
+          <thead><tr><th>Type</th><th>To</th><th>State</th><th class="wide">Created</th><th class="wide">Error</th><th>Actions</th></tr></thead>
           <tbody>
             {#each data.items as mail (mail.id)}
               <tr>
-                <td>{mail.kind.replaceAll('_', ' ')}</td><td class="to">{mail.to}</td><td>{kWords[mail.state].toLowerCase()}{mail.attempts > 0 ? `, ${counted(mail.attempts, 'try', 'tries')}` : ''}</td><td class="wide"><When ms={mail.created_at_ms} /></td><td class="wide second">{mail.error}</td>
-                <td><div class="acts"><button class="small" onclick={() => open(mail.id)}>Read<span class="visually-hidden"> the mail to {mail.to}</span></button>{#if mail.state === 'dead' || mail.state === 'due'}<button class="small" onclick={() => retry(mail.id)}>Try now<span class="visually-hidden">: {mail.to}</span></button>{/if}</div></td>
+                <td>{mail.kind.replaceAll('_', ' ')}</td><td class="to">{mail.to}</td><td>{kWords[mail.state].toLowerCase()}{mail.attempts > 0 ? `, ${counted(mail.attempts, 'attempt')}` : ''}</td><td class="wide"><When ms={mail.created_at_ms} /></td><td class="wide second">{mail.error}</td>
+                <td><div class="acts"><button class="small" onclick={() => open(mail.id)}>View<span class="visually-hidden"> the email to {mail.to}</span></button>{#if mail.state === 'dead' || mail.state === 'due'}<button class="small" onclick={() => retry(mail.id)}>Retry<span class="visually-hidden">: {mail.to}</span></button>{/if}</div></td>
               </tr>
             {/each}
           </tbody>
@@ -56,7 +56,7 @@
 {#if page.data}<Pager next={page.data.next} />{/if}
 <dialog bind:this={dialog} aria-labelledby="mail-subject">
   {#if read}
-    <div class="stack"><h2 id="mail-subject" dir="auto">{read.subject}</h2><p class="second small-text">to {read.to}, {read.message_id}</p>{#if read.error !== ''}<p>The last try failed: {read.error}</p>{/if}<pre dir="auto">{read.text}</pre><form method="dialog"><button>Close</button></form></div>
+    <div class="stack"><h2 id="mail-subject" dir="auto">{read.subject}</h2><p class="second small-text">To {read.to}, {read.message_id}</p>{#if read.error !== ''}<p>The last attempt failed: {read.error}</p>{/if}<pre dir="auto">{read.text}</pre><form method="dialog"><button>Close</button></form></div>
   {/if}
 </dialog>
 

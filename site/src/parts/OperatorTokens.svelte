@@ -1,7 +1,7 @@
 <script lang="ts">
   import { DELETE, GET, POST, answer, type Schemas } from '../lib/api.ts';
   import { Form } from '../lib/form.svelte.ts';
-  import { kNone } from '../lib/format.ts';
+  import { counted, kNone } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { place } from '../router.svelte.ts';
   import Confirm from './Confirm.svelte';
@@ -19,7 +19,7 @@
   let meant = $state.raw<Schemas['JoinToken'] | null>(null);
   let confirm = $state<Confirm>();
   const form = new Form(), revoking = new Form();
-  const whole = (text: string) => (/^[0-9]+$/.test(text.trim()) ? '' : 'a whole number');
+  const whole = (text: string) => (/^[0-9]+$/.test(text.trim()) ? '' : 'Enter a whole number.');
 
   async function make(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
@@ -43,28 +43,28 @@
 
 <section class="card stack">
   <form class="make" onsubmit={make} novalidate>
-    <div class="pick"><label for="role">For a</label><select id="role" bind:value={role}><option value="worker">worker</option><option value="coordinator">coordinator</option><option value="researcher">researcher</option></select></div>
+    <div class="pick"><label for="role">Role</label><select id="role" bind:value={role}><option value="worker">worker</option><option value="coordinator">coordinator</option><option value="researcher">researcher</option></select></div>
     <Field label="Owner" bind:value={owner} problem={form.wrong('owner')} maxlength={96} autocomplete="off" dir="auto" />
-    <Field label="Uses (0: any number)" bind:value={uses} problem={form.wrong('uses')} inputmode="numeric" />
-    <Field label="Hours" bind:value={hours} problem={form.wrong('hours')} inputmode="numeric" />
-    <button disabled={form.is_busy}>Make it</button>
+    <Field label="Uses (0 = unlimited)" bind:value={uses} problem={form.wrong('uses')} inputmode="numeric" />
+    <Field label="Valid for (hours)" bind:value={hours} problem={form.wrong('hours')} inputmode="numeric" />
+    <button disabled={form.is_busy}>Create token</button>
   </form>
   {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
   {#if made}
     {@const command = made.commands.find((one) => one.kind === 'program')?.command}
     <Secret secret={command ?? made.secret} what={command === undefined ? 'the token' : 'the command'} />
   {/if}
-  <Filters name="all" label="Which tokens" choices={[{ value: '', text: 'Good' }, { value: 'true', text: 'All' }]} />
+  <Filters name="all" label="Filter tokens" choices={[{ value: '', text: 'Active' }, { value: 'true', text: 'All' }]} />
   <Shown of={page} what="The list of tokens" bars={4}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<p class="second">{all ? 'No token yet.' : 'No token lets anybody in.'}</p>
+      {#if data.items.length === 0}<p class="second">{all ? 'There are no tokens yet.' : 'There are no active tokens.'}</p>
       {:else}
         <table class="table">
-          <thead><tr><th>Token</th><th>For</th><th class="wide">Owner</th><th class="right">Used</th><th class="wide">Made</th><th>Ends</th><th><span class="visually-hidden">Revoke</span></th></tr></thead>
+          <thead><tr><th>Token</th><th>Role</th><th class="wide">Owner</th><th class="right">Used</th><th class="wide">Created</th><th>Expires</th><th><span class="visually-hidden">Revoke</span></th></tr></thead>
           <tbody>
             {#each data.items as token (token.id)}
               <tr>
-                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td>{token.role}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used} of {token.uses === 0 ? 'any' : token.uses}</td><td class="wide"><When ms={token.created_at_ms} /></td>
+                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td>{token.role}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
                 <td>{#if token.state === 'open'}<When ms={token.expires_at_ms} how="ahead" />{:else}{token.state}{/if}</td>
                 <td>{#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}</td>
               </tr>
@@ -76,7 +76,7 @@
   </Shown>
 </section>
 {#if page.data}<Pager next={page.data.next} />{/if}
-<Confirm bind:this={confirm} title="Revoke {meant?.prefix ?? ''}…?" act="Revoke it" danger={revoke} problem={revoking.says}><p>It lets nobody in any more, and whom it let in is sent away within seconds: {meant?.used ?? 0} so far.</p></Confirm>
+<Confirm bind:this={confirm} title="Revoke {meant?.prefix ?? ''}…?" act="Revoke token" danger={revoke} problem={revoking.says}><p>The token will stop working, and every machine or user that joined with it will lose access within seconds. It has been used {counted(meant?.used ?? 0, 'time')}.</p></Confirm>
 
 <style>
   .make { display: grid; grid-template-columns: auto minmax(0, 2fr) minmax(0, 1fr) minmax(0, 1fr) auto; gap: 0.75rem; align-items: end }

@@ -13,9 +13,9 @@
   import When from './When.svelte';
   const page = resource((signal) => GET('/operator/users', { params: { query: { q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
   const kRoles: { role: Schemas['UserRole']; act: string; says: string }[] = [
-    { role: 'lender', act: 'Make a lender', says: 'He may lend machines, and nothing else; his API tokens are revoked.' },
-    { role: 'researcher', act: 'Make a researcher', says: 'He may lend machines and evaluate models, and not operate the pool.' },
-    { role: 'operator', act: 'Make an operator', says: 'He may do everything, to everybody’s jobs and machines.' },
+    { role: 'lender', act: 'Make lender', says: 'This user will only be able to lend machines. Their API tokens will be revoked.' },
+    { role: 'researcher', act: 'Make researcher', says: 'This user will be able to lend machines and evaluate models, but not to manage the pool.' },
+    { role: 'operator', act: 'Make operator', says: 'This user will have full control over all jobs, machines and accounts.' },
   ];
   const form = new Form();
   let confirm = $state<Confirm>();
@@ -35,14 +35,14 @@
   }
 </script>
 
-<Search label="search name or address" />
+<Search label="Search by name or email" />
 <section class="card" aria-label="Users">
   <Shown of={page} what="The list of users" bars={6}>
     {#snippet children(data)}
-      {#if data.items.length === 0}<Empty says="There is no such account." />
+      {#if data.items.length === 0}<Empty says="No accounts match this search." />
       {:else}
         <table class="table">
-          <thead><tr><th>Name</th><th class="wide">E-mail</th><th class="wide">Role</th><th class="right wide">Machines</th><th class="right wide">Jobs</th><th class="wide">Seen</th><th>Acts</th></tr></thead>
+          <thead><tr><th>Name</th><th class="wide">Email</th><th class="wide">Role</th><th class="right wide">Machines</th><th class="right wide">Jobs</th><th class="wide">Last seen</th><th>Actions</th></tr></thead>
           <tbody>
             {#each data.items as user (user.id)}
               <tr>
@@ -52,8 +52,8 @@
                 <td class="wide">{#if user.seen_at_ms === null}never{:else}<When ms={user.seen_at_ms} />{/if}</td>
                 <td><div class="acts">
                   {#if user.name !== session.user?.name}
-                    {#if user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, { disabled: true }, 'Disable', 'He is signed out everywhere and not let in; his machines stay.')}>Disable</button>
-                    {:else}<button class="small" onclick={() => ask(user, { disabled: false }, 'Let in again', 'He may sign in again.')}>Let in again</button>{/if}
+                    {#if user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, { disabled: true }, 'Disable', 'This user will be signed out on all devices and cannot sign in again. Their machines stay in the pool.')}>Disable</button>
+                    {:else}<button class="small" onclick={() => ask(user, { disabled: false }, 'Enable', 'This user will be able to sign in again.')}>Enable</button>{/if}
                     {#each kRoles as { role, act, says } (role)}{#if role !== user.role}<button class="small" onclick={() => ask(user, { role }, act, says)}>{act}</button>{/if}{/each}
                   {/if}
                 </div></td>

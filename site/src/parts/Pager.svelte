@@ -6,7 +6,7 @@
 </script>
 
 {#if next !== null || !is_first || says !== ''}
-  <nav class="row no-print" aria-label="Pages of this list">
+  <nav class="row no-print" aria-label="Pagination">
     {#if says !== ''}<span class="second small-text">{says}</span>{/if}
     {#if !is_first}<a class="button small" href={with_query({ cursor: null })}>First</a>{/if}
     {#if next !== null}<a class="button small" href={with_query({ cursor: next }, true)}>Next</a>{/if}

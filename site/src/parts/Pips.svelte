@@ -25,7 +25,8 @@
 
 <style>
   .votes { display: inline-flex; align-items: center; gap: 0.4rem; white-space: nowrap }
-  .agree { fill: var(--settled) }
+  /* Grey, because green means that the model's answer is correct. */
+  .agree { fill: var(--text-3) }
   .wanted { fill: none; stroke: var(--idle); stroke-width: 1.25 }
   .disagree { fill: var(--disagreed) }
 </style>

@@ -4,18 +4,18 @@
   import type { Problem } from '../lib/api.ts';
   import { sign_in_path } from '../lib/way_back.ts';
   import { capital } from '../lib/words.ts';
-  let { problem, what, again }: { problem: Problem; what: string; again?: () => void } = $props();
+  let { problem, what, failed = 'loaded', again }: { problem: Problem; what: string; failed?: string; again?: () => void } = $props();
   const needs_sign_in = $derived(problem.status === 401);
 </script>
 
 <!-- The sentence alone is the alert: each answer has another request's id, and all of it would be read out each time. -->
 <div class="problem">
-  <p role="alert"><strong>{what} could not be had.</strong> {capital(problem.detail ?? problem.title)}</p>
+  <p role="alert"><strong>{what} could not be {failed}.</strong> {capital(problem.detail ?? problem.title)}</p>
   <div class="row">
     {#if needs_sign_in && !session.lacks('accounts')}<a class="button small" href={sign_in_path(location.pathname + location.search)}>Sign in</a>{/if}
     {#if again}<button class="small" onclick={again}>Try again</button>{/if}
-    <a href={problem.type}>What this means</a>
-    {#if problem.request !== ''}<span class="caption">request {problem.request}</span>{/if}
+    <a href={problem.type}>About this error</a>
+    {#if problem.request !== ''}<span class="caption">Request ID: {problem.request}</span>{/if}
   </div>
 </div>
 

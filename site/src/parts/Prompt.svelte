@@ -16,20 +16,20 @@
 
 <section class="card stack tight" aria-labelledby="prompt-title">
   <div class="row apart">
-    <h2 id="prompt-title">Prompt, exactly as asked</h2>
+    <h2 id="prompt-title">Prompt</h2>
     <span class="row small-text">
       <span class="second">{count(item.prompt_characters)} characters</span>
-      <label class="row"><input type="checkbox" bind:checked={wraps} /> wrap</label>
-      <label class="row"><input type="checkbox" bind:checked={shows_space} /> white space</label>
-      <Copy text={item.prompt} what="the prompt" label={is_cut ? 'Copy what is shown' : 'Copy'} />
+      <label class="row"><input type="checkbox" bind:checked={wraps} /> Wrap lines</label>
+      <label class="row"><input type="checkbox" bind:checked={shows_space} /> Show whitespace</label>
+      <Copy text={item.prompt} what="the prompt" label={is_cut ? 'Copy visible text' : 'Copy'} />
     </span>
   </div>
   {#if item.fewshot_characters > 0}
-    <details><summary class="small-text">{count(item.fewshot_characters)} characters of examples before the question</summary><pre class={{ wraps }} dir="auto">{text(fewshot)}</pre></details>
+    <details><summary class="small-text">Few-shot examples ({count(item.fewshot_characters)} characters)</summary><pre class={{ wraps }} dir="auto">{text(fewshot)}</pre></details>
   {/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <pre class={{ wraps }} dir="auto" tabindex={wraps ? undefined : 0}>{text(rest)}</pre>
-  {#if is_cut}<p class="row small-text"><span class="second">The first {count(letters.length)} characters.</span><button class="small" onclick={show_all}>Show all</button><a href={raw} download>Download</a></p>{/if}
+  {#if is_cut}<p class="row small-text"><span class="second">Showing the first {count(letters.length)} characters.</span><button class="small" onclick={show_all}>Show all</button><a href={raw} download>Download</a></p>{/if}
 </section>
 
 <style>

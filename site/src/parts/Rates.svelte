@@ -14,7 +14,7 @@
     <path class="area" d="{line}L600 68L0 68z" />
     <path class="line" d={line} vector-effect="non-scaling-stroke" />
   </svg>
-  <figcaption class="caption"><span>{clock(from_ms)}</span><span>at most {rate(most < 1e-6 ? 0 : most)}</span><span>{clock(until_ms)}</span></figcaption>
+  <figcaption class="caption"><span>{clock(from_ms)}</span><span>peak {rate(most < 1e-6 ? 0 : most)}</span><span>{clock(until_ms)}</span></figcaption>
 </figure>
 
 <style>

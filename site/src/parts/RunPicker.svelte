@@ -20,7 +20,7 @@
     const got = await answer(GET('/jobs', { params: { query: { state: ['done'], q: q.trim() === '' ? undefined : q.trim(), shares: other ?? undefined, limit: 50 } } }));
     if (number !== latest) return;
     offered = got?.data?.items ?? [];
-    const none = q.trim() !== '' ? 'no such run' : other === null ? 'no run is done yet' : 'no other run answered these items';
+    const none = q.trim() !== '' ? 'No runs match this search.' : other === null ? 'No runs have finished yet.' : 'No other run shares these items.';
     says = got?.problem?.detail ?? (got?.data && offered.length === 0 ? none : '');
   }
   $effect(() => {
@@ -38,9 +38,9 @@
 
 <div class="picker">
   <label for="run-{side}">Run {letter}</label>
-  <input type="search" aria-label="search runs for {letter}" placeholder="search model" bind:value={q} oninput={typed} maxlength="200" />
+  <input type="search" aria-label="Search runs for {letter}" placeholder="Search by model" bind:value={q} oninput={typed} maxlength="200" />
   <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: null }))}>
-    <option value="">pick one</option>
+    <option value="">Select a run</option>
     {#if chosen && !offered.some((job) => run_word(job.job, job.run) === chosen)}<option value={chosen}>{name ?? chosen}</option>{/if}
     {#each offered as job (job.job + job.run)}<option value={run_word(job.job, job.run)}>{label(job)}</option>{/each}
   </select>

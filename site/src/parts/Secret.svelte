@@ -5,7 +5,7 @@
 </script>
 
 <div class="box stack tight" role="status">
-  <p><strong>Copy it now: it is shown this once.</strong></p>
+  <p><strong>Copy {what} now. It will not be shown again.</strong></p>
   <pre class="command">{secret}</pre>
   <p><Copy text={secret} {what} label="Copy {what}" /></p>
 </div>

@@ -3,6 +3,7 @@
   import type { Schemas } from '../lib/api.ts';
   import { now } from '../lib/now.svelte.ts';
   import { agreement, item_path, settled_title } from '../lib/words.ts';
+  import ChoiceMark from './ChoiceMark.svelte';
   import Pips from './Pips.svelte';
   import When from './When.svelte';
   let { item }: { item: Schemas['SettledItem'] } = $props();
@@ -17,7 +18,7 @@
       <li class:chosen={i === item.chosen}>
         <span class="label">{choice.label}</span>
         <span class="text" dir="auto">{choice.text}</span>
-        <span class="mark">{i === item.chosen ? (i === item.gold ? 'chosen, right' : 'chosen') : i === item.gold ? 'right answer' : ''}</span>
+        <ChoiceMark chosen={i === item.chosen} correct={i === item.gold} />
       </li>
     {/each}
   </ol>
@@ -32,5 +33,5 @@
   .chosen { background: var(--selected) }
   .label { font-weight: 600 }
   .text { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2; overflow: hidden }
-  .mark { color: var(--text-2) }
+  @media (max-width: 639px) { li { grid-template-columns: 1.25rem minmax(0, 1fr); row-gap: 0 } li > :global(.mark) { grid-column: 2 } }
 </style>

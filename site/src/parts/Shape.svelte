@@ -1,7 +1,7 @@
 <script lang="ts" module>
   // Every state has a shape of its own beside its colour, and its word stands next to it.
   const kShapes = {
-    done: 'disc', storing: 'disc', settled: 'disc', agrees: 'disc', running: 'triangle', computing: 'triangle', waiting: 'bars',
+    done: 'disc', storing: 'disc', settled: 'disc', agrees: 'vote', running: 'triangle', computing: 'triangle', waiting: 'bars',
     disagreed: 'diamond', failed: 'cross', quarantined: 'cross', idle: 'ring', cancelled: 'slash', coordinating: 'hub',
     away: 'dashes', removed: 'slash', open: 'ring',
   } as const;
@@ -14,7 +14,7 @@
 </script>
 
 <svg class={shape} width={size} height={size} viewBox="0 0 12 12" aria-hidden="true">
-  {#if shape === 'disc'}<circle cx="6" cy="6" r="4.5" />
+  {#if shape === 'disc' || shape === 'vote'}<circle cx="6" cy="6" r="4.5" />
   {:else if shape === 'triangle'}<path d="M2.5 1.2 11 6 2.5 10.8z" />
   {:else if shape === 'bars'}<path d="M2 1.5h3v9H2zM7 1.5h3v9H7z" />
   {:else if shape === 'diamond'}<path d="M6 .5 11.5 6 6 11.5.5 6z" />
@@ -28,6 +28,7 @@
 <style>
   svg { display: inline-block; vertical-align: -0.06em }
   .disc { fill: var(--settled) }
+  .vote { fill: var(--text-3) }
   .triangle { fill: var(--running) }
   .bars { fill: var(--waiting) }
   .diamond { fill: var(--disagreed) }

@@ -10,8 +10,8 @@
   <h1>{title}</h1>
   <div class="card stack">
     {#if session.lacks('accounts')}
-      <p>Nobody can sign in here yet. What needs it is done on a command line, by who has a login of the pool.</p>
-      <p class="row"><a class="button" href="/">The pool</a></p>
+      <p>Accounts are not available on this website. Use the muster command line instead.</p>
+      <p class="row"><a class="button" href="/">Pool overview</a></p>
     {:else}{@render children()}{/if}
   </div>
 </div>

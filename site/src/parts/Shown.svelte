@@ -17,16 +17,16 @@
     <ProblemBox problem={of.problem} {what} again={() => void of.load()} />
   {/if}
   {#if of.data !== null}
-    {#if of.problem}<p class="caption">As it was at {clock(of.at_ms)}.</p>{/if}
+    {#if of.problem}<p class="caption">Last updated at {clock(of.at_ms)}.</p>{/if}
     <div class={['shown', of.problem && 'dimmed']} aria-busy={of.slow !== 'no'}>{@render children(of.data)}</div>
   {:else if !of.problem}
     <div class="rows-to-come" aria-busy="true">
-      <span class="visually-hidden" role="status">{of.slow === 'no' ? '' : 'loading'}</span>
+      <span class="visually-hidden" role="status">{of.slow === 'no' ? '' : 'Loading'}</span>
       {#each Array(bars) as _, i (i)}<span class={['bar', of.slow !== 'no' && 'seen', `width-${i % 3}`]}></span>{/each}
     </div>
   {/if}
   {#if of.slow === 'very'}
-    <p class="row second">Still waiting for the server. <button class="small" onclick={() => void of.load()}>Ask again</button></p>
+    <p class="row second">Still waiting for the server. <button class="small" onclick={() => void of.load()}>Try again</button></p>
   {/if}
 {/if}
 

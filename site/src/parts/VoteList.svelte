@@ -8,12 +8,12 @@
   let { item }: { item: Schemas['Item'] } = $props();
 
   function says(vote: Schemas['Vote']): string {
-    const allowed = vote.allowed === null ? 'equal bits are wanted' : `allowed ${tiny(vote.allowed)}`;
+    const allowed = vote.allowed === null ? 'exact match required' : `tolerance ${tiny(vote.allowed)}`;
     switch (vote.verdict) {
-      case 'value': return 'gave the value';
-      case 'agrees': return vote.same_bits ? 'agrees, bit for bit' : `agrees: differs by ${tiny(vote.difference)}, ${allowed}`;
-      case 'disagrees': return `differs by ${tiny(vote.difference)}, ${allowed}${vote.charged ? ': counted against the machine' : ''}`;
-      case 'late': return 'agrees, but came when its turn was over: it did not count';
+      case 'value': return 'supplied the accepted answer';
+      case 'agrees': return vote.same_bits ? 'agrees bit for bit' : `agrees (difference ${tiny(vote.difference)}, ${allowed})`;
+      case 'disagrees': return `was outvoted (difference ${tiny(vote.difference)}, ${allowed})${vote.charged ? ' and received a strike' : ''}`;
+      case 'late': return 'agrees, but answered too late to count';
     }
   }
   // Where an outvoted answer is furthest from the settled one.
@@ -24,7 +24,7 @@
       const by = choice.loglikelihood === null || vote.loglikelihoods[i] === undefined ? -1 : Math.abs(choice.loglikelihood - vote.loglikelihoods[i]);
       if (by > most) [most, at] = [by, i];
     });
-    return at < 0 ? '' : `said ${nats(vote.loglikelihoods[at]!)} for ${item.choices[at]!.label}, settled is ${nats(item.choices[at]!.loglikelihood)}; `;
+    return at < 0 ? '' : `. It reported ${nats(vote.loglikelihoods[at]!)} for choice ${item.choices[at]!.label}; the accepted value is ${nats(item.choices[at]!.loglikelihood)}`;
   }
 </script>
 
@@ -34,7 +34,7 @@
     {#each item.votes as vote (vote.machine + vote.verdict)}
       <li>
         <Shape of={vote.verdict === 'disagrees' ? 'disagreed' : vote.verdict === 'late' ? 'idle' : 'agrees'} />
-        <span><a class="mono" href="/machines/{vote.machine}">{short(vote.machine)}</a> {worst(vote)}{says(vote)}</span>
+        <span><a class="mono" href="/machines/{vote.machine}">{short(vote.machine)}</a> {says(vote)}{worst(vote)}.</span>
         <span class="third class">{vote.class}</span>
       </li>
     {/each}

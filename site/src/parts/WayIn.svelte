@@ -5,5 +5,5 @@
   const to = sign_in_path(location.pathname + location.search);
 </script>
 
-{#if session.lacks('accounts')}<p class="second">Nobody can sign in here yet.</p>
-{:else}<p class="row"><a class="button primary" href={to}>Sign in</a><a class="button" href="/register">Make an account</a></p>{/if}
+{#if session.lacks('accounts')}<p class="second">Accounts are not available on this website.</p>
+{:else}<p class="row"><a class="button primary" href={to}>Sign in</a><a class="button" href="/register">Create account</a></p>{/if}

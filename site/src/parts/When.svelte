@@ -6,4 +6,4 @@
   const text = $derived(how === 'ago' ? ago(ms, now.ms) : how === 'ahead' ? ahead(ms, now.ms) : how === 'utc' ? utc(ms) : local(ms));
 </script>
 
-<time datetime={new Date(ms).toISOString()} title="{local(ms)} here, {utc(ms)}">{text}</time>
+<time datetime={new Date(ms).toISOString()} title="{local(ms)} local time, {utc(ms)}">{text}</time>

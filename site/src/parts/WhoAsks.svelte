@@ -4,4 +4,4 @@
   import ProblemBox from './ProblemBox.svelte';
 </script>
 
-{#if session.problem}<ProblemBox problem={session.problem} what="Who is signed in" again={() => void session.ask()} />{/if}
+{#if session.problem}<ProblemBox problem={session.problem} what="Your session" again={() => void session.ask()} />{/if}
