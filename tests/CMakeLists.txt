@@ -97,6 +97,17 @@ elseif(MUSTER_WHOLE)
   add_test(NAME system.large COMMAND "${CMAKE_SOURCE_DIR}/build/deps/insider/bin/python"
     "${CMAKE_SOURCE_DIR}/tools/bench_large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
   set_tests_properties(system.large PROPERTIES RUN_SERIAL ON TIMEOUT 900)
+  # The transformers engine (python/tests). Each process spends seconds on imports, so the files are grouped.
+  function(add_models_test name)
+    list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
+    add_test(NAME models.${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/python"
+      COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" -m pytest -q ${ARGN})
+    set_tests_properties(models.${name} PROPERTIES ENVIRONMENT "MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
+  endfunction()
+  add_models_test(architectures architectures sharing)
+  add_models_test(files bad_input digest formats)
+  add_models_test(lm_eval lm_eval)
+  add_models_test(process machine serve)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
     add_test(NAME parity.${model}

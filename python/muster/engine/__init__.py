@@ -1,0 +1,1 @@
+"""The transformers engine. See docs/internals/transformers-engine.md."""

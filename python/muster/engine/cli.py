@@ -1,0 +1,113 @@
+"""The command line of muster-engine-transformers."""
+
+import argparse
+import contextlib
+import dataclasses
+import gc
+import os
+import signal
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import NoReturn
+
+from muster.engine import environment
+from muster.engine.cores import set_process_name
+from muster.engine.errors import Code, EngineError, as_engine_error, log
+from muster.engine.options import DEVICES, DTYPES, Options
+
+
+class _Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        raise EngineError(Code.INVALID_ARGUMENT, f"{message}; see --help")
+
+
+def _whole_number(low: int, high: int) -> Callable[[str], int]:
+    def parse(text: str) -> int:
+        if not text.isdecimal() or not low <= int(text) <= high:
+            raise argparse.ArgumentTypeError(f"must be a whole number from {low} to {high}")
+        return int(text)
+
+    return parse
+
+
+def _boolean(text: str) -> bool:
+    if text.lower() not in ("true", "false"):
+        raise argparse.ArgumentTypeError("must be true or false")
+    return text.lower() == "true"
+
+
+def _add_options(parser: argparse.ArgumentParser) -> None:
+    add = parser.add_argument
+    add("--engine", help="Ignored; muster-engine has already chosen this engine")
+    add("--device", choices=DEVICES, default="auto", help="Where to compute [auto: on a GPU if there is a usable one]")
+    add("--dtype", choices=DTYPES, default="auto", help="[auto: float32 up to 1e9 parameters, else the checkpoint's]")
+    add("--threads", type=_whole_number(0, 1024), default=0, help="Number of threads [a fair share of the cores]")
+    add("--tokenizer", type=Path, metavar="DIR", help="Directory of another tokenizer than the model's")
+    add("--peft", type=Path, metavar="DIR", help="Directory of a PEFT adapter to apply")
+    add("--subfolder", default="", help="Folder within the model's and the tokenizer's directory")
+    add("--gguf_file", metavar="FILE", help="GGUF file in the model's directory to load")
+    add("--max_length", type=_whole_number(1, 1 << 40), help="Longest input, in tokens [the model's limit]")
+    add("--add_bos_token", type=_boolean, metavar="true|false", help="Add special tokens [as the tokenizer does]")
+    add("--safetensors_only", action="store_true", help="Refuse pickled weights")
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = _Parser(prog="muster-engine", description="Runs a language model with PyTorch and transformers")
+    commands = parser.add_subparsers(dest="command", required=True)
+    for name, summary, paths in (
+        ("score", 'Score lines of {"context", "continuation"} or {"text"}', ("model", "requests", "output")),
+        ("generate", 'Continue lines of {"context", "until", "max_gen_toks"}', ("model", "requests", "output")),
+        ("info", "Describe a model as JSON", ("model",)),
+        ("encode", "Write the token ids of lines of JSON strings", ("model", "texts", "output")),
+        ("serve", "Serve a worker over an inherited socket", ()),
+    ):
+        command = commands.add_parser(name, help=summary, description=summary, allow_abbrev=False)
+        for path in paths:
+            command.add_argument(f"--{path}", type=Path, required=True, metavar="DIR" if path == "model" else "FILE")
+        if name == "serve":
+            command.add_argument("--fd", type=_whole_number(0, 1 << 30), required=True)
+        _add_options(command)
+    return parser
+
+
+def run(argv: list[str]) -> int:
+    """Runs one command and returns its exit code. A failure is reported as one line on stderr."""
+    try:
+        _dispatch(_parser().parse_args(argv))
+    except Exception as error:
+        failure = as_engine_error(error)
+        log(str(failure))
+        return failure.code.exit_code
+    return 0
+
+
+def _dispatch(arguments: argparse.Namespace) -> None:
+    # PyTorch and transformers take seconds to import, and twice as long while the garbage collector runs.
+    gc.disable()
+    from muster.engine import commands, serve
+
+    gc.freeze()
+    gc.enable()
+    if arguments.command == "serve":
+        serve.serve(arguments.fd, arguments.safetensors_only)
+        return
+    options = Options(**{field.name: getattr(arguments, field.name) for field in dataclasses.fields(Options)})
+    if arguments.command == "info":
+        commands.info(options)
+    elif arguments.command == "encode":
+        commands.encode(options, arguments.texts, arguments.output)
+    elif arguments.command == "score":
+        commands.score(options, arguments.requests, arguments.output)
+    else:
+        commands.generate(options, arguments.requests, arguments.output)
+
+
+def main() -> NoReturn:
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    set_process_name(at_work=False)
+    environment.prepare()
+    code = run(sys.argv[1:])
+    with contextlib.suppress(OSError):
+        sys.stdout.flush()
+    os._exit(code)  # An orderly shutdown of the interpreter takes a second.

@@ -1,0 +1,79 @@
+"""Divides a machine's cores among the engines on it, as src/engine/cores does for the native engine."""
+
+import contextlib
+import math
+import os
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+_AT_WORK, _WAITING = "muster-scoring", "muster-engine"
+_RECOUNT_SECONDS = 1.0
+
+
+def _kernel_text(path: Path) -> str:
+    try:
+        return path.read_text(errors="replace")
+    except OSError:
+        return ""
+
+
+def _quota(group: Path) -> float:
+    """The cores that one cgroup of version 1 or 2 may use; infinite without a limit."""
+    words = " ".join(_kernel_text(group / name) for name in ("cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"))
+    try:
+        quota, period = map(int, words.split())
+    except ValueError:
+        return math.inf
+    return quota / period if quota > 0 and period > 0 else math.inf
+
+
+def _cpu_groups(cgroups: str, root: Path) -> Iterator[Path]:
+    for line in cgroups.splitlines():
+        controllers, _, name = line.partition(":")[2].partition(":")
+        if controllers and "cpu" not in controllers.split(","):
+            continue
+        group = Path(name.lstrip("/"))
+        for mount in (controllers, "cpu") if controllers else ("",):
+            yield from (root / mount / ancestor for ancestor in (group, *group.parents))
+
+
+def cores_within(affinity: int, cgroups: str, root: Path) -> int:
+    """Limits `affinity` cores by the quotas of the groups in `cgroups` (as in /proc/self/cgroup) and their parents."""
+    return max(1, math.ceil(min([affinity, *map(_quota, _cpu_groups(cgroups, root))])))
+
+
+def set_process_name(at_work: bool) -> None:
+    with contextlib.suppress(OSError):
+        Path("/proc/self/comm").write_text(_AT_WORK if at_work else _WAITING)
+
+
+class CoreShare:
+    """The number of threads for this engine: `threads`, or for 0 an equal share among the engines at work.
+
+    An engine at work is recognized by its process name.
+    """
+
+    def __init__(self, threads: int, proc: Path = Path("/proc")) -> None:
+        self._threads = threads
+        self._proc = proc
+        self._cgroups = _kernel_text(proc / "self/cgroup")
+        affinity = len(os.sched_getaffinity(0))
+        self._cores = cores_within(affinity, self._cgroups, Path("/sys/fs/cgroup"))
+        self._has_quota = self._cores < affinity
+        self._others = 0
+        self._counted_at = -math.inf
+
+    def threads(self) -> int:
+        """Reads the names of all processes, at most once a second."""
+        if self._threads > 0:
+            return self._threads
+        if time.monotonic() - self._counted_at >= _RECOUNT_SECONDS:
+            self._counted_at = time.monotonic()
+            self._others = sum(map(self._competes, self._proc.glob("[0-9]*")))
+        return max(1, math.floor(self._cores / (1 + self._others) + 0.5))
+
+    def _competes(self, process: Path) -> bool:
+        if process.name == str(os.getpid()) or _kernel_text(process / "comm") != _AT_WORK + "\n":
+            return False
+        return not self._has_quota or _kernel_text(process / "cgroup") == self._cgroups

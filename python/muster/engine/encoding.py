@@ -1,0 +1,90 @@
+"""Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/scoring.md)."""
+
+from dataclasses import dataclass
+from typing import Any
+
+from muster.engine.errors import Code, EngineError
+from muster.engine.requests import Generate, Loglikelihood, Rolling
+from muster.engine.scoring.sequences import Sequence, Tokens
+
+
+@dataclass(frozen=True, eq=False)
+class Prompt:
+    """A generation to run. `stops` includes the text of the end token."""
+
+    tokens: Tokens
+    stops: tuple[str, ...]
+    max_new_tokens: int
+
+
+class Encoder:
+    """Wraps a transformers tokenizer. A request that cannot be encoded raises an EngineError."""
+
+    def __init__(self, tokenizer: Any, add_bos_token: bool | None) -> None:
+        self._tokenizer = tokenizer
+        self._add_special_tokens = add_bos_token is not False
+        begin, end = tokenizer.bos_token_id, tokenizer.eos_token_id
+        self._prefix: int | None = end if begin is None else begin
+        self._prefix_text: str | None = None if self._prefix is None else tokenizer.decode(self._prefix)
+        self._last_context: tuple[str, Tokens] | None = None  # The choices of an item have the same one.
+
+    def encode(self, text: str) -> Tokens:
+        """Adds the tokenizer's special tokens, unless the text starts with the begin (else end) token."""
+        return self._encode(text, self._prefix_text)
+
+    def loglikelihood(self, request: Loglikelihood, max_length: int) -> Sequence:
+        context, continuation = self._encode_pair(request)
+        if not request.continuation and not continuation:
+            raise EngineError(Code.UNSUPPORTED, "the continuation is empty")
+        if not continuation:
+            raise EngineError(
+                Code.UNSUPPORTED, "the continuation adds no token: it merges into the last one of its context"
+            )
+        if not context:
+            raise EngineError(Code.UNSUPPORTED, "the context is white space only, which makes no token")
+        if len(continuation) > max_length:
+            raise EngineError(
+                Code.UNSUPPORTED, f"the continuation has {len(continuation)} tokens, the model sees {max_length}"
+            )
+        return Sequence((context + continuation)[-max_length - 1 : -1], continuation)
+
+    def rolling(self, request: Rolling, max_length: int) -> list[Sequence]:
+        """Windows that predict each token once. The last one reaches back for a full context."""
+        text = (self._prefix_token(), *self.encode(request.text))
+        windows = []
+        for begin in range(1, len(text), max_length):
+            end = min(begin + max_length, len(text))
+            windows.append(Sequence(text[max(0, end - 1 - max_length) : end - 1], text[begin:end]))
+        return windows
+
+    def prompt(self, request: Generate, max_length: int) -> Prompt:
+        room = max_length - request.max_gen_toks
+        if room < 1:
+            raise EngineError(
+                Code.UNSUPPORTED, f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}"
+            )
+        tokens = self._encode(request.context, self._tokenizer.bos_token) or (self._prefix_token(),)
+        end = self._tokenizer.eos_token_id
+        stops = request.until if end is None else (*request.until, self._tokenizer.decode(end))
+        return Prompt(tokens[-room:], tuple(stop for stop in stops if stop), request.max_gen_toks)
+
+    def _encode(self, text: str, begin_text: str | None) -> Tokens:
+        add = self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))
+        return tuple(self._tokenizer.encode(text, add_special_tokens=add))
+
+    def _encode_pair(self, request: Loglikelihood) -> tuple[Tokens, Tokens]:
+        if not request.context:
+            prefix = (self._prefix_token(),)
+            tokens = tuple(self._tokenizer.encode(request.continuation, add_special_tokens=False))
+            return prefix, tokens[1:] if tokens[:1] == prefix else tokens
+        if self._last_context is None or self._last_context[0] != request.context:
+            self._last_context = (request.context, self.encode(request.context.rstrip()))
+        context = self._last_context[1]
+        return context, self.encode(request.context + request.continuation)[len(context) :]
+
+    def _prefix_token(self) -> int:
+        if self._prefix is None:
+            raise EngineError(
+                Code.UNSUPPORTED, "an empty context needs a begin or end token, and the tokenizer names neither"
+            )
+        return self._prefix

@@ -1,0 +1,115 @@
+"""A loaded model, ready for all three kinds of request."""
+
+from collections.abc import Callable, Iterator
+
+import torch
+
+from muster.engine.cores import CoreShare
+from muster.engine.encoding import Encoder, Prompt
+from muster.engine.errors import Code, EngineError, as_engine_error, is_out_of_memory, log
+from muster.engine.generation import Generator
+from muster.engine.model import devices
+from muster.engine.model.description import describe
+from muster.engine.model.digest import model_digest
+from muster.engine.model.weights import load_model
+from muster.engine.options import Options
+from muster.engine.requests import Generation, Loglikelihood, Request, Rolling
+from muster.engine.scoring.limits import length_limits
+from muster.engine.scoring.network import Network
+from muster.engine.scoring.probe import PROBE_TEXT, Probe
+from muster.engine.scoring.scorer import Scorer
+from muster.engine.scoring.sequences import Sequence, TokenScores
+
+Task = Sequence | Prompt
+Output = TokenScores | Generation
+
+# Tokens in one forward pass. On a CPU, larger passes spend more on masked attention than they gain in the products.
+_BATCH_TOKENS = {"cpu": 384, "cuda": 2048}
+_MIN_BATCH_TOKENS = 8
+_GENERATION_BATCH_FACTOR = 8  # Generation is limited by memory bandwidth, so its batches are larger.
+_NOT_CAUSAL = "this model looks at later tokens, so its log-likelihoods are not those of a causal language model"
+
+
+class Engine:
+    """Loads and probes a model. `tick` is called at least once per layer of each forward pass."""
+
+    def __init__(self, options: Options, tick: Callable[[], None] = lambda: None) -> None:
+        self._options = options
+        self._share = CoreShare(options.threads)
+        self._take_cores()
+        self.description = describe(options)
+        loaded = load_model(options, self.description)
+        self._network = Network(loaded.model, tick)
+        self.device = self._network.device.type
+        self.batch_tokens = _BATCH_TOKENS[self.device]
+        self._encoder = Encoder(self.description.tokenizer, options.add_bos_token)
+        limits = length_limits(loaded.model, self.description.max_length)
+        try:
+            self._probe = Probe(self._network, self._encoder.encode(PROBE_TEXT), limits)
+            self.scorer = Scorer(self._network, self._probe, limits, devices.cache_bytes(self._network.device))
+        except Exception as error:
+            raise as_engine_error(error).within(options.model) from error
+        padded_length = limits.packed if self.scorer.packs else 0
+        self._generator = Generator(self._network, self.description.tokenizer, padded_length)
+        self.note = "; ".join(loaded.notes + ([] if self._probe.is_causal else [_NOT_CAUSAL]))
+        for line in loaded.log_lines + ([f"note: {self.note}"] if self.note else []):
+            log(line)
+
+    def digest(self) -> str:
+        """Reads all weights once more."""
+        return model_digest(self._options, self.description, self._share.threads())
+
+    def tolerance(self) -> float:
+        """How far two honest machines are expected to differ, in nats per (1 + tokens). Costs two passes."""
+        return self._probe.tolerance(self.description.parameters)
+
+    def tasks(self, request: Request) -> list[Task]:
+        """Encodes a request. Only a rolling request has another number of tasks than one."""
+        limit = self.description.max_length
+        tasks: list[Task]
+        if isinstance(request, Loglikelihood):
+            tasks = [self._encoder.loglikelihood(request, limit)]
+        elif isinstance(request, Rolling):
+            tasks = [*self._encoder.rolling(request, limit)]
+        else:
+            tasks = [self._encoder.prompt(request, limit)]
+        for task in tasks:
+            if max(task.tokens + (task.targets if isinstance(task, Sequence) else ())) >= self._network.vocabulary:
+                raise EngineError(Code.DATA_LOSS, "the tokenizer gives an id beyond the model's vocabulary")
+        return tasks
+
+    def compute(self, tasks: list[Task]) -> Iterator[dict[Task, Output]]:
+        """Yields the tasks that each batch has finished. When memory runs out, it continues with half the batch."""
+        remaining = dict.fromkeys(tasks)
+        initial_batch_tokens = self.batch_tokens
+        while remaining:
+            try:
+                for outputs in self._batches(list(remaining)):
+                    for task in outputs:
+                        del remaining[task]
+                    yield outputs
+                    self._take_cores()
+                return
+            except Exception as error:
+                if not is_out_of_memory(error):
+                    raise
+                if self.batch_tokens <= _MIN_BATCH_TOKENS:
+                    self.batch_tokens = initial_batch_tokens  # One input is too long; the batch size is not at fault.
+                    raise
+            self.batch_tokens //= 2
+            self.scorer.clear_caches()
+            devices.release_memory()
+            log(f"out of memory; continuing with batches of {self.batch_tokens} tokens")
+
+    def _batches(self, tasks: list[Task]) -> Iterator[dict[Task, Output]]:
+        self._take_cores()
+        for scored in self.scorer.run([task for task in tasks if isinstance(task, Sequence)], self.batch_tokens):
+            yield dict(scored)
+        prompts = [task for task in tasks if isinstance(task, Prompt)]
+        for generated in self._generator.run(prompts, self.batch_tokens * _GENERATION_BATCH_FACTOR):
+            yield dict(generated)
+
+    def _take_cores(self) -> None:
+        threads = self._share.threads()
+        if threads != torch.get_num_threads():
+            torch.set_num_threads(threads)

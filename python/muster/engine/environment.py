@@ -1,0 +1,50 @@
+"""Settings of the process that must be made before PyTorch and transformers are imported."""
+
+import ctypes
+import os
+import sys
+import warnings
+
+_FORCED = {
+    "HF_HUB_OFFLINE": "1",
+    "TRANSFORMERS_OFFLINE": "1",
+    "HF_HUB_DISABLE_IMPLICIT_TOKEN": "1",
+    "HF_HUB_DISABLE_TELEMETRY": "1",
+    "HF_HUB_DISABLE_PROGRESS_BARS": "1",
+    "HF_TOKEN_PATH": os.devnull,
+    "USE_HUB_KERNELS": "NO",
+    "NVIDIA_TF32_OVERRIDE": "0",
+    "TOKENIZERS_PARALLELISM": "false",
+    "TQDM_DISABLE": "1",
+}
+_DEFAULTS = {
+    # Threads that spin while they wait take the cores from other engines on the machine.
+    "OMP_WAIT_POLICY": "PASSIVE",
+    "TRANSFORMERS_VERBOSITY": "critical",
+}
+_REMOVED = (
+    "HF_TOKEN",
+    "HUGGING_FACE_HUB_TOKEN",
+    "TORCH_FORCE_NO_WEIGHTS_ONLY_LOAD",
+    "TORCH_ALLOW_TF32_CUBLAS_OVERRIDE",
+)
+_M_TRIM_THRESHOLD, _M_MMAP_THRESHOLD = -1, -3
+
+
+def prepare() -> None:
+    """Takes the libraries offline, removes the Hub token and silences their warnings."""
+    for name in _REMOVED:
+        os.environ.pop(name, None)
+    os.environ.update(_DEFAULTS | dict(os.environ) | _FORCED)
+    # The `kernels` package runs code from the Hub or its cache. This entry makes it unimportable.
+    sys.modules["kernels"] = None  # type: ignore[assignment]
+    warnings.simplefilter("ignore")
+    _keep_freed_memory()
+
+
+def _keep_freed_memory() -> None:
+    """By default glibc returns each activation to the kernel, and the next one faults its pages in again."""
+    mallopt = getattr(ctypes.CDLL(None), "mallopt", None)
+    if mallopt is not None:
+        mallopt(_M_MMAP_THRESHOLD, 32 << 20)
+        mallopt(_M_TRIM_THRESHOLD, 256 << 20)

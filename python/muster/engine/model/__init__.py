@@ -1,0 +1,1 @@
+"""Reads a model directory: its checks, digest, configuration, tokenizer and weights."""

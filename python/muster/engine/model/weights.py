@@ -1,0 +1,123 @@
+"""Loads a model's weights and its adapter onto a device."""
+
+import warnings
+from dataclasses import dataclass, field
+from typing import Any
+
+import torch
+
+from muster.engine.errors import Code, EngineError, as_engine_error
+from muster.engine.model import devices
+from muster.engine.model.description import Description, head_note
+from muster.engine.options import Options
+
+_SLACK_PARAMETERS = 100_000_000
+
+
+@dataclass
+class LoadedModel:
+    """`notes` are for the job's result, and `log_lines` for this machine's stderr."""
+
+    model: Any
+    notes: list[str]
+    log_lines: list[str] = field(default_factory=list)
+
+
+def load_model(options: Options, description: Description) -> LoadedModel:
+    """With device "auto", any failure on the GPUs leads to an attempt on the CPU."""
+    devices.use_full_precision()
+    _check_size(options, description)
+    if options.device == "cpu":
+        return _load(options, description, {})
+    try:
+        size = description.checkpoint.size_bytes if description.is_quantized else description.weight_bytes
+        loaded = _load(options, description, devices.gpu_placement(size, devices.free_gpu_bytes()))
+        used = sorted({parameter.device.index for parameter in loaded.model.parameters()})
+        loaded.log_lines.append("computing on " + ", ".join(map(torch.cuda.get_device_name, used)))
+        return loaded
+    except EngineError as error:
+        if error.code is not Code.FAILED:
+            raise
+        if options.device == "cuda":
+            raise error.within("no GPU to compute on") from error
+        reason = str(error)
+    devices.release_memory()
+    loaded = _load(options, description, {})
+    loaded.log_lines.append(f"computing on the CPU: {reason}")
+    return loaded
+
+
+def _check_size(options: Options, description: Description) -> None:
+    """transformers allocates missing weights before it reports them, which could exhaust the memory."""
+    stored = description.checkpoint.elements
+    if stored and not description.is_quantized and description.parameters > 2 * stored + _SLACK_PARAMETERS:
+        raise EngineError(
+            Code.DATA_LOSS,
+            f"{options.model_directory}: config.json asks for {description.parameters} parameters, "
+            f"the checkpoint has {stored}",
+        )
+
+
+def _load(options: Options, description: Description, placement: dict[str, Any]) -> LoadedModel:
+    try:
+        model, report = description.auto_class.from_pretrained(
+            options.model_directory,
+            config=description.config,
+            dtype=getattr(torch, description.dtype),
+            gguf_file=options.gguf_file,
+            trust_remote_code=False,
+            weights_only=True,
+            local_files_only=True,
+            ignore_mismatched_sizes=True,  # _check_report refuses them with a better message.
+            output_loading_info=True,
+            **placement,
+        )
+        _check_report(report)
+        if placement and any(parameter.device.type != "cuda" for parameter in model.parameters()):
+            raise EngineError(Code.FAILED, "the layers do not fit on the GPUs")
+    except Exception as error:
+        # Whether a quantized model loads depends on the machine's GPU and packages.
+        code = Code.FAILED if description.is_quantized else Code.UNSUPPORTED
+        raise as_engine_error(error, code).within(options.model_directory) from error
+    loaded = LoadedModel(model, description.notes + _head_notes(model, description))
+    if unused := sorted(report["unexpected_keys"]):
+        loaded.log_lines.append(f"the model does not use {len(unused)} tensors of the checkpoint, such as {unused[0]}")
+    if options.peft:
+        try:
+            loaded.model = _apply_adapter(model, str(options.peft), len(description.tokenizer))
+        except Exception as error:
+            raise as_engine_error(error, Code.UNSUPPORTED).within(options.peft) from error
+    return loaded
+
+
+def _check_report(report: dict[str, Any]) -> None:
+    """transformers fills missing and misshapen weights with random numbers."""
+    for name, stored, expected in sorted(report["mismatched_keys"]):
+        raise EngineError(Code.DATA_LOSS, f"{name} has shape {list(stored)}, config.json asks for {list(expected)}")
+    if missing := sorted(report["missing_keys"]):
+        more = f", and lacks {len(missing) - 1} more" if len(missing) > 1 else ""
+        raise EngineError(Code.DATA_LOSS, f"the checkpoint has no tensor {missing[0]}{more}")
+
+
+def _head_notes(model: Any, description: Description) -> list[str]:
+    """The description finds a separate head only in safetensors."""
+    if description.checkpoint.tensors:
+        return []
+    for head, embedding in model.get_expanded_tied_weights_keys(all_submodels=True).items():
+        if model.get_parameter_or_buffer(head) is not model.get_parameter_or_buffer(embedding):
+            return [head_note(head, embedding)]
+    return []
+
+
+def _apply_adapter(model: Any, directory: str, tokenizer_size: int) -> Any:
+    from peft import PeftModel  # Takes a second to import.
+
+    torch.manual_seed(0)  # New embedding rows are random until the adapter replaces them.
+    if model.config.get_text_config().vocab_size != tokenizer_size:
+        model.resize_token_embeddings(tokenizer_size)  # As lm-eval does.
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        adapted = PeftModel.from_pretrained(model, directory, torch_device="cpu", local_files_only=True)
+    if any("missing adapter keys" in str(warning.message) for warning in caught):
+        raise EngineError(Code.DATA_LOSS, "the adapter lacks weights for this model; check that it is the right base")
+    return adapted.eval()

@@ -1,0 +1,62 @@
+"""Lengths at which a model starts to behave differently, which a short probe cannot discover."""
+
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+# Beyond these lengths, attention depends on a token's index in the input and not only on the mask.
+_WINDOW_KEYS = ("sliding_window", "window_size", "attention_window_size", "attention_chunk_size", "floor_scale")
+# Beyond these lengths, attention selects its keys.
+_SELECTION_KEYS = ("index_topk", "keep_window_size")
+
+
+@dataclass(frozen=True)
+class LengthLimits:
+    """All in tokens.
+
+    input: the longest input.
+    window: the smallest attention window.
+    stable: up to here, the result for a token does not depend on how long the input is.
+    """
+
+    input: int
+    window: int = sys.maxsize
+    stable: int = sys.maxsize
+
+    @property
+    def packed(self) -> int:
+        """The most keys in a pass whose mask and positions we supply."""
+        return min(self.input, self.window, self.stable)
+
+
+def length_limits(model: Any, max_length: int) -> LengthLimits:
+    """Reads the limits from the configuration, including that of single layers."""
+    config = model.config.get_text_config().to_dict()
+    windows = [value for key, value in _settings(config) if key in _WINDOW_KEYS and _is_length(value)]
+    stable = [value for key, value in _settings(config) if key in _SELECTION_KEYS and _is_length(value)]
+    # These rotary embeddings choose their frequencies by the length of the whole input.
+    rope_types = [value for key, value in _settings(config) if key == "rope_type"]
+    if "longrope" in rope_types:
+        stable += [v for key, v in _settings(config) if key == "original_max_position_embeddings" and _is_length(v)]
+    if "dynamic" in rope_types:
+        stable.append(config["max_position_embeddings"])
+    for adapter in getattr(model, "peft_config", {}).values():
+        if adapter.is_prompt_learning or getattr(adapter, "alora_invocation_tokens", None):
+            stable.append(0)  # Such an adapter needs to see each input as a whole.
+    return LengthLimits(max_length, min(windows, default=sys.maxsize), min(stable, default=sys.maxsize))
+
+
+def _is_length(value: object) -> bool:
+    return type(value) is int and value > 0
+
+
+def _settings(value: object, key: str = "") -> Iterator[tuple[str, Any]]:
+    if isinstance(value, dict):
+        for name, inner in value.items():
+            yield from _settings(inner, name)
+    elif isinstance(value, list | tuple):
+        for inner in value:
+            yield from _settings(inner, key)
+    else:
+        yield key, value

@@ -1,0 +1,115 @@
+"""One forward pass, with logits only where they are needed."""
+
+import contextlib
+import inspect
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import numpy as np
+import torch
+
+from muster.engine.scoring.products import fast_products
+from muster.engine.scoring.sequences import Indices, TokenScores
+
+NOT_FINITE = "the model gave a number that is not finite; check its weights, and avoid dtype=float16"
+_MAX_LOGITS = 1 << 25  # Elements that the head computes at once.
+_MAX_SOFTMAX = 1 << 21  # Elements that are normalized at once, so that they stay in the CPU's cache.
+
+
+class Network:
+    """A transformers model, possibly with an adapter.
+
+    With `selects_rows`, a hook on the head drops the unscored positions. The model's own code still applies whatever
+    follows the head, such as a soft cap. The probe turns it on after checking it.
+    """
+
+    def __init__(self, model: Any, tick: Callable[[], None]) -> None:
+        self.model = model
+        base = model.get_base_model() if hasattr(model, "peft_config") else model
+        self.arguments = frozenset(inspect.signature(base.forward).parameters)
+        self.cache_name = next((n for n in ("past_key_values", "cache_params", "state") if n in self.arguments), None)
+        self.embeddings = base.get_input_embeddings()
+        self.device: torch.device = next(self.embeddings.parameters()).device
+        self.dtype: torch.dtype = base.dtype
+        self.vocabulary: int = base.config.get_text_config().vocab_size
+        self.kind: str = base.config.get_text_config().model_type
+        self.selects_rows = False
+        self._head = base.get_output_embeddings()
+        for layers in base.modules():
+            for layer in layers if isinstance(layers, torch.nn.ModuleList) else ():
+                if layer is not None:
+                    layer.register_forward_pre_hook(lambda *_: tick())
+
+    @contextlib.contextmanager
+    def computing(self) -> Iterator[None]:
+        with torch.no_grad(), fast_products(self.device, self.dtype):
+            yield
+
+    def score(self, inputs: list[Any], rows: Indices, targets: Indices, **arguments: Any) -> tuple[TokenScores, Any]:
+        """Runs a batch of equally long `inputs`, and returns the scores of `targets` and the model's cache.
+
+        `rows[i]` is the position that predicts `targets[i]`, counted through the whole batch. Both may be empty.
+        """
+        ids = torch.tensor(inputs, device=self.device)
+        needed, inverse = np.unique(rows, return_inverse=True)
+        scores = np.empty((len(rows), 3))
+        with self.computing():
+            output, blocks = self._forward(ids, torch.from_numpy(needed), {"use_cache": False} | arguments)
+            begin = 0
+            for block in blocks:
+                for logits in block.split(max(1, _MAX_SOFTMAX // block.shape[1]) if block.is_cpu else len(block)):
+                    here = (inverse >= begin) & (inverse < begin + len(logits))
+                    scores[here] = _token_scores(logits.float(), inverse[here] - begin, targets[here])
+                    begin += len(logits)
+        return scores, output.get(self.cache_name)
+
+    def _forward(
+        self, ids: torch.Tensor, rows: torch.Tensor, arguments: dict[str, Any]
+    ) -> tuple[Any, Iterator[torch.Tensor]]:
+        """Returns the model's output, and the logits of `rows` in blocks of shape (rows, vocabulary)."""
+
+        def pick(states: torch.Tensor) -> torch.Tensor:
+            # An adapter may put virtual tokens before the input.
+            return states[:, -ids.shape[1] :].flatten(0, 1)[rows if len(rows) else [0]]
+
+        if not self.selects_rows:
+            output = self.model(input_ids=ids, return_dict=True, **arguments)
+            return output, iter([pick(output.logits)])
+        hidden_blocks: list[torch.Tensor] = []
+
+        def keep_first_block(hidden: torch.Tensor) -> torch.Tensor:
+            hidden_blocks.extend(pick(hidden).split(max(1, _MAX_LOGITS // self.vocabulary)))
+            return hidden_blocks[0]
+
+        def logits() -> Iterator[torch.Tensor]:
+            yield output.logits[0]
+            for hidden in hidden_blocks[1:]:
+                yield self._apply_head(hidden, ids[:1, :1])
+
+        output = self._with_head_input(keep_first_block, ids, arguments)
+        return output, logits()
+
+    def _apply_head(self, hidden: torch.Tensor, token: torch.Tensor) -> torch.Tensor:
+        """A pass over one token is the only general way to reach the code that follows the head."""
+        logits: torch.Tensor = self._with_head_input(lambda _: hidden, token, {"use_cache": False}).logits[0]
+        return logits
+
+    def _with_head_input(
+        self, replace: Callable[[torch.Tensor], torch.Tensor], ids: torch.Tensor, arguments: dict[str, Any]
+    ) -> Any:
+        with self._head.register_forward_pre_hook(lambda _, inputs: (replace(inputs[0])[None], *inputs[1:])):
+            return self.model(input_ids=ids, return_dict=True, **arguments)
+
+
+def _token_scores(logits: torch.Tensor, row_indices: Indices, target_ids: Indices) -> TokenScores:
+    rows, targets = (torch.from_numpy(array).to(logits.device) for array in (row_indices, target_ids))
+    margin = logits.amax(-1)[rows] - logits[rows, targets]
+    is_top = margin == 0
+    # Sorting is slow, and only the rows in which the target leads or ties need it.
+    leaders = is_top.nonzero()[:, 0]
+    leading_logits = logits[rows[leaders]]
+    best = leading_logits.topk(2).values
+    margin[leaders] = best[:, 0] - best[:, 1]
+    is_top[leaders] = leading_logits.argmax(-1) == targets[leaders]
+    columns = (logits.log_softmax(-1)[rows, targets], is_top.float(), margin)
+    return torch.stack(columns, 1).cpu().numpy().astype(np.float64)

@@ -1,0 +1,52 @@
+"""Keeps the model's state after recent prefixes, within a memory bound."""
+
+from collections import OrderedDict
+from typing import Generic, TypeVar
+
+from muster.engine.scoring.sequences import Tokens, common_length
+
+_State = TypeVar("_State")
+_MAX_ENTRIES = 256  # A look-up compares with every entry.
+
+
+class PrefixCache(Generic[_State]):
+    """Maps token prefixes to states, and evicts the least recently used.
+
+    With `can_cut`, a state also serves any shorter prefix of its tokens.
+    """
+
+    def __init__(self, max_bytes: int, can_cut: bool) -> None:
+        self._max_bytes = max_bytes
+        self._can_cut = can_cut
+        self._entries: OrderedDict[Tokens, tuple[_State, int]] = OrderedDict()
+
+    @property
+    def size_bytes(self) -> int:
+        return sum(size for _, size in self._entries.values())
+
+    def find(self, tokens: Tokens) -> tuple[int, _State | None]:
+        """Returns how many of `tokens` the best entry covers, and its state; (0, None) if there is none."""
+        best = max(self._entries, key=lambda key: self._usable(key, tokens), default=())
+        length = self._usable(best, tokens)
+        if length == 0:
+            return 0, None
+        self._entries.move_to_end(best)
+        return length, self._entries[best][0]
+
+    def add(self, tokens: Tokens, state: _State, size_bytes: int) -> None:
+        if size_bytes > self._max_bytes:
+            return
+        if self._can_cut:
+            # Items with the same few-shot examples need only one entry.
+            for key in [key for key in self._entries if 2 * common_length(key, tokens) > len(key)]:
+                del self._entries[key]
+        self._entries[tokens] = (state, size_bytes)
+        while self.size_bytes > self._max_bytes or len(self._entries) > _MAX_ENTRIES:
+            self._entries.popitem(last=False)
+
+    def clear(self) -> None:
+        self._entries.clear()
+
+    def _usable(self, key: Tokens, tokens: Tokens) -> int:
+        length = common_length(key, tokens)
+        return length if self._can_cut or length == len(key) else 0

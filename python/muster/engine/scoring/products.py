@@ -1,0 +1,61 @@
+"""Speeds up 16-bit matrix products on CPUs that have no instructions for them."""
+
+import contextlib
+import platform
+from collections.abc import Callable
+from typing import Any
+
+import torch
+from torch.nn import functional
+from torch.overrides import TorchFunctionMode
+
+_NARROW = (torch.bfloat16, torch.float16)
+_MAX_BLOCK_ELEMENTS = 1 << 21  # Of a weight matrix, widened at once.
+_MIN_ROWS = 4  # With fewer, widening the weights costs more than it saves.
+_PRODUCTS = (functional.scaled_dot_product_attention, torch.matmul, torch.Tensor.matmul, torch.addmm, torch.bmm)
+
+
+def fast_products(device: torch.device, dtype: torch.dtype) -> contextlib.AbstractContextManager[object]:
+    """A context for forward passes. It changes nothing on a GPU, in float32 or with bfloat16 instructions."""
+    if device.type != "cpu" or dtype not in _NARROW or platform.machine() != "x86_64":
+        return contextlib.nullcontext()
+    if dtype == torch.bfloat16 and torch.cpu.get_capabilities().get("avx512_bf16"):
+        return contextlib.nullcontext()
+    return WidenedProducts()
+
+
+class WidenedProducts(TorchFunctionMode):
+    """Multiplies in float32 and rounds the result, as 16-bit hardware does. Weights stay 16-bit in memory."""
+
+    def __torch_function__(
+        self, func: Callable[..., Any], types: Any, args: tuple[Any, ...] = (), kwargs: dict[str, Any] | None = None
+    ) -> Any:
+        kwargs = kwargs or {}
+        if func is functional.linear and not kwargs and _is_narrow(args[0]) and _is_narrow(args[1]):
+            return _linear(*args)
+        if func in _PRODUCTS and args and _is_narrow(args[0]) and "out" not in kwargs:
+            wide = func(*map(_widen, args), **{name: _widen(value) for name, value in kwargs.items()})
+            return wide.to(args[0].dtype)
+        return func(*args, **kwargs)
+
+
+def _is_narrow(value: Any) -> bool:
+    return type(value) in (torch.Tensor, torch.nn.Parameter) and value.dtype in _NARROW
+
+
+def _widen(value: Any) -> Any:
+    return value.float() if _is_narrow(value) else value
+
+
+def _linear(inputs: torch.Tensor, weight: torch.Tensor, bias: torch.Tensor | None = None) -> torch.Tensor:
+    if weight.ndim != 2 or inputs.numel() < _MIN_ROWS * inputs.shape[-1]:
+        return functional.linear(inputs, weight, bias)
+    wide = inputs.float()
+    output = inputs.new_empty((*inputs.shape[:-1], len(weight)))
+    step = max(1, _MAX_BLOCK_ELEMENTS // weight.shape[1])
+    for begin in range(0, len(weight), step):
+        block = slice(begin, begin + step)
+        output[..., block] = functional.linear(
+            wide, weight[block].float(), None if bias is None else bias[block].float()
+        )
+    return output

@@ -1,0 +1,170 @@
+"""Serves a worker. The contract is docs/internals/engine-protocol.md."""
+
+import collections
+import dataclasses
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, NoReturn
+
+from muster.engine.channel import Channel
+from muster.engine.cores import set_process_name
+from muster.engine.engine import Engine
+from muster.engine.errors import Code, EngineError, as_engine_error, printable
+from muster.engine.lease import Answer, Lease
+from muster.engine.model import devices
+from muster.engine.options import DEVICES, DTYPES, Options
+from muster.engine.progress import Progress
+from muster.engine.requests import KINDS, Request, Result, Score, parse_protocol_request
+
+_LOAD_FIELDS = {
+    "model": str,
+    "device": str,
+    "dtype": str,
+    "threads": int,
+    "tokenizer": str,
+    "peft": str,
+    "subfolder": str,
+    "gguf_file": str,
+    "max_length": int,
+    "add_bos_token": bool,
+    "safetensors_only": bool,
+}
+
+
+def serve(fd: int, safetensors_only: bool) -> NoReturn:
+    """Runs until the socket closes, which ends the process, or until the worker breaks the protocol."""
+    _Session(Channel(fd), safetensors_only).run()
+
+
+def _parse_options(message: Mapping[str, object]) -> Options:
+    """Null, an empty string and 0 mean that a field is absent."""
+    fields: dict[str, Any] = {}
+    for name, kind in _LOAD_FIELDS.items():
+        value = message.get(name)
+        if value is not None and (type(value) is not kind or (isinstance(value, int) and value < 0)):
+            raise EngineError(Code.INVALID_ARGUMENT, f"load: '{name}' cannot be {value!r}")
+        if value or value is False:
+            fields[name] = Path(str(value)) if name in ("model", "tokenizer", "peft") else value
+    if "model" not in fields:
+        raise EngineError(Code.INVALID_ARGUMENT, "load: 'model' is missing")
+    options = Options(**fields)
+    for name, choices in (("device", DEVICES), ("dtype", DTYPES)):
+        if getattr(options, name) not in choices:
+            raise EngineError(Code.INVALID_ARGUMENT, f"load: '{name}' must be one of {', '.join(choices)}")
+    return options
+
+
+def _to_protocol(result: Result) -> object:
+    return dataclasses.astuple(result) if isinstance(result, Score) else dataclasses.asdict(result)
+
+
+class _Session:
+    """Works through loads and leases in order of arrival. Withdrawals take effect between batches."""
+
+    def __init__(self, channel: Channel, safetensors_only: bool) -> None:
+        self._channel = channel
+        self._safetensors_only = safetensors_only
+        self._progress = Progress(lambda item: channel.send({"type": "progress", "id": item}))
+        self._queue: collections.deque[Lease | dict[str, Any]] = collections.deque()
+        self._engine: Engine | None = None
+        self._digest = ""
+
+    def run(self) -> NoReturn:
+        while True:
+            set_process_name(at_work=bool(self._queue))
+            for message in self._channel.receive(wait=not self._queue):
+                self._accept(message)
+            if self._queue:
+                set_process_name(at_work=True)
+                self._work()
+
+    def _accept(self, message: object) -> None:
+        match message:
+            case {"type": "load", "id": int()}:
+                self._queue.append(dict(message))
+            case {"type": "score", "items": list(items)}:
+                self._queue.append(Lease(self._parse_items(items)))
+            case {"type": "withdraw", "ids": list(ids)} if all(isinstance(item, int) for item in ids):
+                for work in self._queue:
+                    if isinstance(work, Lease):
+                        work.withdraw(ids)
+            case _:
+                raise EngineError(Code.DATA_LOSS, "the worker sent an unknown or incomplete message")
+
+    def _parse_items(self, items: list[object]) -> dict[int, list[Request]]:
+        parsed = {}
+        for item in items:
+            match item:
+                case {"id": int(number), "requests": list(requests)}:
+                    try:
+                        parsed[number] = [parse_protocol_request(request) for request in requests]
+                    except EngineError as error:
+                        self._send_failure(number, error)
+                case _:
+                    raise EngineError(Code.DATA_LOSS, "the worker sent an item without an id or requests")
+        return parsed
+
+    def _work(self) -> None:
+        work = self._queue[0]
+        if isinstance(work, Lease):
+            self._step(work)
+        else:
+            self._load(work)
+        if not isinstance(work, Lease) or work.is_finished:
+            self._queue.popleft()
+
+    def _load(self, message: dict[str, Any]) -> None:
+        self._engine = None  # Two models may not fit.
+        devices.release_memory()
+        try:
+            options = _parse_options(message)
+            if self._safetensors_only:
+                options = dataclasses.replace(options, safetensors_only=True)
+            engine = Engine(options, self._progress.tick)
+            self._digest = engine.digest()
+            tolerance = engine.tolerance()
+        except Exception as error:
+            self._send_failure(message["id"], as_engine_error(error))
+            return
+        self._engine = engine
+        self._channel.send(
+            {
+                "type": "ready",
+                "id": message["id"],
+                "engine": "transformers",
+                "device": engine.device,
+                "dtype": engine.description.dtype,
+                "numeric_class": devices.numeric_class(engine.description.dtype, engine.device),
+                "kinds": KINDS,
+                "parameters": engine.description.parameters,
+                "memory_bytes": engine.description.memory_bytes,
+                "tolerance": tolerance,
+                "note": printable(engine.note),
+            }
+        )
+
+    def _step(self, lease: Lease) -> None:
+        if lease.is_finished:
+            return
+        if self._engine is None:
+            answers = lease.fail_all(EngineError(Code.FAILED, "no model is loaded"))
+        else:
+            self._progress.set_item(lease.first_item)
+            answers = lease.step(self._engine)
+            self._progress.set_item(None)
+        for answer in answers:
+            self._send_answer(answer)
+
+    def _send_answer(self, answer: Answer) -> None:
+        if isinstance(answer.outcome, EngineError):
+            error = answer.outcome if answer.request is None else answer.outcome.within(f"request {answer.request}")
+            self._send_failure(answer.item, error)
+            return
+        results = [_to_protocol(result) for result in answer.outcome]
+        try:
+            self._channel.send({"type": "scores", "id": answer.item, "model_digest": self._digest, "results": results})
+        except EngineError as too_large:
+            self._send_failure(answer.item, too_large)
+
+    def _send_failure(self, number: int, error: EngineError) -> None:
+        self._channel.send({"type": "failed", "id": number, "code": error.code.value, "message": printable(str(error))})

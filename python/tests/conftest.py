@@ -1,0 +1,26 @@
+import gc
+
+import pytest
+
+from muster.engine import environment
+
+environment.prepare()  # Before anything imports transformers.
+gc.disable()
+
+import tiny  # noqa: E402
+
+gc.freeze()
+gc.enable()
+
+
+@pytest.fixture(scope="session")
+def tokenizer_directory(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("tokenizer")
+    tiny.tokenizer().save_pretrained(directory)
+    return directory
+
+
+@pytest.fixture
+def llama(tmp_path):
+    """The directory of a tiny Llama with its tokenizer, which the test may change."""
+    return tiny.save(tiny.model("llama"), tmp_path / "llama")

@@ -1,0 +1,106 @@
+"""The model digest equals the native engine's, and covers everything that changes a score."""
+
+import shutil
+
+import pytest
+import safetensors.torch
+import tiny
+import torch
+
+from muster.engine.model.description import describe
+from muster.engine.model.digest import model_digest
+from muster.engine.options import Options
+
+# What `muster-engine serve` of release 1 reports.
+RELEASED = {
+    "pythia-14m": "5cae5e862114b93eb1e32782fb12c91ff2b27f7c5a60b0d5982f1c21de8ebfa3",
+    "pythia-70m": "0fc1d88da3675a618c73dc3ec7afed641f1eea8fbf1c960cff5de0538aea6e71",
+    "SmolLM2-135M-Instruct": "9210acd9109863a26570fed69b2f211fe0dec80b23d164bcc3ce201c3c760d0c",
+    "biases": "e7742f83642ff2a32f724d2dc90be2555321dd6c53cad6748ab5c1068725274a",
+    "unused tensor": "aa081f8a2adade4f9e1193e8bdb937f24926813996b244e8bf95330dc7b34f72",
+    "tied, both tables": "cd404cdf1314d706dbfdbe17636a8b62704eb97a3c741b316b805e00ed913de5",
+    "tied, only the head": "ce599d5c2105175d2a8cbdd4e3444f17fb004c379ec01f77e05abf0c5293f394",
+    "no prefix": "30743056e0cf0518a60d5ce0b5a7c2af8495dabbda10573e1cc54d56b7c9b110",
+    "old head name": "cf443d2aeb6bfac149163e74c9e77b5f3b27ecd81a3caf4c287619f02ce8630a",
+    "new head name": "a19193537214bfa5f332755a25768762531d3c5cbd9f75053750fd589a22d9e4",
+}
+
+
+def digest(directory, **fields):
+    options = Options(directory, **fields)
+    return model_digest(options, describe(options), threads=1)
+
+
+def write_counting_model(directory, model_type, change, **fields):
+    """Files that are the same with every version of the libraries. `change` edits the tensors by name."""
+    directory.mkdir()
+    sizes = {"hidden_size": 32, "intermediate_size": 48, "num_hidden_layers": 2, "num_attention_heads": 4}
+    (directory / "config.json").write_text("{}")
+    tiny.edit_json(directory / "config.json", model_type=model_type, vocab_size=260, **sizes, **fields)
+    for name in ("tokenizer.json", "tokenizer_config.json"):
+        shutil.copy(tiny.MODELS / "random-neox" / name, directory)
+    shapes = tiny.model(model_type, num_key_value_heads=4, **fields).state_dict()
+    tensors = {
+        name: (torch.arange(tensor.numel()) % (7 + len(name)) / 64).reshape(tensor.shape).half()
+        for name, tensor in shapes.items()
+    }
+    safetensors.torch.save_file(change(tensors), directory / "model.safetensors")
+    return directory
+
+
+def without(dropped):
+    return lambda tensors: {name: tensor for name, tensor in tensors.items() if name != dropped}
+
+
+def renamed(old, new):
+    return lambda tensors: {name.replace(old, new): tensor for name, tensor in tensors.items()}
+
+
+TIED = {"tie_word_embeddings": True}
+VARIANTS = {
+    "biases": ("llama", dict, {"attention_bias": True, "mlp_bias": True}),
+    "unused tensor": ("llama", lambda tensors: tensors | {"model.rotary_emb.inv_freq": torch.ones(4)}, {}),
+    "tied, both tables": ("llama", dict, TIED),
+    "tied, only the head": ("llama", without("model.embed_tokens.weight"), TIED),
+    "no prefix": ("llama", renamed("model.", ""), {}),
+    "old head name": ("gpt_neox", renamed("lm_head", "embed_out"), {"attention_bias": False}),
+    "new head name": ("gpt_neox", renamed("embed_out", "lm_head"), {}),
+}
+
+
+@pytest.mark.parametrize("name", ["pythia-14m", "pythia-70m", "SmolLM2-135M-Instruct"])
+def test_real_models_have_the_released_digest(name):
+    assert digest(tiny.MODELS / name) == RELEASED[name]
+
+
+@pytest.mark.parametrize("name", VARIANTS)
+def test_unusual_checkpoints_have_the_released_digest(name, tmp_path):
+    model_type, change, fields = VARIANTS[name]
+    assert digest(write_counting_model(tmp_path / "model", model_type, change, **fields)) == RELEASED[name]
+
+
+def test_ignores_sharding_and_unread_files(tmp_path):
+    made = tiny.model("qwen3")
+    sharded = tiny.save(made, tmp_path / "sharded", max_shard_size="20KB")
+    assert len(list(sharded.glob("*.safetensors"))) > 1
+    (sharded / "merges.txt").write_text("unused")
+    (sharded / "pytorch_model.bin").write_text("unused")
+    assert digest(sharded) == digest(tiny.save(made, tmp_path / "whole"))
+
+
+def test_covers_weights_config_and_tokenizer(tmp_path):
+    made = tiny.model("qwen3")
+    directory = tiny.save(made, tmp_path / "model")
+    other = shutil.copytree(directory, tmp_path / "tokenizer")
+    tiny.edit_json(other / "tokenizer_config.json", model_max_length=99)
+    seen = [digest(directory), digest(directory, tokenizer=other)]
+    made.model.layers[1].self_attn.k_norm.weight.data[0] += 1
+    seen.append(digest(tiny.save(made, directory)))
+    tiny.edit_json(directory / "config.json", rms_norm_eps=0.1)
+    seen.append(digest(directory))
+    (directory / "model.safetensors").unlink()
+    for _ in range(2):
+        made.model.norm.weight.data[0] += 1
+        torch.save(made.state_dict(), directory / "pytorch_model.bin")
+        seen.append(digest(directory))
+    assert len(set(seen)) == len(seen)

@@ -1,0 +1,117 @@
+"""Tiny random models, a tokenizer of one token per byte, and the slow, obvious way to score."""
+
+import json
+import os
+from pathlib import Path
+
+import tokenizers
+import torch
+import transformers
+
+from muster.engine.engine import Engine
+from muster.engine.lease import Lease
+from muster.engine.options import Options
+
+ROOT = Path(__file__).parents[2]
+MODELS = Path(os.environ.get("MUSTER_MODELS", ROOT / "build/models"))
+BEGIN, END = 1, 2
+WINDOW = 72  # Longer than the engine's probe.
+
+# Each is applied to the configurations that have a field of that name.
+_SIZES = {
+    260: "vocab_size vocab_size_per_layer_input",
+    32: "hidden_size n_embd d_model word_embed_proj_dim attention_hidden_size lru_width",
+    48: "intermediate_size ffn_dim n_inner ffn_hidden_size dff intermediate_size_mlp dense_intermediate_size",
+    16: "moe_intermediate_size shared_expert_intermediate_size shared_intermediate_size kv_lora_rank q_lora_rank "
+    "moe_shared_expert_intermediate_size mamba_chunk_size chunk_size",
+    8: "head_dim global_head_dim v_head_dim qk_nope_head_dim qk_rope_head_dim linear_key_head_dim "
+    "linear_value_head_dim state_size ssm_state_size mamba_d_state hidden_size_per_layer_input kv_channels",
+    4: "num_attention_heads n_head n_heads num_heads attention_heads num_experts num_local_experts n_routed_experts "
+    "moe_num_experts linear_num_value_heads rotary_dim mamba_n_heads",
+    2: "num_hidden_layers n_layer n_layers num_layers num_key_value_heads num_experts_per_tok moe_k "
+    "linear_num_key_heads full_attention_interval",
+    1: "n_group topk_group n_groups mamba_n_groups first_k_dense_replace",
+    512: "max_position_embeddings n_positions max_seq_len context_length",
+    WINDOW: "sliding_window window_size attention_chunk_size attention_window_size",
+}
+_FIELDS = {name: size for size, names in _SIZES.items() for name in names.split()}
+_FIELDS |= {"pad_token_id": 0, "bos_token_id": BEGIN, "eos_token_id": END}
+
+
+def config(model_type, **fields):
+    kind = transformers.CONFIG_MAPPING[model_type]
+    return kind(**{name: size for name, size in _FIELDS.items() if name in kind.__dataclass_fields__} | fields)
+
+
+def model(model_type, auto_class=transformers.AutoModelForCausalLM, **fields):
+    return from_config(config(model_type, **fields), auto_class)
+
+
+def from_config(configuration, auto_class=transformers.AutoModelForCausalLM):
+    """The weights are large enough for a wrong mask or position to change the scores."""
+    torch.manual_seed(0)
+    made = auto_class.from_config(configuration).eval()
+    with torch.no_grad():
+        for parameter in made.parameters():
+            parameter.add_(0.15 * torch.randn_like(parameter))
+    return made
+
+
+def tokenizer():
+    names = ["<pad>", "<s>", "</s>", "<unk>", *sorted(tokenizers.pre_tokenizers.ByteLevel.alphabet())]
+    made = tokenizers.Tokenizer(tokenizers.models.BPE({name: index for index, name in enumerate(names)}, []))
+    made.pre_tokenizer = tokenizers.pre_tokenizers.ByteLevel(add_prefix_space=False)
+    made.decoder = tokenizers.decoders.ByteLevel()
+    made.post_processor = tokenizers.processors.TemplateProcessing(single="<s> $A", special_tokens=[("<s>", BEGIN)])
+    return transformers.PreTrainedTokenizerFast(
+        tokenizer_object=made, bos_token="<s>", eos_token="</s>", pad_token="<pad>", unk_token="<unk>"
+    )
+
+
+def save(made, directory, **arguments):
+    made.save_pretrained(directory, **arguments)
+    tokenizer().save_pretrained(directory)
+    return directory
+
+
+def edit_json(path, **fields):
+    path.write_text(json.dumps(json.loads(path.read_text()) | fields))
+
+
+def load(directory, **options):
+    return Engine(Options(directory, **{"device": "cpu", "threads": 1} | options))
+
+
+def answers(engine, items):
+    """The outcome of each item, a list of requests."""
+    lease, found = Lease(dict(enumerate(items))), {}
+    while not lease.is_finished:
+        found |= {answer.item: answer.outcome for answer in lease.step(engine)}
+    return [found[item] for item in range(len(items))]
+
+
+def results(engine, requests):
+    (outcome,) = answers(engine, [requests])
+    if isinstance(outcome, Exception):
+        raise outcome
+    return outcome
+
+
+def plain_score(made, encode, request):
+    """The log-likelihood, greedy flag, token count and margin from one forward pass with all logits."""
+    whole, start = encode(request.context + request.continuation), len(encode(request.context))
+    with torch.no_grad():
+        logits = made(input_ids=torch.tensor([whole[:-1]]), use_cache=False).logits[0, start - len(whole) :].double()
+    targets = torch.tensor(whole[start:])[:, None]
+    best = logits.topk(2).values
+    greedy = bool((logits.argmax(-1) == targets[:, 0]).all())
+    margin = (best[:, 0] - best[:, 1]).min() if greedy else (best[:, :1] - logits.gather(1, targets)).max()
+    return logits.log_softmax(-1).gather(1, targets).sum().item(), greedy, len(targets), margin.item()
+
+
+def assert_equals_plain(engine, made, requests, tolerance=1e-4):
+    for request, score in zip(requests, results(engine, requests), strict=True):
+        loglikelihood, greedy, tokens, margin = plain_score(made, engine.description.tokenizer.encode, request)
+        assert (score.is_greedy, score.tokens) == (greedy, tokens), request
+        assert abs(score.loglikelihood - loglikelihood) <= tolerance * (1 + tokens), request
+        assert abs(score.margin - margin) <= 10 * tolerance, request
