@@ -90,7 +90,7 @@ CASES = [
     ("recurrent_gemma", "none", {"block_types": ["recurrent", "attention"]}),
     ("rwkv", "fork", {}),
     # Linear attention.
-    ("minimax", "fork", LINEAR | {"block_size": 16}),
+    ("minimax", "none", LINEAR | {"block_size": 16}),
     ("qwen3_5_moe_text", "fork", LINEAR),
     ("qwen3_5_text", "fork", LINEAR),
     ("qwen3_next", "fork", LINEAR),

@@ -60,7 +60,7 @@ _NOISE_FACTOR, _MIN_THRESHOLD, _MAX_THRESHOLD = 4.0, 1e-5, 0.25
 # Some recurrent layers lose their state when they continue with several tokens, and 16-bit noise can hide that.
 # The tests show in float32 that these architectures continue correctly.
 FORKS_IN_16_BITS = frozenset(
-    "bamba bloom falcon falcon_h1 granitemoehybrid lfm2 mamba2 minimax mistral mpt nemotron_h qwen3_5_moe_text "
+    "bamba bloom falcon falcon_h1 granitemoehybrid lfm2 mamba2 mistral mpt nemotron_h qwen3_5_moe_text "
     "qwen3_5_text qwen3_next rwkv".split()
 )
 _MIN_TOLERANCE = 1e-4
