@@ -202,6 +202,14 @@ def test_token_beyond_the_vocabulary(run):
     assert_refused(run("--tokenizer", tiny.MODELS / "pythia-14m", lines=lines), 78, "beyond the model's vocabulary")
 
 
+def test_max_length_beyond_the_learned_positions(run, llama):
+    lines = [{"context": "a" * 520, "continuation": "b"}]
+    assert run("--max_length", "600", lines=lines)[0] == 0
+    tiny.save(tiny.model("gpt2"), llama)
+    assert run("--max_length", "600")[0] == 0
+    assert_refused(run("--max_length", "600", lines=lines), 78, "521 tokens, the model has 512 positions")
+
+
 def test_bad_flags(run):
     assert_refused(run("--dtype", "int8"), 2, "--dtype")
     assert_refused(run("--subfolder", "../llama"), 78, "within the model's directory")

@@ -31,10 +31,11 @@ _NOT_CAUSAL = "this model looks at later tokens, so its log-likelihoods are not 
 
 
 class Engine:
-    """Loads and probes a model. `tick` is called at least once per layer of each forward pass."""
+    """Loads and probes a model. `tick` is called at least once per request and once per layer."""
 
     def __init__(self, options: Options, tick: Callable[[], None] = lambda: None) -> None:
         self._options = options
+        self._tick = tick
         self._share = CoreShare(options.threads)
         self._take_cores()
         self.description = describe(options)
@@ -44,6 +45,7 @@ class Engine:
         self.batch_tokens = _BATCH_TOKENS[self.device]
         self._encoder = Encoder(self.description.tokenizer, options.add_bos_token)
         limits = length_limits(loaded.model, self.description.max_length)
+        self._max_input = limits.input
         try:
             self._probe = Probe(self._network, self._encoder.encode(PROBE_TEXT), limits)
             self.scorer = Scorer(self._network, self._probe, limits, devices.cache_bytes(self._network.device))
@@ -74,8 +76,8 @@ class Engine:
         else:
             tasks = [self._encoder.prompt(request, limit)]
         for task in tasks:
-            if max(task.tokens + (task.targets if isinstance(task, Sequence) else ())) >= self._network.vocabulary:
-                raise EngineError(Code.DATA_LOSS, "the tokenizer gives an id beyond the model's vocabulary")
+            self._check(task)
+        self._tick()
         return tasks
 
     def compute(self, tasks: list[Task]) -> Iterator[dict[Task, Output]]:
@@ -100,6 +102,15 @@ class Engine:
             self.scorer.clear_caches()
             devices.release_memory()
             log(f"out of memory; continuing with batches of {self.batch_tokens} tokens")
+
+    def _check(self, task: Task) -> None:
+        """An index beyond an embedding table would leave a GPU unusable for this process."""
+        if max(task.tokens + (task.targets if isinstance(task, Sequence) else ())) >= self._network.vocabulary:
+            raise EngineError(Code.DATA_LOSS, "the tokenizer gives an id beyond the model's vocabulary")
+        length = len(task.tokens) + (0 if isinstance(task, Sequence) else task.max_new_tokens - 1)
+        if length > self._max_input:
+            message = f"the input has {length} tokens, the model has {self._max_input} positions; lower max_length"
+            raise EngineError(Code.UNSUPPORTED, message)
 
     def _batches(self, tasks: list[Task]) -> Iterator[dict[Task, Output]]:
         self._take_cores()

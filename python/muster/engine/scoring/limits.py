@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+import torch
+
 # Beyond these lengths, attention depends on a token's index in the input and not only on the mask.
 _WINDOW_KEYS = ("sliding_window", "window_size", "attention_window_size", "attention_chunk_size", "floor_scale")
 # Beyond these lengths, attention selects its keys.
@@ -44,7 +46,16 @@ def length_limits(model: Any, max_length: int) -> LengthLimits:
     for adapter in getattr(model, "peft_config", {}).values():
         if adapter.is_prompt_learning or getattr(adapter, "alora_invocation_tokens", None):
             stable.append(0)  # Such an adapter needs to see each input as a whole.
-    return LengthLimits(max_length, min(windows, default=sys.maxsize), min(stable, default=sys.maxsize))
+    longest = min(max_length, _learned_positions(model))
+    return LengthLimits(longest, min(windows, default=sys.maxsize), min(stable, default=sys.maxsize))
+
+
+def _learned_positions(model: Any) -> int:
+    """The size of the model's table of position embeddings, if it has one. Some tables have two extra rows."""
+    positions = getattr(model.config.get_text_config(), "max_position_embeddings", None) or 0
+    tokens = model.get_input_embeddings()
+    tables = (module for module in model.modules() if isinstance(module, torch.nn.Embedding) and module is not tokens)
+    return positions if any(0 <= table.num_embeddings - positions <= 2 for table in tables) else sys.maxsize
 
 
 def _is_length(value: object) -> bool:
