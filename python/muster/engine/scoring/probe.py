@@ -65,7 +65,7 @@ FORKS_IN_16_BITS = frozenset(
 )
 _MIN_TOLERANCE = 1e-4
 # Calibrated on honest variants; see docs/internals/transformers-engine.md.
-_TOLERANCE_FACTORS = {torch.float32: 10.0, torch.bfloat16: 10.0, torch.float16: 10.0}
+_TOLERANCE_FACTOR = 11.0
 _LARGE_MODEL_PARAMETERS = 1_000_000_000
 _TOLERANCE_TOKENS, _TOLERANCE_TOKENS_LARGE = 320, 128
 
@@ -114,7 +114,7 @@ class Probe:
         """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
         length = _TOLERANCE_TOKENS if parameters <= _LARGE_MODEL_PARAMETERS else _TOLERANCE_TOKENS_LARGE
         noise = self._noise(self._alone([_whole(self._text[: min(length, self._limits.input) + 1])]))
-        return max(_MIN_TOLERANCE, _TOLERANCE_FACTORS[self._network.dtype] * noise)
+        return max(_MIN_TOLERANCE, _TOLERANCE_FACTOR * noise)
 
     @functools.cached_property
     def allows_padding(self) -> bool:
