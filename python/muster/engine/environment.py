@@ -40,6 +40,10 @@ def prepare() -> None:
     sys.modules["kernels"] = None  # type: ignore[assignment]
     warnings.simplefilter("ignore")
     _keep_freed_memory()
+    try:
+        os.getcwd()
+    except OSError:
+        os.chdir("/")  # MKL ends the process if the working directory has been deleted.
 
 
 def _keep_freed_memory() -> None:
