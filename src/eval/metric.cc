@@ -27,15 +27,20 @@ double as_compared_by(std::string_view metric, double nats, int64_t length) {
   return length > 0 ? nats / static_cast<double>(length) : -std::numeric_limits<double>::infinity();
 }
 
-ItemScore score_item(const Item& item, const std::vector<Response>& responses) {
+Picks picks_of(const Item& item, const std::vector<Response>& responses) {
   MUSTER_CHECK(responses.size() == item.requests.size());
   std::vector<double> plain, per_length;
   for (size_t i = 0; i < responses.size(); ++i) {
     plain.push_back(responses[i].loglikelihood);
     per_length.push_back(as_compared_by(kAccNormRaw, plain[i], item.lengths[i]));
   }
+  return {arg_max(plain), arg_max(per_length)};
+}
+
+ItemScore score_item(const Item& item, const std::vector<Response>& responses) {
+  const Picks picks = picks_of(item, responses);
   const auto gold = static_cast<size_t>(item.gold);
-  return {arg_max(plain) == gold ? 1.0 : 0.0, arg_max(per_length) == gold ? 1.0 : 0.0};
+  return {picks.plain == gold ? 1.0 : 0.0, picks.per_length == gold ? 1.0 : 0.0};
 }
 
 double mean(const std::vector<double>& values) {

@@ -36,6 +36,12 @@ double as_compared_by(std::string_view metric, double nats, int64_t length);
 // `responses` has one entry per request of the item (checked).
 ItemScore score_item(const Item& item, const std::vector<Response>& responses);
 
+// The indices of the choices that acc and acc_norm_raw take. `responses` as above.
+struct Picks {
+  size_t plain = 0, per_length = 0;
+};
+Picks picks_of(const Item& item, const std::vector<Response>& responses);
+
 // Sum over count, in the order given; `values` is not empty (checked).
 double mean(const std::vector<double>& values);
 

@@ -32,6 +32,11 @@ std::string name_of(const ItemKey& key) {
          wire::short_id(std::get<0>(key)) + " run " + std::to_string(std::get<1>(key));
 }
 
+bool has_swapper(const Plan& plan) {
+  return std::any_of(plan.nodes.begin(), plan.nodes.end(),
+                     [](const NodePlan& node) { return node.lie == kSwapsChoices; });
+}
+
 // The items of a job in order, over all its tasks.
 class JobItems {
  public:
@@ -265,7 +270,9 @@ class NumbersAreRight final : public Checker {
       if (std::find(classes.begin(), classes.end(), settled.numeric_class()) == classes.end()) {
         return wrong(name_of(key) + " has a value of a class that was not committed");
       }
-      if (!is_allowed(settled.numeric_class(), value, questions_of(items.item(i))) &&
+      // A machine that swaps choices can move a value by one tolerance beyond the honest noise.
+      const double noise = plan_.noise * (has_swapper(plan_) ? 1 + 2 * kMaxHonestClaim : 1);
+      if (!is_allowed(settled.numeric_class(), value, questions_of(items.item(i)), noise) &&
           !only_liars_voted(settled)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
@@ -302,6 +309,53 @@ class NumbersAreRight final : public Checker {
     });
   }
   std::map<ItemKey, std::vector<const KnownRecord*>> known_;
+};
+
+// One machine neither raises an item's tolerance nor decides a near tie. Two votes that pick
+// different choices settle an item only when nobody else could vote for the quorum wait.
+class NoiseIsNotExploited final : public Checker {
+ public:
+  using Checker::Checker;
+  void on_stored(const Node&, const roles::RecordChange& change) override {
+    const auto* put = std::get_if<roles::PutRecords>(&change);
+    if (put == nullptr || plan_.noise == 0) return;
+    for (const roles::StoredRecord& stored : put->records) {
+      const KnownRecord* known = ledger_.find(stored.digest);
+      if (known == nullptr) continue;
+      if (known->record.has_settled()) look_at(known->record);
+      if (!known->record.has_answer()) continue;
+      voters_[item_key(known->record, known->record.answer().item())].try_emplace(known->author,
+                                                                                  world_.now());
+    }
+  }
+
+ private:
+  void look_at(const pb::Record& record) {
+    const pb::Settled& settled = record.settled();
+    const ItemKey key = item_key(record, settled.item());
+    if (settled.tolerance() > kMaxHonestClaim * plan_.noise) {
+      return wrong(name_of(key) + " has a tolerance that no honest machine measured");
+    }
+    const auto& voters = voters_[key];
+    if (voters.size() != 2 || settled.votes_size() != 2) return;
+    const Instant first = std::min(voters.begin()->second, voters.rbegin()->second);
+    if (world_.now() - first > seconds(4)) return;  // The shortest quorum wait is 5 s.
+    std::set<int> choices;
+    for (const std::string& bytes : settled.votes()) {
+      const auto digest = Digest::from_bytes(bytes);
+      const KnownRecord* vote = digest ? ledger_.find(*digest) : nullptr;
+      if (vote != nullptr) choices.insert(best_choice(vote->record.answer()));
+    }
+    if (choices.size() > 1) wrong(name_of(key) + " is a near tie and got no third vote");
+  }
+  static int best_choice(const pb::Answer& answer) {
+    int best = 0;
+    for (int i = 1; i < answer.responses_size(); ++i) {
+      if (answer.responses(i).loglikelihood() > answer.responses(best).loglikelihood()) best = i;
+    }
+    return best;
+  }
+  std::map<ItemKey, std::map<std::string, Instant>> voters_;  // When each answer was first stored.
 };
 
 // Of a run that is done the server keeps what became of each item: the settled values as they are
@@ -388,6 +442,7 @@ void add_checkers_of_items(AllCheckers& all) {
   all.add<SettledNeverChanges>("a settled item never changes");
   all.add<VotesAreSound>("votes are of distinct machines and enough");
   all.add<NumbersAreRight>("the numbers equal one process alone");
+  all.add<NoiseIsNotExploited>("one machine cannot exploit a model's noise");
   all.add<ItemsAreKept>("what became of the items is kept");
 }
 

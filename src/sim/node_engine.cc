@@ -88,7 +88,9 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
     return fail(Code::kUnsupported, "the request is longer than the model's context");
   }
   auto responses = answers_of(node_.engine.model_class, item.requests, world_.rng.next());
-  if (!node_.engine.lie.empty() && node_.engine.lie != kOtherWeights) {
+  if (node_.engine.lie == kSwapsChoices) {
+    swap_best_choices(responses);
+  } else if (!node_.engine.lie.empty() && node_.engine.lie != kOtherWeights) {
     const uint64_t hash = mix(node_.engine.lie, question);
     const double lie = 1.0 + static_cast<double>(hash % (1u << 30)) / 1024.0;
     responses[0].set_loglikelihood(responses[0].loglikelihood() - lie);
@@ -97,7 +99,7 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
     MUSTER_PROBE("a machine answers with another model");
     responses[0].set_loglikelihood(responses[0].loglikelihood() - 3);
   }
-  return roles::Scores{std::move(responses), model_digest()};
+  return roles::Scores{std::move(responses), model_digest(), node_.engine.model_class.claimed};
 }
 
 void NodeEngine::while_scoring(Duration delay, roles::Event event) {

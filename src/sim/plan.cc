@@ -356,7 +356,7 @@ static NodePlan& worker_one(Plan& plan) {
                        [](const NodePlan& node) { return node.name == "w1"; });
 }
 
-// Loading takes longer than a lease lasts, and a crash or a stop costs a load. Engines crash once
+// Loading takes longer than a lease lasts, and a crash costs a load. Engines crash once
 // or so.
 static void load_slowly(Rng& rng, Plan& plan) {
   for (NodePlan& node : plan.nodes) {
@@ -450,6 +450,28 @@ static void draw_large_job(Rng& rng, Plan& plan) {
   }
 }
 
+// The models are as noisy as in bfloat16. If nobody else lies, one machine swaps choices and
+// reports a tolerance that is far too large, far too small or right.
+static void make_models_noisy(Rng& rng, Plan& plan) {
+  if (plan.jobs.front().items > 1000) return;  // It would outlast a seed.
+  plan.noise = 0.05 * static_cast<double>(1 + rng.below(6));
+  const bool has_liar = std::any_of(plan.nodes.begin(), plan.nodes.end(),
+                                    [](const NodePlan& node) { return !node.lie.empty(); });
+  const bool exploited = !has_liar && !one_in(rng, 4);
+  if (exploited) plan.nodes.push_back(one_more(rng, "x-swapper", plan));
+  for (NodePlan& node : plan.nodes) {
+    ModelClass& its = node.model_class;
+    if (!its.name.starts_with("approximate")) its.name = "approximate-" + its.name;
+    its.noise = plan.noise;
+    its.claimed =
+        plan.noise * (1 + (kMaxHonestClaim - 1) * static_cast<double>(rng.below(100)) / 100);
+  }
+  if (!exploited) return;
+  plan.nodes.back().lie = kSwapsChoices;
+  plan.nodes.back().model_class.claimed = std::array{1e3, 1e-9, plan.noise}[rng.below(3)];
+  plan.no_excuse = true;
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -461,7 +483,7 @@ constexpr NatureDraw kNatures[] = {
     {"stranger", 16, bring_a_stranger},         {"crawler", 10, bring_a_crawler},
     {"slow freezing", 4, freeze_slowly},        {"same key", 16, copy_a_key},
     {"large job", 500, draw_large_job},         {"odd class", 16, bring_an_odd_class},
-    {"other weights", 12, bring_other_weights},
+    {"other weights", 12, bring_other_weights}, {"noisy model", 6, make_models_noisy},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -501,7 +523,10 @@ Plan draw_plan(uint64_t seed, const std::string& only) {
   plan.retain = seconds(std::array{0, 5, 1000}[retain.below(3)]);
   if (!anything) leave_in_peace(plan);
   draw_more_natures(rng.fork("more natures"), plan, only);
-  if (anything || act_named(only)) draw_intruders(rng.fork("intruders"), plan, act_named(only));
+  // Intruders report no tolerance, and two machines together can lower it.
+  if ((anything && plan.noise == 0) || act_named(only)) {
+    draw_intruders(rng.fork("intruders"), plan, act_named(only));
+  }
   draw_reader(rng.fork("reader"), plan);
   return plan;
 }
@@ -531,6 +556,7 @@ std::string describe(const Plan& plan) {
     text +=
         "  building requests takes up to " + std::to_string(plan.freezing.count() / 1000) + " ms\n";
   }
+  if (plan.noise > 0) text += "  the models' noise is " + std::to_string(plan.noise) + "\n";
   if (plan.some_items_crash) text += "  some items crash every honest engine\n";
   text += "  lost " + std::to_string(plan.weather.lost_per_mille) + ", repeated " +
           std::to_string(plan.weather.repeated_per_mille) + ", late " +

@@ -81,6 +81,9 @@ struct Fault {
   bool for_good = false;  // It does not pass: not even when all else is healed.
 };
 
+// How much more than a model's noise an honest machine may measure.
+constexpr double kMaxHonestClaim = 1.3;
+
 // Everything a seed decides before the first step.
 struct Plan {
   uint64_t seed = 0;
@@ -89,6 +92,7 @@ struct Plan {
   std::vector<Fault> faults;
   bool some_items_crash = false;  // Every honest engine: jobs that have one fail.
   bool no_excuse = false;         // The one liar there is outvoted: no job may fail.
+  double noise = 0;               // Of the models, as in ModelClass.
   Duration freezing{};            // Building requests takes up to so much.
   bool take_overs = false;        // Most faults strike coordinators, of which there are two.
   Duration retain{};              // For which records of runs that are over are kept.

@@ -1,5 +1,6 @@
 #include "sim/stand_in_model.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "base/rng.h"
@@ -11,7 +12,7 @@ namespace {
 
 using roles::coordinator::is_approximate;
 
-double tolerance(uint32_t tokens) { return 1e-4 * (1.0 + tokens); }
+double tolerance(uint32_t tokens, double noise) { return std::max(1e-4, noise) * (1.0 + tokens); }
 
 struct Truth {
   double loglikelihood;
@@ -41,7 +42,8 @@ std::vector<pb::Response> answers_of(const ModelClass& model_class,
     const uint64_t noise = mix(question.second, own ^ mix(question.first));
     pb::Response& response = responses.emplace_back();
     response.set_tokens(truth.tokens);
-    const double moved = model_class.exact ? 0 : fraction(noise) * tolerance(truth.tokens);
+    const double moved =
+        model_class.exact ? 0 : fraction(noise) * tolerance(truth.tokens, model_class.noise);
     response.set_loglikelihood(truth.loglikelihood + moved);
     const bool flips = truth.is_tie && !model_class.exact && ((noise >> 33) & 1) != 0;
     response.set_is_greedy(truth.is_greedy != flips);
@@ -51,7 +53,7 @@ std::vector<pb::Response> answers_of(const ModelClass& model_class,
 }
 
 bool is_allowed(const std::string& numeric_class, const std::vector<pb::Response>& responses,
-                const std::vector<Question>& questions) {
+                const std::vector<Question>& questions, double noise) {
   if (responses.size() != questions.size()) return false;
   if (!is_approximate(numeric_class)) {
     const auto only = answers_of({.name = numeric_class}, questions, 0);
@@ -63,11 +65,23 @@ bool is_allowed(const std::string& numeric_class, const std::vector<pb::Response
   for (size_t i = 0; i < questions.size(); ++i) {
     const Truth truth = truth_of(questions[i]);
     const bool near = std::fabs(responses[i].loglikelihood() - truth.loglikelihood) <=
-                      0.5 * tolerance(truth.tokens);
+                      0.5 * tolerance(truth.tokens, noise);
     const bool flag = truth.is_tie || responses[i].is_greedy() == truth.is_greedy;
     if (!near || !flag || responses[i].tokens() != truth.tokens) return false;
   }
   return true;
+}
+
+void swap_best_choices(std::vector<pb::Response>& responses) {
+  if (responses.size() < 2) return;
+  std::vector<pb::Response*> order;
+  for (pb::Response& response : responses) order.push_back(&response);
+  std::stable_sort(order.begin(), order.end(), [](const pb::Response* a, const pb::Response* b) {
+    return a->loglikelihood() > b->loglikelihood();
+  });
+  const double best = order[0]->loglikelihood();
+  order[0]->set_loglikelihood(order[1]->loglikelihood());
+  order[1]->set_loglikelihood(best);
 }
 
 }  // namespace muster::sim

@@ -14,6 +14,8 @@ namespace muster::sim {
 struct ModelClass {
   std::string name = "test";
   bool exact = false;  // Not moved at all: what one process alone would say.
+  double noise = 0;    // The tolerance of a noisy model, such as one in bfloat16; 0: 1e-4.
+  double claimed = 0;  // The tolerance that this machine reports with its answers.
 };
 
 using Question = std::pair<std::string, std::string>;  // {context, continuation}
@@ -23,7 +25,11 @@ std::vector<pb::Response> answers_of(const ModelClass& model_class,
                                      const std::vector<Question>& questions, uint64_t draw);
 
 // Whether this class might have answered so: what a checker allows a settled value to be.
+// `noise` as in ModelClass.
 bool is_allowed(const std::string& numeric_class, const std::vector<pb::Response>& responses,
-                const std::vector<Question>& questions);
+                const std::vector<Question>& questions, double noise = 0);
+
+// Exchanges the log-likelihoods of the two most likely choices.
+void swap_best_choices(std::vector<pb::Response>& responses);
 
 }  // namespace muster::sim

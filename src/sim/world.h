@@ -31,12 +31,15 @@ struct EngineTraits {
   bool missing_model = false;
   bool objects_to_model = false;  // Broken: says of each that it cannot work anywhere.
   bool objects_to_items = false;  // The same of every other item.
-  bool reloads = false;           // A crash or a stop costs a load.
+  bool reloads = false;           // A crash costs a load.
 };
 
 // The lie of a machine whose copy of the model differs in a byte: its answers are as good as right,
 // and come from something else.
 constexpr char kOtherWeights[] = "other weights";
+// The lie of a machine that swaps the two best choices, which is often within a noisy model's
+// tolerance.
+constexpr char kSwapsChoices[] = "swaps choices";
 
 // How a node's disk behaves.
 struct DiskTraits {
@@ -129,7 +132,7 @@ class World {
   Lines lines{*this};
   // The items of a job; by default those of the real tasks.
   std::function<Result<std::shared_ptr<const roles::FrozenTasks>>(const pb::JobRequest&)> freeze;
-  roles::server::ServerOptions server_options{.release = {"test", 1}};
+  roles::server::ServerOptions server_options{.release = {"test", 2}};
   Duration freezing{};  // Building a job's requests takes up to so much.
   // Each role is looked through after each step (it costs time).
   bool roles_are_checked = false;

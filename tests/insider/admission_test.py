@@ -57,8 +57,8 @@ class Releases(InsiderTest):
 
     def test_one_newer_works_and_two_newer_is_told_what_is_to_be_upgraded(self):
         self.start_server()
-        self.add(self.of_release(2, "0.2.0")).wait_joined(WAIT_S)
-        far = self.add(self.of_release(3, "0.3.0"))
+        self.add(self.of_release(3, "0.2.0")).wait_joined(WAIT_S)
+        far = self.add(self.of_release(4, "0.3.0"))
         far.wait_closed(WAIT_S)
         for word in ("it has muster 0.3.0, the server 0.1.0", "upgrade the server"):
             self.assertIn(word, far.refusal)

@@ -25,12 +25,16 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
     return std::nullopt;
   }
   if (!stuck_since_) stuck_since_ = now;
-  const Instant due = *stuck_since_ + quorum_wait_;
+  const Error* missing = nobody_has_the_model(situation_);
+  const bool is_hopeless =
+      is_local_model_ && missing != nullptr && missing->code == Code::kNotFound;
+  const Instant due =
+      *stuck_since_ + (is_hopeless ? std::min(quorum_wait_, kMissingDirectoryWait) : quorum_wait_);
   effects.wake_by(due);
   if (now < due) return std::nullopt;
   stuck_since_ = now;  // What has no answer yet waits on.
   if (const Error* objection = open_objection()) return *objection;
-  if (const Error* missing = nobody_has_the_model(situation_)) {
+  if (missing != nullptr) {
     return missing->in(missing->code == Code::kNotFound
                            ? "no machine of this pool has the model"
                            : "no machine of this pool can run the model");

@@ -26,6 +26,8 @@ namespace muster::roles::coordinator {
 // What may find that the job has failed returns why; nothing: it goes on.
 class Failing {
  public:
+  static constexpr Duration kMissingDirectoryWait = seconds(5);
+
   // What `situation` looks at, and the other parts, outlive the object.
   Failing(size_t redundancy, Duration quorum_wait, const Situation& situation, Items& items,
           Settling& settling, ReferenceClasses& classes)
@@ -39,6 +41,9 @@ class Failing {
   // The machine says that it cannot work, whoever tries.
   [[nodiscard]] std::optional<Error> object(const std::string& machine, Objections::Subject subject,
                                             const Error& error);
+  // The model is a directory that nothing will deliver. If no machine has it, the job fails after
+  // kMissingDirectoryWait instead of the quorum wait.
+  void expect_local_model() { is_local_model_ = true; }
   // It has the model after all.
   void withdraw(const std::string& machine) { objections_.withdraw(machine); }
   // Nobody could come meanwhile: the quorum wait begins anew.
@@ -66,6 +71,7 @@ class Failing {
   Settling& settling_;
   ReferenceClasses& classes_;
   Objections objections_;
+  bool is_local_model_ = false;
   std::optional<Instant> stuck_since_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "roles/coordinator/judging.h"
 #include "wire/item_marks.h"
 
 namespace muster::roles::coordinator {
@@ -9,42 +10,26 @@ namespace {
 
 namespace mark = item_mark;
 
-// The two best choices could be one another's, as far as two votes may differ: both as the metric
-// compares them.
-bool is_tie(const Item& item, std::string_view metric) {
-  struct Choice {
-    double value, allowed;
-  };
-  std::vector<Choice> order;
-  for (const pb::Response& response : item.value.responses) {
-    const int64_t length = item.item->lengths[order.size()];
-    order.push_back({eval::as_compared_by(metric, response.loglikelihood(), length),
-                     eval::as_compared_by(metric, allowed_difference(response), length)});
-  }
-  if (order.size() < 2) return false;
-  std::partial_sort(order.begin(), order.begin() + 2, order.end(),
-                    [](const Choice& a, const Choice& b) { return a.value > b.value; });
-  return order[0].value - order[1].value <= std::max(order[0].allowed, order[1].allowed);
-}
-
 uint32_t marks_of(const Item& item, std::string_view metric, size_t wanted) {
   const auto& votes = item.votes.all();
-  const bool disagreed = std::any_of(votes.begin(), votes.end(),
-                                     [&](const Vote& vote) { return !agree(item.value, vote); });
+  const bool disagreed = std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
+    return !judgement_of(item, vote).agrees;
+  });
   return mark::kSettled | (score_of(item).by(metric) == 1 ? mark::kRight : 0) |
          (disagreed ? mark::kDisagreed : 0) | (item.votes_at_settling < wanted ? mark::kBelow : 0) |
          (is_tie(item, metric) ? mark::kTie : 0) | (item.trusted_alone ? mark::kTrustedAlone : 0);
 }
 
 pb::ItemVote vote_of(const Item& item, const Vote& vote) {
-  const Deviation from_value = deviation(vote, item.value);
+  const Judgement judgement = judgement_of(item, vote);
+  const Deviation from_value = deviation(vote, item.value, judgement.tolerance);
   pb::ItemVote out;
   out.set_machine(vote.machine);
   out.set_numeric_class(vote.numeric_class);
   out.set_gave_value(vote.digest == item.value.digest);
-  out.set_agrees(agree(item.value, vote));
+  out.set_agrees(judgement.agrees);
   out.set_late(vote.is_late);
-  out.set_charged(!out.agrees() && item.votes_at_settling >= 2);
+  out.set_charged(judgement.is_outvoted);
   out.set_same_bits(from_value.same_bits);
   out.set_difference(from_value.largest);
   out.set_allowed(from_value.allowed);
@@ -63,6 +48,24 @@ eval::ItemScore score_of(const Item& item) {
     responses.push_back({value.loglikelihood(), value.is_greedy()});
   }
   return eval::score_item(*item.item, responses);
+}
+
+bool is_tie(const Item& item, std::string_view metric) {
+  struct Choice {
+    double value, allowed;
+  };
+  const double tolerance = std::max(kMinTolerance, item.value.tolerance);
+  std::vector<Choice> order;
+  for (const pb::Response& response : item.value.responses) {
+    const int64_t length = item.item->lengths[order.size()];
+    order.push_back(
+        {eval::as_compared_by(metric, response.loglikelihood(), length),
+         eval::as_compared_by(metric, allowed_difference(response, tolerance), length)});
+  }
+  if (order.size() < 2) return false;
+  std::partial_sort(order.begin(), order.begin() + 2, order.end(),
+                    [](const Choice& a, const Choice& b) { return a.value > b.value; });
+  return order[0].value - order[1].value <= std::max(order[0].allowed, order[1].allowed);
 }
 
 pb::ItemResult item_result(const Item& item, std::string_view metric, size_t wanted) {

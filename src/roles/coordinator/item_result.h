@@ -17,4 +17,8 @@ eval::ItemScore score_of(const Item& item);
 //   wanted  agreeing votes, where not one trusted machine was enough
 pb::ItemResult item_result(const Item& item, std::string_view metric, size_t wanted);
 
+// Whether the two best choices of a settled item are within the tolerance of each other, as the
+// metric compares them.
+bool is_tie(const Item& item, std::string_view metric);
+
 }  // namespace muster::roles::coordinator

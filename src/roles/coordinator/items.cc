@@ -119,6 +119,12 @@ void Items::accept_late(uint32_t index) {
   refresh(item);
 }
 
+void Items::accept_near_ties(uint32_t index) {
+  Item& item = items_[index];
+  item.votes.accept_near_ties(rules_of(item));
+  refresh(item);
+}
+
 void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone) {
   Item& item = items_[index];
   MUSTER_CHECK(!item.is_settled() && votes > 0);

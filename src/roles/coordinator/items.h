@@ -39,7 +39,7 @@ struct Item {
   ItemVotes votes;
   std::map<std::string, int> failures;  // By machine.
   std::string last_failure;             // What the engine said.
-  Vote value;                           // Once settled; of no machine.
+  Vote value;                           // Once settled; of no machine. Its tolerance is the item's.
   std::string first;                    // Who answered when nobody else had.
   size_t votes_at_settling = 0;         // 0: open.
   size_t needed = 0;                    // Agreeing votes it still wants, open leases not counted.
@@ -86,6 +86,8 @@ class Items {
   bool distrust(uint32_t index, const std::string& machine);
   // Nobody else can vote: those that came late count like others.
   void accept_late(uint32_t index);
+  // Nobody else can vote: answers within the tolerance agree, whichever choice they pick.
+  void accept_near_ties(uint32_t index);
   // Its value is found, with so many votes; once (checked).
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
   // Its record is kept by all stores. A second time changes nothing.

@@ -55,6 +55,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now)
                    {items_, leases_, machines_, leasing_, owners_, standings_, settling_, journal_,
                     grants_, failing_, report_}) {
   items_.set_classes({row_.numeric_classes().begin(), row_.numeric_classes().end()});
+  if (!row_.model().path().empty() && !row_.model().has_shared()) failing_.expect_local_model();
   if (is_taken_over()) machines_.expect_others(now + kServerGrace);
 }
 
@@ -339,6 +340,11 @@ void Job::on_finished() {
 // lost.
 void Job::report(Instant now, Effects& effects) {
   if (!report_.begin(now, effects)) return;
+  if (const std::string pace = pace_reported_ ? "" : pace_note(situation(), redundancy());
+      !pace.empty()) {
+    pace_reported_ = true;
+    report_.note_event(now, "", pace);
+  }
   pb::Envelope progress = envelope_to_server();
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;

@@ -123,6 +123,7 @@ class Job {
   Rng rng_;
   Instant started_;
   Phase phase_ = Phase::kFreezing;
+  bool pace_reported_ = false;
 
   Items items_;
   ItemChunks chunks_;

@@ -39,6 +39,8 @@ bool Machines::hear(const pb::Lend& lend) {
   revision_ = lend.revision();
   heard_ = true;
   elsewhere_ = lend.elsewhere();
+  has_transformers_ = lend.has_transformers();
+  nobody_can_ = lend.nobody_can();
   retiring_ = {lend.retiring().begin(), lend.retiring().end()};
   return true;
 }
@@ -58,6 +60,7 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     const std::string& name = loan.machine();
     if (!lent_.try_emplace(name).second) continue;
     known_.try_emplace(name, Known{.owner = owner_of(name, loan.owner())});
+    known_.at(name).native_only = loan.native_only();
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
   }

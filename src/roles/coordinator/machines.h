@@ -47,7 +47,8 @@ class Machines {
       Instant watched{};
     };
     std::optional<Patience> patience;
-    int fruitless = 0;  // Leases that came to nothing, since an answer.
+    bool native_only = false;  // It lacks the transformers engine.
+    int fruitless = 0;         // Leases that came to nothing, since an answer.
   };
 
   explicit Machines(uint64_t epoch) : epoch_(epoch) {}
@@ -124,6 +125,12 @@ class Machines {
   }
   // Lent ones that have been getting ready for long.
   [[nodiscard]] size_t loading_long(Instant now) const;
+  // It lacks the transformers engine, and another machine that could run the job has it.
+  [[nodiscard]] bool has_abler_peer(const std::string& machine) const {
+    return has_transformers_ && known_.at(machine).native_only;
+  }
+  // Why no connected machine can run the job, as the server reports it; empty if one can.
+  [[nodiscard]] const std::string& nobody_can() const { return nobody_can_; }
   // A Lend was heard: it says whose votes count.
   [[nodiscard]] bool has_heard() const { return heard_; }
   [[nodiscard]] bool is_line_up() const { return line_up_; }
@@ -144,6 +151,8 @@ class Machines {
   uint64_t epoch_;
   uint64_t changes_ = 0;
   bool heard_ = false, line_up_ = true;
+  bool has_transformers_ = false;
+  std::string nobody_can_;
   uint64_t revision_ = 0;
   uint32_t elsewhere_ = 0;  // Others that could be lent, were they not at work.
   Instant others_until_{};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/check.h"
 #include "base/probe.h"
@@ -100,12 +101,44 @@ Duration time_between_looks(const Items& items) {
   return milliseconds((items.wanting().size() + items.outvoted().size()) / 100);
 }
 
-// One machine that is ready before all others does not choose alone.
+// Whether a class may give values without a wait: two of its machines are ready, of two owners
+// where the pool has several. Otherwise anybody could supply every value by inventing a class.
 bool may_begin_with(const Situation& s, const std::string& numeric_class) {
-  const auto& lent = s.machines.lent();
-  return std::count_if(lent.begin(), lent.end(), [&](const auto& entry) {
-           return entry.second.ready && *s.machines.class_of(entry.first) == numeric_class;
-         }) > 1;
+  std::set<std::string> voices;
+  const bool by_owner = s.owners.able().size() > 1;
+  for (const auto& [name, machine] : s.machines.lent()) {
+    if (!machine.ready || *s.machines.class_of(name) != numeric_class) continue;
+    voices.insert(by_owner ? *s.machines.owner(name) : name);
+  }
+  return voices.size() > 1;
+}
+
+// The class with the most speed of those that may give values without a wait, and that speed.
+std::pair<std::string, double> fastest_established(const Situation& s) {
+  std::pair<std::string, double> fastest;
+  for (const auto& [numeric_class, speed] : speeds_here(s)) {
+    if (speed > fastest.second && may_begin_with(s, numeric_class))
+      fastest = {numeric_class, speed};
+  }
+  return fastest;
+}
+
+// A class that is measured to be much faster than the reference classes together, such as GPUs that
+// took longer to load. Empty if there is none.
+std::string much_faster_class(const Situation& s) {
+  constexpr double kMuchFaster = 3;
+  constexpr size_t kSpareClasses = 4;  // Of the list's places, for classes that are lost.
+  if (s.items.rules().classes.size() + kSpareClasses >= Items::kMostClasses) return "";
+  const auto [numeric_class, speed] = fastest_established(s);
+  if (numeric_class.empty()) return "";
+  double reference_speed = 0;
+  for (const auto& [name, machine] : s.machines.lent()) {
+    if (!machine.ready || !s.is_reference(name)) continue;
+    if (machine.bytes_per_second == 0) return "";  // Not measured yet.
+    reference_speed += machine.bytes_per_second;
+  }
+  const bool is_faster = reference_speed > 0 && speed > kMuchFaster * reference_speed;
+  return is_faster && some_wanting_lacks_candidate(s) ? numeric_class : "";
 }
 
 bool are_all_ready(const Situation& s) {
@@ -128,11 +161,17 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   if (!none && now < next_look_) return effects.wake_by(next_look_);
   must_look_ = false;
   next_look_ = now + time_between_looks(s.items);
+  if (const std::string faster = none ? "" : much_faster_class(s); !faster.empty()) {
+    MUSTER_PROBE("a much faster class becomes a reference class");
+    effects.note("class " + faster + " is much faster and now gives values too");
+    return ask_for(now, faster, effects);
+  }
   // Whoever gives the values may be at work elsewhere, though not for ever.
   const bool others_may_come = s.machines.others_may_come(now);
   const bool waits = others_may_come && now - s.owners.last_vote() < kClassPatience;
   if (!none && !is_class_lonely(s) && (waits || !is_class_lost(s))) return lost_since_.reset();
-  const std::string next = fastest_class(s);
+  std::string next = none ? fastest_established(s).first : "";
+  if (next.empty()) next = fastest_class(s);
   std::optional<Instant>& since = none ? first_ready_ : lost_since_;
   if (next.empty()) return since.reset();
   if (!since) since = now;

@@ -17,7 +17,8 @@ namespace muster::roles::coordinator {
 // that are ready, once two of one class are, or all that may come. Another one is, when for the
 // quorum wait no machine of those on the list could give some item its value, or one alone could
 // while two or more of another class wait for it; and when most votes on an item agree on what none
-// of them says. A class is asked for until the server has committed it; nothing else is meanwhile.
+// of them says; and when its machines are measured to be three times as fast as those on the list.
+// A class is asked for until the server has committed it; nothing else is meanwhile.
 //
 // To see whether one is due costs a look at all items that are wanted; so of changes that follow
 // each other fast several are looked at together.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/probe.h"
+#include "roles/coordinator/judging.h"
 #include "roles/coordinator/voters.h"
 #include "wire/short_id.h"
 
@@ -14,6 +15,7 @@ namespace muster::roles::coordinator {
 namespace {
 
 bool is_finite(const pb::Answer& answer) {
+  if (!std::isfinite(answer.tolerance())) return false;
   return std::all_of(answer.responses().begin(), answer.responses().end(), [](const auto& r) {
     return std::isfinite(r.loglikelihood()) && std::isfinite(r.margin());
   });
@@ -27,6 +29,7 @@ Vote value_of(const pb::Settled& settled) {
   const auto its_vote = Digest::from_bytes(settled.votes_size() > 0 ? settled.votes(0) : "");
   if (its_vote) value.digest = *its_vote;
   value.responses = {settled.responses().begin(), settled.responses().end()};
+  value.tolerance = settled.tolerance();
   return value;
 }
 
@@ -54,6 +57,8 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
             answer.model_digest(),
             // What was there when this coordinator came was in time, for all that it can know.
             running_ && !has_lease};
+  vote.tolerance = answer.tolerance();
+  vote.choices = choices_of(*item.item, vote.responses);
   if (vote.is_late) MUSTER_PROBE("an answer comes when its machine's turn is over");
   if (item.is_settled()) judge(now, item, vote, effects);
   if (parts_.items.vote(item.index(), std::move(vote)) != ItemVotes::Added::kNew) return true;
@@ -106,6 +111,8 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   settled.mutable_responses()->Add(value.responses.begin(), value.responses.end());
   settled.set_numeric_class(value.numeric_class);
   settled.set_model_digest(value.model_digest);
+  // One vote confirms nothing, so its own measurement is not the item's tolerance.
+  if (agreeing->size() > 1) settled.set_tolerance(item.votes.tolerance());
   const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
   settled.set_trusted_alone(item.provisional && votes == 1);
   settle(settled, votes);
@@ -189,7 +196,9 @@ void Settling::watch_owners(Instant now, Effects& effects) {
 void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
   if (item.votes_at_settling < 2 || parts_.standings.has_judged(item.index(), vote.machine)) return;
   const bool was_trusted = parts_.standings.is_trusted(vote.machine);
-  agree(item.value, vote) ? credit(item, vote) : charge(now, item, vote, effects);
+  const Judgement judgement = judgement_of(item, vote);
+  if (judgement.agrees) credit(item, vote);
+  if (judgement.is_outvoted) charge(now, item, vote, effects);
   // Its votes elsewhere are worth something else now.
   if (parts_.standings.is_trusted(vote.machine) != was_trusted) refresh_votes_of(vote.machine);
 }
@@ -252,6 +261,9 @@ Settling::Impasse Settling::settle_whatever_agrees(Instant now, Effects& effects
       MUSTER_PROBE("a reference class is outvoted");
       return {item.votes.leading_class(rules), std::nullopt};
     }
+    if (item.votes.disputed()) parts_.items.accept_near_ties(i);
+    settle_if_agreed(now, item, redundancy_, effects);
+    if (item.is_settled()) continue;
     if (item.votes.disputed()) return {std::nullopt, dispute_on(item)};
     settle_if_agreed(now, item, 1, effects);
   }

@@ -94,6 +94,8 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
   // What it says once more before it was asked again changes nothing.
   if (!parts_.machines.backoffs().waits(now, name)) give_back(now, name, error, effects);
   if (!is_users_fault(error.code)) return std::nullopt;
+  // What the native engine cannot read, the transformers engine may.
+  if (error.code == Code::kUnsupported && parts_.machines.has_abler_peer(name)) return std::nullopt;
   return parts_.failing.object(name, Objections::kModel, error);
 }
 

@@ -9,9 +9,9 @@
 namespace muster::roles::coordinator {
 namespace {
 
-bool agree_nearly(const pb::Response& a, const pb::Response& b) {
+bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance) {
   if (a.tokens() != b.tokens()) return false;
-  const double allowed = allowed_difference(a);
+  const double allowed = allowed_difference(a, tolerance);
   const bool near = std::fabs(a.loglikelihood() - b.loglikelihood()) <= allowed;
   const bool tied = std::max(a.margin(), b.margin()) <= allowed;  // By both, else one could say so.
   return near && (a.is_greedy() == b.is_greedy() || tied);
@@ -50,21 +50,20 @@ size_t count_owners(
 
 }  // namespace
 
-// float32 against float32 of another machine; 16-bit types will bring their own.
-double allowed_difference(const pb::Response& response) { return 1e-4 * (1.0 + response.tokens()); }
-
 bool is_approximate(const std::string& numeric_class) {
   return numeric_class.starts_with("approximate");
 }
 
-bool agree(const Vote& a, const Vote& b) {
+bool agree(const Vote& a, const Vote& b, double tolerance) {
   if (!is_same_model(a, b)) return false;
   const bool exactly = a.numeric_class == b.numeric_class && !is_approximate(a.numeric_class);
   return std::equal(a.responses.begin(), a.responses.end(), b.responses.begin(), b.responses.end(),
-                    exactly ? agree_exactly : agree_nearly);
+                    [&](const pb::Response& x, const pb::Response& y) {
+                      return exactly ? agree_exactly(x, y) : agree_nearly(x, y, tolerance);
+                    });
 }
 
-Deviation deviation(const Vote& vote, const Vote& value) {
+Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
   const auto &a = vote.responses, &b = value.responses;
   Deviation out{.same_bits = std::equal(a.begin(), a.end(), b.begin(), b.end(), agree_exactly)};
   const bool exactly =
@@ -73,7 +72,7 @@ Deviation deviation(const Vote& vote, const Vote& value) {
     const double by = std::fabs(a[i].loglikelihood() - b[i].loglikelihood());
     if (i > 0 && by <= out.largest) continue;
     out.largest = by;
-    out.allowed = exactly ? 0 : allowed_difference(b[i]);
+    out.allowed = exactly ? 0 : allowed_difference(b[i], tolerance);
   }
   return out;
 }
@@ -128,6 +127,11 @@ bool ItemVotes::distrust(const std::string& machine, const VotingRules& rules) {
 }
 
 void ItemVotes::recount(const VotingRules& rules) {
+  Candidate all;
+  all.reserve(votes_.size());
+  for (const Vote& vote : votes_) all.push_back(&vote);
+  tolerance_ = tolerance_of(all);
+  choices_must_match_ = !near_ties_accepted_ && (votes_.size() < 3 || has_pair_with_same_choices());
   most_owners_ = 0;
   for (const Vote& vote : votes_) {
     most_owners_ = std::max(most_owners_, count_owners(agreeing_with(vote)));
@@ -138,6 +142,20 @@ void ItemVotes::recount(const VotingRules& rules) {
 void ItemVotes::accept_late(const VotingRules& rules) {
   for (Vote& vote : votes_) vote.is_late = false;
   recount(rules);
+}
+
+void ItemVotes::accept_near_ties(const VotingRules& rules) {
+  near_ties_accepted_ = true;
+  recount(rules);
+}
+
+bool ItemVotes::has_pair_with_same_choices() const {
+  for (auto a = votes_.begin(); a != votes_.end(); ++a) {
+    for (auto b = votes_.begin(); b != a; ++b) {
+      if (a->choices == b->choices && agree(*a, *b, tolerance_)) return true;
+    }
+  }
+  return false;
 }
 
 bool ItemVotes::has_owner(const std::string& owner) const {
@@ -157,7 +175,8 @@ ItemVotes::Candidate ItemVotes::agreeing_with(const Vote& candidate) const {
   with.reserve(votes_.size());
   with.push_back(&candidate);
   for (const Vote& vote : votes_) {
-    if (&vote != &candidate && agree(candidate, vote)) with.push_back(&vote);
+    if (&vote == &candidate || (choices_must_match_ && vote.choices != candidate.choices)) continue;
+    if (agree(candidate, vote, tolerance_)) with.push_back(&vote);
   }
   return with;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "roles/coordinator/tolerance.h"
 #include "roles/role.h"
 
 namespace muster::roles::coordinator {
@@ -19,6 +20,8 @@ struct Vote {
   std::vector<pb::Response> responses;  // One per request.
   std::string model_digest;             // Of what it was computed from; empty: not said.
   bool is_late = false;  // Its machine's turn was over: it could have waited to see who else votes.
+  double tolerance = 0;  // As its engine measured it; 0: not measured.
+  uint64_t choices = 0;  // Identifies the choices that the metrics take from its responses.
 };
 
 // A class that does not promise equal bits says so in its name.
@@ -26,12 +29,9 @@ bool is_approximate(const std::string& numeric_class);
 
 // Whether two answers to the same requests say the same, of the same model as it was loaded: from
 // bytes that differ none agree, though the numbers may be close. Within a class that is not
-// approximate: bit for bit. Else every log-likelihood within 1e-4 x (1 + tokens), and every greedy
-// flag equal unless it is nearer to a tie than that.
-bool agree(const Vote& a, const Vote& b);
-
-// How far a log-likelihood of such a response may be from another machine's.
-double allowed_difference(const pb::Response& response);
+// approximate: bit for bit. Else every log-likelihood within tolerance x (1 + tokens), and every
+// greedy flag equal unless it is nearer to a tie than that.
+bool agree(const Vote& a, const Vote& b, double tolerance = kMinTolerance);
 
 // How far one answer is from another to the same requests. Nats.
 struct Deviation {
@@ -39,7 +39,7 @@ struct Deviation {
   double largest = 0;      // Of the log-likelihoods.
   double allowed = 0;      // For that one; 0: only equal bits agree.
 };
-Deviation deviation(const Vote& vote, const Vote& value);
+Deviation deviation(const Vote& vote, const Vote& value, double tolerance);
 
 // Where the odd one's answer differs most from another, for a person: "request 2: -7.1, others
 // -5.2".
@@ -58,6 +58,11 @@ struct VotingRules {
 //
 // A late vote is one of the answers there are, and settles nothing: else two machines that want to
 // agree would need only one turn each, at whatever time. When nobody else can vote it is accepted.
+//
+// Answers that are within the tolerance but pick different choices are a near tie. They do not
+// support each other, so that a further vote decides which choice stands; otherwise one machine
+// could change a score without leaving the tolerance. They do support each other once three votes
+// have no choice in common, or when nobody else can vote.
 class ItemVotes {
  public:
   static constexpr size_t kMostKept = 10;
@@ -72,6 +77,8 @@ class ItemVotes {
   void recount(const VotingRules& rules);
   // Nobody else can vote: those that came late count like others.
   void accept_late(const VotingRules& rules);
+  // Nobody else can vote: the answers of a near tie support each other.
+  void accept_near_ties(const VotingRules& rules);
   // The machine's vote does not count any more; it is not asked again either. Whether it had one.
   bool distrust(const std::string& machine, const VotingRules& rules);
 
@@ -92,6 +99,8 @@ class ItemVotes {
   [[nodiscard]] std::string leading_class(const VotingRules& rules) const;
   // Some two votes do not agree.
   [[nodiscard]] bool disputed() const { return verdict_.disputed; }
+  // That the votes are compared with.
+  [[nodiscard]] double tolerance() const { return tolerance_; }
   [[nodiscard]] bool has(const std::string& machine) const { return machines_.contains(machine); }
   [[nodiscard]] bool has_owner(const std::string& owner) const;
   // Of the machines that agree with an answer that most agree with; a set for each such answer.
@@ -115,11 +124,14 @@ class ItemVotes {
     bool operator==(const Verdict&) const = default;
   };
   [[nodiscard]] Verdict counted(const VotingRules& rules) const;
+  [[nodiscard]] bool has_pair_with_same_choices() const;
   [[nodiscard]] Candidate agreeing_with(const Vote& candidate) const;
 
   std::vector<Vote> votes_;
   std::set<std::string> machines_;
   size_t most_owners_ = 0;
+  double tolerance_ = kMinTolerance;
+  bool near_ties_accepted_ = false, choices_must_match_ = true;
   Verdict verdict_;
 };
 

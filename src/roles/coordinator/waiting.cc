@@ -79,12 +79,28 @@ std::string describe_excluded(const Items& items, const Item& item) {
          item.last_failure + ")";
 }
 
+std::string pace_note(const Situation& s, size_t redundancy) {
+  constexpr double kMuchFaster = 5;
+  constexpr size_t kItemsToMeasure = 20;  // The first leases mostly measure latency.
+  if (s.items.settled() < kItemsToMeasure || s.items.wanting().empty()) return "";
+  std::vector<double> speeds;
+  for (const auto& [name, machine] : s.machines.lent()) {
+    if (machine.bytes_per_second > 0) speeds.push_back(machine.bytes_per_second);
+  }
+  if (speeds.size() < redundancy) return "";
+  std::sort(speeds.rbegin(), speeds.rend());
+  if (speeds.front() < kMuchFaster * speeds[redundancy - 1]) return "";
+  return "slow machines set the pace, because each item needs " + std::to_string(redundancy) +
+         " votes and fewer machines than that are fast";
+}
+
 std::string waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (const Item* item = crashes_all(s)) {
     return describe_excluded(s.items, *item) + "; waiting for another machine";
   }
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
+  if (lent.empty() && !s.machines.nobody_can().empty()) return s.machines.nobody_can();
   if (lent.empty() && !backoffs.empty()) {
     const auto& [name, entry] = *backoffs.begin();
     return "machine " + short_id(name) + ": " + entry.why.message + "; it is asked again later";

@@ -23,6 +23,9 @@ const Item* crashes_all(const Situation& situation);
 // Which it is, for a person, and who has failed on it.
 std::string describe_excluded(const Items& items, const Item& item);
 
+// For `muster why`: says so if there are fewer fast machines than votes per item; otherwise empty.
+std::string pace_note(const Situation& situation, size_t redundancy);
+
 // What a running job waits for, for a person; empty: for nothing, somebody is at work.
 std::string waiting_reason(const Situation& situation, bool class_is_lost, bool stuck);
 

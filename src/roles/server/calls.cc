@@ -12,7 +12,9 @@
 #include "roles/server/least_busy.h"
 #include "roles/server/listings.h"
 #include "roles/server/permissions.h"
+#include "roles/server/suitability.h"
 #include "wire/envelope.h"
+#include "wire/model_needs.h"
 #include "wire/most_asked.h"
 
 namespace muster::roles::server {
@@ -110,11 +112,9 @@ void Calls::on_pinned(Instant now, const std::string& from, const pb::Pinned& pi
                       Effects& effects) {
   const auto found = submissions_.take_pinned(from, pinned.call());
   if (!found) return;
-  if (const Status is_it = check_found(found->submit.request().model(), pinned); !is_it) {
-    effects.send.push_back({submit_failure(found->client, is_it.error())});
-    return;
-  }
-  accept(now, server::pinned(*found, pinned.model()), nullptr, effects);
+  const auto pin = pin_found(found->submit.request(), pinned);
+  if (!pin) return effects.send.push_back({submit_failure(found->client, pin.error())});
+  accept(now, server::pinned(*found, *pin), nullptr, effects);
 }
 
 void Calls::on_coordinator_lost(const std::string& machine, Effects& effects) {
@@ -203,8 +203,15 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
     return;
   }
   if (!submissions_.has_room()) return effects.send.push_back({too_many_jobs(client)});
-  if (request.has_directory_pin()) return accept(now, call, nullptr, effects);
-  const std::string coordinator = least_busy(pool_.nodes, pool_.standings, pool_.jobs);
+  const std::string coordinator =
+      least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_release_2(request));
+  if (coordinator.empty() && !least_busy(pool_.nodes, pool_.standings, pool_.jobs).empty()) {
+    const Error error{Code::kUnsupported,
+                      "the pool's coordinator runs an older release of muster, which cannot run "
+                      "this job; upgrade it"};
+    return effects.send.push_back({submit_failure(client, error)});
+  }
+  if (!needs_look_up(request)) return accept(now, call, nullptr, effects);
   if (coordinator.empty()) {
     const Error error{Code::kTryLater,
                       "no coordinator is connected to look the model up; start one with "
@@ -221,7 +228,8 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
   const std::string& client = call.from().machine();
   const pb::Submit& submit = call.submit();
   const pb::ModelPin& pin = submit.request().directory_pin();
-  const Status checked = check_pin(pin);
+  const Status checked =
+      check_pin(pin).and_then([&] { return check_options_kept(submit.request(), pin); });
   const auto id = checked ? job_id(complete(submit.request()), pin) : fail(checked.error());
   if (!id) {
     effects.send.push_back({submit_failure(client, id.error())});
@@ -242,6 +250,12 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
       before != nullptr && before->state() == pb::JOB_STATE_DONE && !submit.request().force();
   if (repeated || attach) {
     return effects.send.push_back({submit_reply(client, *before, !repeated)});
+  }
+  // A job of release 1 waits for a machine instead, as it always has. After a restart of the server
+  // the machines may not all be back yet.
+  const bool may_refuse = needs_release_2(pin) && !start_.in_grace(now);
+  if (const std::string why = may_refuse ? why_nobody_can(pool_, pin) : ""; !why.empty()) {
+    return effects.send.push_back({submit_failure(client, {Code::kUnsupported, why})});
   }
   begin_run(call, *id, before == nullptr ? pb::JobRow() : *before, effects);
 }

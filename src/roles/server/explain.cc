@@ -8,6 +8,7 @@
 #include "roles/server/found_jobs.h"
 #include "roles/server/leaving.h"
 #include "roles/server/lending.h"
+#include "roles/server/suitability.h"
 #include "wire/failure.h"
 #include "wire/short_id.h"
 
@@ -107,6 +108,9 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
   const std::string& id = *live.begin();
   const std::string job = "job " + short_id(id);
   if (pool_.jobs.at(id).row.coordinator().empty()) return job + " has no coordinator";
+  if (const Status can = can_serve(node, pool_.jobs.at(id).row.model()); !can) {
+    return "it cannot run " + job + ": it " + can.error().message;
+  }
   if (pool_.loans.has_released(id, machine) && is_too_small(node)) {
     return "its " + gib(node.hello.hardware().memory_bytes()) + " are too few for the " +
            (live.size() == 1 ? "job" : std::to_string(live.size()) + " jobs") + " there " +

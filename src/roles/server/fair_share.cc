@@ -9,6 +9,7 @@
 
 #include "base/name_key.h"
 #include "roles/server/lending.h"
+#include "roles/server/suitability.h"
 
 namespace muster::roles::server {
 namespace {
@@ -77,7 +78,9 @@ struct Move {
 std::optional<Move> find_move(const Situation& pool, std::deque<Lent>& to_give, const Share& poor) {
   for (auto lent = to_give.begin(); lent != to_give.end(); ++lent) {
     for (const auto& [job, lacks] : poor.lacks) {
-      if (lacks > 0 && !pool.loans.has_released(job, lent->machine)) return Move{lent, job};
+      if (lacks == 0 || pool.loans.has_released(job, lent->machine)) continue;
+      const pb::ModelPin& model = pool.jobs.at(job).row.model();
+      if (can_serve(*pool.nodes.find(lent->machine), model)) return Move{lent, job};
     }
   }
   return std::nullopt;

@@ -5,9 +5,9 @@
 #include <set>
 
 #include "eval/model_name.h"
-#include "eval/model_size.h"
 #include "eval/task.h"
 #include "wire/failure.h"
+#include "wire/model_needs.h"
 #include "wire/most_asked.h"
 
 namespace muster::roles::server {
@@ -55,7 +55,58 @@ Status check_directory(const pb::ModelPin& pin) {
   return {};
 }
 
+bool is_hub_part(const pb::ModelPart& part) { return !part.name().empty() && part.path().empty(); }
+
+Status check_part(const pb::ModelPart& part) {
+  if (is_hub_part(part)) {
+    if (eval::is_model_name(part.name()) && eval::is_commit(part.commit())) return {};
+    return refuse("a tokenizer or adapter from the Hub needs a valid name and a commit");
+  }
+  pb::ModelPin directory;
+  directory.set_name(part.name());
+  directory.set_path(part.path());
+  if (!part.path().starts_with('/') || !is_text(part.path(), 4096) ||
+      !eval::is_directory_digest(part.commit())) {
+    return refuse("a tokenizer or adapter directory needs an absolute path and a digest");
+  }
+  return check_directory(directory);
+}
+
+Status check_options(const pb::ModelOptions& options) {
+  for (const std::string* path : {&options.subfolder(), &options.gguf_file()}) {
+    const bool escapes = path->starts_with('/') || ("/" + *path + "/").find("/../") != path->npos;
+    if (escapes || !is_text(*path, 300)) {
+      return refuse("subfolder and gguf_file must be paths inside the model");
+    }
+  }
+  if (options.has_tokenizer()) MUSTER_TRY_STATUS(check_part(options.tokenizer()));
+  return options.has_adapter() ? check_part(options.adapter()) : Status();
+}
+
+// The options as they were requested: without what the pool adds to a Hub repository.
+std::string requested_digest(pb::ModelOptions options) {
+  if (is_hub_part(options.tokenizer())) options.mutable_tokenizer()->clear_commit();
+  if (is_hub_part(options.adapter())) options.mutable_adapter()->clear_commit();
+  return wire::options_digest(options);
+}
+
 }  // namespace
+
+bool needs_look_up(const pb::JobRequest& request) {
+  const pb::ModelOptions& options = request.directory_pin().options();
+  return !request.has_directory_pin() || is_hub_part(options.tokenizer()) ||
+         is_hub_part(options.adapter());
+}
+
+Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin) {
+  const std::string& dtype = request.options().dtype();
+  if ((dtype.empty() || dtype == pin.dtype()) &&
+      requested_digest(request.options()) == requested_digest(pin.options())) {
+    return {};
+  }
+  return fail(Code::kUnsupported,
+              "the model was pinned without the requested --model_args; upgrade the coordinator");
+}
 
 Status check_request(const pb::JobRequest& request) {
   MUSTER_TRY_STATUS(check_tasks(request));
@@ -70,6 +121,7 @@ Status check_request(const pb::JobRequest& request) {
   if (!is_text(request.model(), 300) || request.model().empty()) {
     return refuse("a model's name has 1 to 300 bytes, all of them printable");
   }
+  if (!is_text(request.typed_name(), 4096)) return refuse("a model's name must be printable");
   if (!is_text(request.username(), 64))
     return refuse("a user's name has 64 printable bytes at most");
   return request.has_directory_pin() ? check_directory(request.directory_pin()) : Status();
@@ -86,9 +138,22 @@ Status check_pin(const pb::ModelPin& pin) {
   if (!is_text(pin.name(), 300)) return refuse("a model's name has 300 printable bytes at most");
   const bool is_path = pin.path().empty() || pin.path().front() == '/';
   if (!is_path || !is_text(pin.path(), 4096)) return refuse("a model's path is an absolute one");
-  if (pin.dtype() != "float32")
-    return refuse("dtype " + pin.dtype().substr(0, 20) + ": only float32");
-  return eval::check_model_size(pin.name(), pin.parameters());
+  if (!wire::is_dtype(pin.dtype())) return refuse("dtype must be float32, bfloat16 or float16");
+  if (!pin.revision().empty() && !eval::is_revision(pin.revision())) {
+    return refuse("the model's revision is not a valid branch or tag name");
+  }
+  return check_options(pin.options());
+}
+
+Result<pb::ModelPin> pin_found(const pb::JobRequest& request, const pb::Pinned& found) {
+  if (!request.has_directory_pin() || found.has_failure()) {
+    MUSTER_TRY_STATUS(check_found(request.model(), found));
+    return found.model();
+  }
+  pb::ModelPin pin = request.directory_pin();
+  *pin.mutable_options() = found.model().options();
+  pin.set_has_pickle(pin.has_pickle() || found.model().has_pickle());
+  return pin;
 }
 
 Status check_found(const std::string& model, const pb::Pinned& found) {

@@ -20,4 +20,12 @@ Status check_pin(const pb::ModelPin& pin);
 // why it did not, or kFailed.
 Status check_found(const std::string& model, const pb::Pinned& found);
 
+// Whether a coordinator has to look something up on the Hub: the model, its tokenizer or adapter.
+bool needs_look_up(const pb::JobRequest& request);
+// The pin of a request after that look-up. Of a directory, only the options come from `found`.
+Result<pb::ModelPin> pin_found(const pb::JobRequest& request, const pb::Pinned& found);
+// Whether the pin has the dtype and the options of the request. A coordinator of release 1 drops
+// them, which would change the scores without a warning.
+Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin);
+
 }  // namespace muster::roles::server

@@ -108,7 +108,15 @@ TEST(JobRequest, APinIsHexAndAnAbsolutePath) {
   EXPECT_FALSE(check_pin(pin));
   pin = good_pin();
   pin.set_parameters(2'000'000'000);
-  EXPECT_FALSE(check_pin(pin));
+  pin.set_dtype("bfloat16");
+  EXPECT_TRUE(check_pin(pin));
+  for (const char* subfolder : {"/etc", "..", "a/../../b"}) {
+    pin.mutable_options()->set_subfolder(subfolder);
+    EXPECT_FALSE(check_pin(pin)) << subfolder;
+  }
+  pin = good_pin();
+  pin.mutable_options()->mutable_adapter()->set_name("ORG/LORA");
+  EXPECT_FALSE(check_pin(pin)) << "the adapter is not pinned";
 }
 
 TEST(JobRequest, WhatIsFoundIsOfTheNameThatWasAskedForAndACommit) {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "base/digest.h"
+#include "base/name_key.h"
 #include "eval/task.h"
+#include "wire/model_needs.h"
 
 namespace muster::roles::server {
 namespace {
@@ -47,6 +50,14 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   // With how few votes it may end up, and where its model is looked for.
   hasher.add_field(text_of(request.quorum_wait_ms()));
   hasher.add_field(pin.path());
+  // Release 2 adds fields only for requests that release 1 could not express.
+  if (has_options(pin.options())) hasher.add_field(options_digest(pin.options()));
+  if (pin.has_shared()) {
+    std::set<std::string> owners;
+    for (const std::string& owner : pin.shared().owners()) owners.insert(key_of(owner));
+    hasher.add_field("shared");
+    for (const std::string& owner : owners) hasher.add_field(owner);
+  }
   return to_hex(hasher.finish().substr(0, 8));
 }
 
@@ -68,8 +79,9 @@ pb::JobRow next_run(const std::string& job, const pb::JobRow& before, const pb::
   row.set_accepted_at_ms(submit.received_at_ms());
   row.set_reason("waiting for a coordinator");
   request.clear_directory_pin();
-  *row.mutable_request() = std::move(request);
   *row.mutable_model() = pin;
+  row.mutable_model()->set_typed_name(request.typed_name());
+  *row.mutable_request() = std::move(request);
   return row;
 }
 

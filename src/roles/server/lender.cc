@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "roles/server/fair_share.h"
 #include "roles/server/lending.h"
+#include "roles/server/suitability.h"
 #include "wire/envelope.h"
 #include "wire/short_id.h"
 
@@ -20,8 +21,9 @@ void Lender::on_holding(Instant now, const std::string& machine, const pb::Holdi
   const JobTable::Job* job = jobs_.find(id);
   if (job == nullptr || job->row.run() == 0 || job->row.run() != holding.key().run()) return;
   const bool is_known = loans_.may_go_on(now, machine, id);
-  const bool is_welcome =
-      may_compute(pool_, machine, *nodes_.find(machine)) && !loans_.has_released(id, machine);
+  const Nodes::Node& node = *nodes_.find(machine);
+  const bool is_welcome = may_compute(pool_, machine, node) && !loans_.has_released(id, machine) &&
+                          can_serve(node, job->row.model());
   if ((!is_known && !start_.in_grace(now)) || !is_welcome) return;
   loans_.lend(machine, id);
   loans_.tell_soon(id);

@@ -10,7 +10,9 @@
 #include "base/name_key.h"
 #include "roles/server/fair_share.h"
 #include "roles/server/leaving.h"
+#include "roles/server/suitability.h"
 #include "wire/authority.h"
+#include "wire/model_needs.h"
 #include "wire/owner.h"
 #include "wire/run_key.h"
 
@@ -27,9 +29,10 @@ bool may_be_lent(const Situation& pool, const std::string& machine, const Nodes:
 }
 
 // Whether this job could.
-bool may_take(const Situation& pool, const std::string& job, const std::string& machine,
+bool may_take(const Situation& pool, const pb::JobRow& job, const std::string& machine,
               const Nodes::Node& node) {
-  return may_be_lent(pool, machine, node) && !pool.loans.has_released(job, machine);
+  return may_be_lent(pool, machine, node) && !pool.loans.has_released(job.job(), machine) &&
+         can_serve(node, job.model());
 }
 
 // A machine that could be lent now.
@@ -61,7 +64,7 @@ bool needs_stores(const Situation& pool, const pb::JobRow& job) {
   size_t others = 0;
   for (const auto& [machine, node] : pool.nodes.all()) {
     if (others >= job.request().redundancy()) return false;
-    const bool is_other = !pool.view.contains(machine) && may_take(pool, job.job(), machine, node);
+    const bool is_other = !pool.view.contains(machine) && may_take(pool, job, machine, node);
     others += is_other ? 1 : 0;
   }
   return others < job.request().redundancy();
@@ -95,7 +98,8 @@ Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector
     if (wish.wants <= wish.lent) continue;
     const auto is_for_it = [&](const Free& one) {
       return !one.is_taken && (!one.stores || wish.takes_stores) &&
-             !pool.loans.has_released(wish.job, one.machine);
+             !pool.loans.has_released(wish.job, one.machine) &&
+             can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
     };
     while (wish.next < free.size() && !is_for_it(free[wish.next])) ++wish.next;
     if (wish.next == free.size()) continue;
@@ -152,7 +156,9 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();
     loan->set_machine(machine);
-    loan->set_owner(owner_of(machine, pool.nodes.find(machine)->hello.owner()));
+    const pb::Hello& hello = pool.nodes.find(machine)->hello;
+    loan->set_owner(owner_of(machine, hello.owner()));
+    loan->set_native_only(!has_engine(hello.abilities(), kTransformersEngine));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {
@@ -164,9 +170,12 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
     const std::string owner = owner_of(machine, node.hello.owner());
-    const bool is_of_use = may_take(pool, job.job(), machine, node);
+    const bool is_of_use = may_take(pool, job, machine, node);
     elsewhere += works_elsewhere && is_of_use ? 1 : 0;
-    if (may_compute(pool, machine, node)) owners.insert(owner);
+    if (may_compute(pool, machine, node) && can_serve(node, job.model())) {
+      owners.insert(owner);
+      if (has_engine(node.hello.abilities(), kTransformersEngine)) lend.set_has_transformers(true);
+    }
     if (!lent.contains(machine) && is_of_use) others.insert(owner);
   }
   for (const std::string& owner : others) {
@@ -174,6 +183,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   }
   lend.set_many_owners(owners.size() > 1);
   lend.set_elsewhere(elsewhere);
+  if (owners.empty()) lend.set_nobody_can(why_nobody_can(pool, job.model()));
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());
   for (const std::string& machine : lent) {

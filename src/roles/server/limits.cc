@@ -55,7 +55,13 @@ Status Limits::may_begin(const pb::Holder& holder, const pb::JobRequest& request
                                      " jobs running, as many as this pool allows; wait for one "
                                      "to end, or cancel one");
   }
-  const std::string model = model_of(request);
+  std::string model = model_of(request);
+  // An adapter changes the weights, and a tokenizer is a download too.
+  const pb::ModelOptions& options = request.options();
+  for (const pb::ModelPart* part : {&options.adapter(), &options.tokenizer()}) {
+    if (part->name().empty() || !allows(model)) continue;
+    model = part->path().empty() ? part->name() : part->path();
+  }
   if (allows(model)) return {};
   std::string allowed;
   for (const std::string& pattern : options_.models) {

@@ -9,6 +9,7 @@
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
+#include "wire/model_needs.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -57,10 +58,12 @@ void Runs::assign(Instant now, Effects& effects) {
 // After a start the one that had it gets time to come back.
 std::string Runs::next_coordinator(Instant now, const JobTable::Job& job) const {
   const std::string& before = job.tenure.before();
+  const bool needs_new = needs_release_2(job.row.model());
   if (!start_.in_grace(now) || before.empty()) {
-    return least_busy(parts_.nodes, parts_.standings, parts_.jobs);
+    return least_busy(parts_.nodes, parts_.standings, parts_.jobs, needs_new);
   }
-  return parts_.nodes.contains(before) ? before : "";
+  const Nodes::Node* node = parts_.nodes.find(before);
+  return node != nullptr && (!needs_new || node->hello.release() >= 2) ? before : "";
 }
 
 // Under an epoch above all before.
