@@ -85,6 +85,15 @@ services:
     deploy: {replicas: 2}
     volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
 
+  # Workers that run any model. None starts by default: docker-compose up -d --scale transformers-worker=2
+  transformers-worker:
+    <<: *worker
+    image: muster-worker-transformers:0.1.0
+    build: {context: ., dockerfile: docker/Dockerfile, target: muster-worker-transformers}
+    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--status_port", "8787", "--drain", "5s"]
+    deploy: {replicas: 0}
+    volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
+
   # A researcher: not part of the pool, and started by the command above alone.
   run:
     <<: *worker

@@ -1,8 +1,9 @@
 # The images of muster. `docker-compose build` makes them all:
-#   muster          server, coordinator, website, mailer, and every command that needs no model
-#   muster-worker   the same with the engine, which has LibTorch: what lends a machine, or evaluates a model;
-#                   on GPUs, too, with --build-arg CUDA=1
-#   muster-sql      PostgreSQL 15
+#   muster                      server, coordinator, website, mailer, and every command that needs no model
+#   muster-worker               the same with the native engine; with --build-arg CUDA=1 it equals the next image
+#   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs
+#   muster-sql                  PostgreSQL 15
+ARG CUDA=0
 ARG BASE=debian:bookworm-slim
 
 # The website's pages, which the program carries. Debian's Node.js is too old for what makes them.
@@ -20,7 +21,7 @@ RUN cd site && npm ci --ignore-scripts --silent && npm run --silent build
 
 FROM ${BASE} AS tools
 RUN apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip \
+ && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip python3-venv \
       libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev \
       libpq-dev libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev \
       libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev > /dev/null \
@@ -67,26 +68,30 @@ EXPOSE 30000 30001
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/bin/muster", "health"]
 ENTRYPOINT ["/usr/bin/muster"]
 
-# What the engine loads where it finds a GPU; nothing, unless it is asked for.
-FROM tools AS cuda
-ARG CUDA=0
-COPY docker/cuda.txt .
-RUN mkdir -p /out/cuda/torch/lib && case "$CUDA" in \
-      0) ;; \
-      1) pip install -q --no-compile --no-cache-dir --target /out/cuda -r cuda.txt \
-         && find /out/cuda -type f ! -name '*.so*' ! -ipath '*licen[sc]e*' -delete \
-         && cd build/deps/torch/torch/lib \
-         && cp libtorch_cuda.so libc10_cuda.so libtorch_nvshmem.so libcaffe2_nvrtc.so /out/cuda/torch/lib ;; \
-      *) echo "CUDA is 0 or 1, not $CUDA" >&2; exit 2 ;; \
-    esac
+# The transformers engine, in the place where muster-engine looks for it.
+FROM tools AS transformers
+COPY python python
+RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
+ && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir './python[transformers]'
 
-FROM muster AS muster-worker
+FROM muster AS worker-cuda-0
 USER root
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libonig5 > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
-COPY --from=cuda /out/cuda /usr/lib/muster
 COPY --from=build /out/worker /usr
 USER 10001:10001
+
+FROM worker-cuda-0 AS muster-worker-transformers
+USER root
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 > /dev/null \
+ && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
+COPY --from=transformers /usr/lib/muster/transformers /usr/lib/muster/transformers
+# GKE mounts the NVIDIA driver here and expects the image to search it.
+ENV LD_LIBRARY_PATH=/usr/local/nvidia/lib64
+USER 10001:10001
+
+FROM muster-worker-transformers AS worker-cuda-1
+FROM worker-cuda-${CUDA} AS muster-worker
 
 FROM ${BASE} AS muster-sql
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends postgresql-15 > /dev/null \

@@ -127,7 +127,7 @@ def other_versions():
     named += [os.path.join(folder, name) for folder, _, files in os.walk("k8s") for name in sorted(files)]
     for path in named:
         with open(path) as file:
-            for image, tag in re.findall(r"\b(muster(?:-worker|-sql)?):(\d[\w.]*)", file.read()):
+            for image, tag in re.findall(r"\b(muster(?:-worker-transformers|-worker|-sql)?):(\d[\w.]*)", file.read()):
                 if tag != version:
                     yield f"{path}: {image}:{tag}, but this is {version}"
 

@@ -115,7 +115,8 @@ class Images(ContainerTest):
             with self.subTest(image=image):
                 say(f"{image}: {int(docker.state(image, '.Size')) / 1e6:.0f} MB")
                 self.assertNotEqual(self.shell(image, "id -u").stdout.strip(), "0")
-                found = self.shell(image, "command -v cc gcc g++ ld make cmake pip python3").stdout
+                python = "" if image in ("sit-distributed-slave", FOR_GPUS) else " python3"  # The transformers engine needs it.
+                found = self.shell(image, f"for tool in cc gcc g++ ld make cmake pip{python}; do command -v $tool; done").stdout
                 self.assertEqual(found, "")
                 self.assertEqual(self.shell(image, "sha256sum /etc/ssl/certs/ca-certificates.crt").stdout, base)
                 words = docker.ask("history", "--no-trunc", "--format", "{{.CreatedBy}}", image) + docker.ask("inspect", image)
@@ -128,19 +129,18 @@ class Images(ContainerTest):
                          "/usr/bin/muster-engine", "muster-worker:0.1.0", "info", "--model", SMOL_THERE)
         self.assertIn('"parameters"', done.stdout)
 
-    def test_that_for_gpus_has_what_libtorch_needs_for_them(self):
-        """With a driver that only stands in it gets as far as LibTorch's own words about that; the other image says what it lacks."""
+    def test_that_for_gpus_has_the_transformers_engine(self):
+        """With a stand-in driver, PyTorch finds no usable GPU and computes on the CPU; the small image says what it lacks."""
         line = ("""echo '{"context": "a", "continuation": " b"}' | """
                 f"muster-engine score --model {SMOL_THERE} --requests /dev/stdin --output /dev/stdout")
         with tempfile.TemporaryDirectory() as driver:
             os.chmod(driver, 0o755)
             make_driver(driver)
-            flags = ("--read-only", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:/driver:ro", "-e", "LD_LIBRARY_PATH=/driver")
+            flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:/driver:ro", "-e", "LD_LIBRARY_PATH=/driver")
             for_cpus, for_gpus = (self.shell(image, line, *flags) for image in ("muster-worker:0.1.0", FOR_GPUS))
-        self.assertIn("--build-arg CUDA=1", for_cpus.stderr)
-        self.assertRegex(for_gpus.stderr, f"computing on the CPU: {NAME}: .*CUDA driver")
-        self.assertIn("loglikelihood", for_cpus.stdout)
-        self.assertEqual(for_gpus.stdout, for_cpus.stdout)
+        self.assertIn(f"{NAME} needs the transformers engine", for_cpus.stderr)
+        self.assertNotIn("needs the transformers engine", for_gpus.stderr)
+        self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in (for_cpus, for_gpus)), delta=2e-4)
 
 
 class Database(ContainerTest):

@@ -125,7 +125,7 @@ class Docker:
             network = os.path.join(self.folder, "network.yml")
             with open(network, "w") as file:
                 file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
-                           "storage-1: {build: {network: host}}}\n")
+                           "storage-1: {build: {network: host}}, transformers-worker: {build: {network: host}}}\n")
             self.do("docker-compose", "-f", "docker-compose.yml", "-f", network, "build")
             if for_gpus:
                 self.do("docker", "build", "--network", "host", "-f", "docker/Dockerfile", "--target", "muster-worker", "--build-arg", "CUDA=1",

@@ -6,3 +6,6 @@ BIN = os.path.abspath(os.environ.get("MUSTER_BIN", "build/release/bin"))
 MODELS = os.path.abspath(os.environ.get("MUSTER_MODELS", "build/models"))
 MUSTER, ENGINE = (os.path.join(BIN, name) for name in ("muster", "muster-engine"))
 SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "random-neox"))
+# Tests use the native engine alone, whatever is installed, unless they give a process this environment.
+WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
+os.environ["MUSTER_TRANSFORMERS_ENGINE"] = ""

@@ -1,4 +1,4 @@
-"""Stands in for NVIDIA's driver, as far as muster-engine asks it itself: LibTorch cannot compute with it."""
+"""Stands in for NVIDIA's driver, as far as muster-engine asks it itself: PyTorch cannot compute with it."""
 import os
 import subprocess
 
@@ -7,6 +7,8 @@ SOURCE = f"""
 #include <stdio.h>
 int cuInit(unsigned flags) {{ return INIT; }}
 int cuDeviceGet(int* device, int ordinal) {{ *device = ordinal; return 0; }}
+int cuDeviceGetCount(int* count) {{ *count = 2; return 0; }}
+int cuDeviceTotalMem_v2(size_t* bytes, int device) {{ *bytes = 8000000000; return 0; }}
 int cuDeviceGetName(char* name, int size, int device) {{ snprintf(name, size, "{NAME}"); return 0; }}
 int cuDriverGetVersion(int* version) {{ *version = VERSION; return 0; }}
 """

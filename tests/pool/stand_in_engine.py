@@ -12,6 +12,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
     starts    gets a line when a child starts
+    swap      if it is there, the real engine's two most likely choices are exchanged in every answer
     engines   gets a line with the engine that a child is started as
     native    if it is there, the native engine refuses every model
     devices   gets a line with the device that a load asks for; it is the CPU that computes
@@ -88,6 +89,10 @@ class StandInEngine:
     def load_instead(self, model):
         with open(os.path.join(self.folder, "model"), "w") as file:
             file.write(model)
+
+    def swap_best_choices(self):
+        with open(os.path.join(self.folder, "swap"), "w"):
+            pass
 
     def starts(self):
         with open(os.path.join(self.folder, "starts")) as lines:
@@ -210,7 +215,13 @@ def answer(message, words):
 
 
 def pass_answers(engine, worker):
-    with contextlib.suppress(OSError):
+    with contextlib.suppress(OSError, SystemExit):
+        while is_there("swap"):
+            message = receive(engine)
+            if message["type"] == "scores":
+                first, second = sorted(message["results"], reverse=True)[:2]
+                first[0], second[0] = second[0], first[0]
+            send(worker, message)
         while piece := engine.recv(1 << 16):
             worker.sendall(piece)
     os._exit(1)

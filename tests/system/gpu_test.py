@@ -1,5 +1,5 @@
 """A machine whose GPU cannot be used: it computes on its CPU and says why, or, told --device cuda, does not compute.
-What a GPU is given to compute is tested in src/engine/model/device_forward_test.cc."""
+What the transformers engine does on a GPU is tested in python/tests, where there is one."""
 import os
 import subprocess
 import sys
@@ -7,7 +7,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from pool.evaluation import score_command, write_requests  # noqa: E402
-from pool.programs import NEOX  # noqa: E402
+from pool.programs import NEOX, WITH_TRANSFORMERS  # noqa: E402
 from pool.stand_in_driver import NAME, make_driver  # noqa: E402
 from pool.test_cases import PoolTest  # noqa: E402
 from pool.waiting import eventually  # noqa: E402
@@ -29,9 +29,9 @@ class Gpu(PoolTest):
         return done.returncode, done.stdout, done.stderr
 
     def test_why_it_is_not_used_is_said(self):
-        for driver, why in (({"init": MISMATCH}, "NVIDIA's driver does not work (cuInit: 803)"),
-                            ({"version": 12040}, f"{NAME} has a driver for CUDA 12: install"),
-                            ({}, NAME)):  # LibTorch lacks its libraries, or finds that this is no driver.
+        for driver, why in (({"init": MISMATCH}, "the NVIDIA driver does not work (CUDA error 803)"),
+                            ({"version": 12040}, f"{NAME} has a driver for CUDA 12; install"),
+                            ({}, f"{NAME} needs the transformers engine; install")):
             with self.subTest(why=why):
                 make_driver(self.path("driver"), **driver)
                 code, scores, said = self.score("cpu")
@@ -42,18 +42,23 @@ class Gpu(PoolTest):
                 self.assertIn("computing on the CPU: " + why, said)
                 code, none, said = self.score("cuda")
                 self.assertEqual((code, none), (1, ""))
-                self.assertIn("no GPU to compute on: " + why, said)
+                self.assertIn("no GPU to compute on: " + why if driver else "./dev setup transformers", said)
 
     def test_that_there_is_none_is_not_worth_a_word(self):
         make_driver(self.path("driver"), init=NO_DEVICE)
         self.assertEqual(self.score("auto"), self.score("cpu"))
         self.assertIn("shows no GPU", self.score("cuda")[2])
 
+    def test_a_worker_advertises_the_memory_of_all_its_gpus(self):
+        make_driver(self.path("driver"))
+        self.start_pool([[]], coordinator=False, env={**self.with_driver, **WITH_TRANSFORMERS})
+        self.workers[0].wait_for(f"computing on 2 x {NAME} .16.0 GB in total.")
+
     def test_a_worker_that_was_told_to_use_it_fails_no_job(self):
         make_driver(self.path("driver"), init=NO_DEVICE)
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute", "--device", "cuda"]] * 2, env=self.with_driver)
         run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "2")
-        eventually(lambda: "shows no GPU" in self.muster("status").stdout, "nobody is told why")
+        eventually(lambda: "--device cuda needs the transformers engine" in self.muster("status").stdout, "nobody is told why")
         for _ in range(2):
             self.start("worker", "--role", "compute", env=self.with_driver)
         self.assertEqual(run.wait(), 0, "\n".join(run.lines))

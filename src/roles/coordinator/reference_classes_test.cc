@@ -101,6 +101,30 @@ TEST_F(NoClassYetTest, WaitsAnewWhenNobodyIsReadyAnyMore) {
   EXPECT_EQ(wait(kClassWait), "A");
 }
 
+TEST_F(NoClassYetTest, PrefersAClassOfTwoOwnersToAFasterOneOfOneOwner) {
+  ready({"a1", "a2"}, "invented");
+  ready({"b1", "c1"}, "B");
+  measure("a1", 1000);
+  look_at_owners();
+  EXPECT_EQ(keep(), "B");
+}
+
+TEST_F(ReferenceClassesTest, AMuchFasterClassOfTwoMachinesGivesValuesToo) {
+  ready({"a1", "b1"});
+  ready({"c1"}, "GPU");
+  for (const char* name : {"a1", "b1"}) measure(name, 100);
+  measure("c1", 10'000);
+  EXPECT_EQ(keep(), "") << "one machine alone would supply every value";
+  ready({"d1"}, "GPU");
+  measure("c1", 300);
+  measure("d1", 300);
+  now += seconds(1);
+  EXPECT_EQ(keep(), "") << "it is not more than three times as fast";
+  measure("d1", 400);
+  now += seconds(1);
+  EXPECT_EQ(keep(), "GPU");
+}
+
 TEST_F(NoClassYetTest, IsTheOneWithTheMostSpeed) {
   ready({"a1"}, "A");
   ready({"b1", "b2"}, "B");
