@@ -11,9 +11,9 @@ import urllib.request
 from typing import Any
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from pool.processes import Pool, free_port  # noqa: E402
-from pool.programs import ENGINE, MODELS, MUSTER, WITH_TRANSFORMERS  # noqa: E402
-from pool.stand_in_engine import StandInEngine  # noqa: E402
+from pool.processes import Pool, free_port
+from pool.programs import ENGINE, MODELS, MUSTER, WITH_TRANSFORMERS
+from pool.stand_in_engine import StandInEngine
 
 TASKS = ("tinyMMLU", "tinyHellaswag")
 SWAPPER = "swapper"

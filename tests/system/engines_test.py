@@ -6,10 +6,10 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from pool.evaluation import score_command  # noqa: E402
-from pool.programs import ENGINE, MODELS, NEOX, WITH_TRANSFORMERS  # noqa: E402
-from pool.test_cases import PoolTest  # noqa: E402
-from pool.waiting import eventually  # noqa: E402
+from pool.evaluation import score_command
+from pool.programs import ENGINE, MODELS, NEOX, WITH_TRANSFORMERS
+from pool.test_cases import PoolTest
+from pool.waiting import eventually
 
 GPT2 = os.path.join(os.path.dirname(MODELS), "deps/transformers-models/gpt2")
 PYTHIA = os.path.join(MODELS, "pythia-14m")

@@ -163,5 +163,20 @@ TEST_F(SuitabilityTest, WhateverChangesAScoreChangesTheJobIdAndNothingElseDoes) 
   }
 }
 
+// The expected id is the one that the server of release 1 gave this request.
+TEST_F(SuitabilityTest, AJobOfRelease1KeepsItsId) {
+  pb::JobRequest request;
+  request.add_tasks("tinyHellaswag");
+  request.set_limit(2);
+  request.set_redundancy(2);
+  request.set_quorum_wait_ms(30'000);
+  request.set_typed_name("EleutherAI/pythia-14m");
+  model.set_name("EleutherAI/pythia-14m");
+  model.set_commit("cf967c0a9a04383db6f7b1108d86b2962634b4ac");
+  model.set_revision("main");
+  model.mutable_options();
+  EXPECT_EQ(*job_id(request, model), "805da0d336081911");
+}
+
 }  // namespace
 }  // namespace muster::roles::server
