@@ -51,13 +51,13 @@ export async function axe(page: Page): Promise<string[]> {
   }, kRules);
 }
 
-// Words of up to 20 letters and digits that wrap onto a second line. Code and longer strings may wrap anywhere.
+// Words of up to 20 letters and digits that wrap onto a second line. Code, email addresses and longer strings may wrap anywhere.
 export async function broken_words(page: Page): Promise<string[]> {
   return page.evaluate(() => {
     const broken = new Set<string>(), range = document.createRange();
     const texts = document.createTreeWalker(document.querySelector('main')!, NodeFilter.SHOW_TEXT);
     for (let node = texts.nextNode(); node !== null; node = texts.nextNode()) {
-      if (node.parentElement!.closest('pre, code, .mono, .visually-hidden')) continue;
+      if (node.parentElement!.closest('pre, code, .mono, .visually-hidden') || node.textContent!.includes('@')) continue;
       for (const { 0: word, index } of node.textContent!.matchAll(/\b\w{2,20}\b/g)) {
         range.setStart(node, index);
         range.setEnd(node, index + word.length);

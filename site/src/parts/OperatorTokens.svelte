@@ -64,7 +64,7 @@
           <tbody>
             {#each data.items as token (token.id)}
               <tr>
-                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td>{token.role}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
+                <td><a class="mono" href="/operator/audit?target={token.id}">{token.prefix}…</a></td><td class="whole-words">{token.role}</td><td class="wide" dir="auto">{token.owner?.name ?? kNone}</td><td class="right">{token.used}{token.uses === 0 ? '' : ` of ${token.uses}`}</td><td class="wide"><When ms={token.created_at_ms} /></td>
                 <td>{#if token.state === 'open'}<When ms={token.expires_at_ms} how="ahead" />{:else}{token.state}{/if}</td>
                 <td>{#if token.revoked_at_ms === null}<button class="small" onclick={() => ask(token)}>Revoke<span class="visually-hidden"> {token.prefix}</span></button>{/if}</td>
               </tr>
