@@ -71,6 +71,8 @@ def _tokenizer_digest(options: Options, model: Description) -> bytes:
     directory = options.tokenizer_directory
     fields = [_contents(directory / name) for name in _TOKENIZER_FILES]
     fields.append(b"" if options.gguf_file else _contents(options.model_directory / "config.json"))
+    if options.tokenizer:
+        fields.append(_contents(directory / "config.json"))  # It can decide the tokenizer's class.
     # Other vocabulary files count only where they are read, since a machine may or may not have the unused ones.
     if not fields[0] or not model.tokenizer.is_fast:
         for name in sorted({*model.tokenizer.vocab_files_names.values(), "tokenizer.model", "tekken.json"}):

@@ -57,7 +57,9 @@ class Network:
             output, blocks = self._forward(ids, torch.from_numpy(needed), {"use_cache": False} | arguments)
             begin = 0
             for block in blocks:
-                for logits in block.split(max(1, _MAX_SOFTMAX // block.shape[1]) if block.is_cpu else len(block)):
+                for logits in torch.split(
+                    block, max(1, _MAX_SOFTMAX // block.shape[1]) if block.is_cpu else len(block)
+                ):
                     here = (inverse >= begin) & (inverse < begin + len(logits))
                     scores[here] = _token_scores(logits.float(), inverse[here] - begin, targets[here])
                     begin += len(logits)
@@ -78,7 +80,7 @@ class Network:
         hidden_blocks: list[torch.Tensor] = []
 
         def keep_first_block(hidden: torch.Tensor) -> torch.Tensor:
-            hidden_blocks.extend(pick(hidden).split(max(1, _MAX_LOGITS // self.vocabulary)))
+            hidden_blocks.extend(torch.split(pick(hidden), max(1, _MAX_LOGITS // self.vocabulary)))
             return hidden_blocks[0]
 
         def logits() -> Iterator[torch.Tensor]:
