@@ -62,7 +62,7 @@ class Engine:
         return model_digest(self._options, self.description, self._share.threads())
 
     def tolerance(self) -> float:
-        """How far two honest machines are expected to differ, in nats per (1 + tokens). Costs two passes."""
+        """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
         return self._probe.tolerance(self.description.parameters)
 
     def tasks(self, request: Request) -> list[Task]:

@@ -65,9 +65,9 @@ FORKS_IN_16_BITS = frozenset(
 )
 _MIN_TOLERANCE = 1e-4
 # Calibrated on honest variants; see docs/internals/transformers-engine.md.
-_TOLERANCE_FACTOR = 11.0
+_TOLERANCE_FACTOR_32_BITS, _TOLERANCE_FACTOR_16_BITS = 11.0, 7.0
 _LARGE_MODEL_PARAMETERS = 1_000_000_000
-_TOLERANCE_TOKENS, _TOLERANCE_TOKENS_LARGE = 320, 128
+_TOLERANCE_TOKENS = 320
 
 Scores = Mapping[Sequence, TokenScores]
 
@@ -103,8 +103,8 @@ class Probe:
         self._second = _whole(self._text[:half] + self._text[3 * half : 4 * half + 1])
         self._short = _whole(self._text[5 * half : 6 * half + 1])
         self._expected = self._alone([self._first, self._second, self._short])
-        noise = self._noise({key: self._expected[key] for key in (self._first, self._second)})
-        self._threshold = max(_MIN_THRESHOLD, _NOISE_FACTOR * noise)
+        self._short_noise = self._noise({key: self._expected[key] for key in (self._first, self._second)})
+        self._threshold = max(_MIN_THRESHOLD, _NOISE_FACTOR * self._short_noise)
         common = (self._expected[self._first] - self._expected[self._second])[: half - 1, LOG_PROBABILITY]
         self.is_causal = bool(np.all(np.abs(common) <= _NOISE_FACTOR * self._threshold))
         network.selects_rows = True
@@ -112,9 +112,11 @@ class Probe:
 
     def tolerance(self, parameters: int) -> float:
         """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
-        length = _TOLERANCE_TOKENS if parameters <= _LARGE_MODEL_PARAMETERS else _TOLERANCE_TOKENS_LARGE
-        noise = self._noise(self._alone([_whole(self._text[: min(length, self._limits.input) + 1])]))
-        return max(_MIN_TOLERANCE, _TOLERANCE_FACTOR * noise)
+        noise = self._short_noise
+        if parameters <= _LARGE_MODEL_PARAMETERS:  # A longer text is more precise, but slows the load of a large model.
+            noise = self._noise(self._alone([_whole(self._text[: self._limits.input + 1])]))
+        factor = _TOLERANCE_FACTOR_32_BITS if self._network.dtype == torch.float32 else _TOLERANCE_FACTOR_16_BITS
+        return max(_MIN_TOLERANCE, factor * noise)
 
     @functools.cached_property
     def allows_padding(self) -> bool:
