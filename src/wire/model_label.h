@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+
+#include "wire/pb.h"
+
+// How a model is named in lists that every user of a pool can read.
+//
+// A directory shows at most the last two components of the path that was typed, and always begins
+// with "./" or ".../". No Hub name begins with a dot, so a directory cannot pass for a Hub model.
+// The text comes from a client: pass it through printable() or an HTML escaper.
+namespace muster::wire {
+
+// The name, the revision unless it is "main", and the options that select other weights:
+//
+//   EleutherAI/pythia-14m@step1000
+//   ./exp-a/checkpoint-500
+//   .../runs/checkpoint-500 (peft=./lora)
+std::string model_label(const pb::ModelPin& model);
+
+// The name alone: "EleutherAI/pythia-14m" or "./exp-a/checkpoint-500".
+std::string public_model_name(const pb::ModelPin& model);
+
+}  // namespace muster::wire
