@@ -1,28 +1,16 @@
 #include "cli/command.h"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <iostream>
 #include <vector>
 
 #include "base/printable.h"
+#include "cli/arguments.h"
 
 namespace muster::cli {
 namespace {
-
-// Flags are written with underscores, as lm-eval's; hyphens are accepted too.
-std::vector<std::string> with_underscores(int argc, char** argv) {
-  std::vector<std::string> arguments;
-  for (int i = argc - 1; i > 0; --i) {  // CLI11 takes them in reverse.
-    std::string argument = argv[i];
-    const size_t end = std::min(argument.find('='), argument.size());
-    for (size_t c = 2; argument.starts_with("--") && c < end; ++c) {
-      if (argument[c] == '-') argument[c] = '_';
-    }
-    arguments.push_back(std::move(argument));
-  }
-  return arguments;
-}
 
 // Whether all that was printed has arrived, on a full disk, say, or in a pipe.
 Status all_printed() {
@@ -57,7 +45,9 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
   }
   ::signal(SIGPIPE, SIG_IGN);  // A reader that is gone is a write that fails, told at the end.
   try {
-    app.parse(with_underscores(argc, argv));
+    std::vector<std::string> words = canonical_arguments({argv + 1, argv + argc});
+    std::reverse(words.begin(), words.end());  // CLI11 takes them in reverse.
+    app.parse(std::move(words));
   } catch (const CLI::ParseError& error) {
     // CLI11 says of a word it does not know only that a command is missing.
     const std::string word = argc > 1 ? argv[1] : "";

@@ -8,9 +8,11 @@
 #include "cli/server_address.h"
 #include "client/pool_client.h"
 #include "eval/task.h"
+#include "results/results_file.h"
 #include "results/run_comparison.h"
 #include "results/samples_file.h"
 #include "wire/job_state.h"
+#include "wire/model_label.h"
 
 namespace muster::cli {
 namespace {
@@ -65,10 +67,13 @@ bool is_ours(const std::string& task, int64_t shots, const std::string& digest, 
 }
 
 Json side_json(const RunItems& run) {
-  return {{"job", run.row.job()},
-          {"run", run.row.run()},
-          {"model", run.row.model().name()},
-          {"commit", run.row.model().commit()}};
+  return {
+      {"job", run.row.job()},
+      {"run", run.row.run()},
+      {"model", run.row.model().name()},
+      {"typed_name", wire::public_model_name(run.row.model())},
+      {"revision", run.row.model().path().empty() ? results::typed_names(run.row).revision : ""},
+      {"commit", run.row.model().commit()}};
 }
 
 Json result_json(const TaskComparison& one) {
@@ -94,7 +99,7 @@ Json result_json(const TaskComparison& one) {
 
 void print_side(const char* letter, const RunItems& run) {
   std::printf("%s: %s, job %s run %u\n", letter,
-              printable(run.row.model().name(), kMostModelBytes).c_str(),
+              printable(wire::model_label(run.row.model()), kMostModelBytes).c_str(),
               printable(run.row.job()).c_str(), run.row.run());
 }
 

@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/flag_checks.h"
 #include "cli/left_out.h"
+#include "cli/machine_cells.h"
 #include "cli/machine_json.h"
 #include "cli/server_address.h"
 #include "cli/table.h"
@@ -33,11 +34,19 @@ Status list_machines(const MachineOptions& options) {
         Json{{"machines", machines}, {"left_out", status.left_out()}}.dump(-1, ' ', true).c_str());
     return {};
   }
-  Table table({{"Machine"}, {"Role"}, {"State"}, {"Owner"}, {"Token"}, {"Version"}, {"Reason"}});
+  Table table({{"Machine"},
+               {"Role"},
+               {"State"},
+               {"Owner"},
+               {"Token"},
+               {"Version"},
+               {"Reason"},
+               {"Engines"},
+               {"Memory", Table::Align::kRight}});
   for (const auto& machine : status.machines()) {
     table.add_row({machine.machine(), std::string(wire::to_word(machine.role_flag())),
                    machine.state(), machine.owner(), machine.token(), machine.version(),
-                   machine.reason()});
+                   machine.reason(), engines_cell(machine), memory_cell(machine)});
   }
   std::printf("%s", table.text().c_str());
   note_left_out(status.left_out());

@@ -12,12 +12,22 @@ Json machine_json(const pb::Machine& machine) {
                        {"item", charge.item()},
                        {"difference", charge.difference()}});
   }
-  return {
-      {"machine", machine.machine()},  {"role", std::string(wire::to_word(machine.role_flag()))},
-      {"state", machine.state()},      {"owner", machine.owner()},
-      {"version", machine.version()},  {"token", machine.token()},
-      {"reason", machine.reason()},    {"quarantined", machine.quarantined()},
-      {"charges", std::move(charges)}, {"storage_address", machine.storage_address()}};
+  const pb::Abilities& abilities = machine.abilities();
+  Json engines = Json::array();
+  for (const std::string& engine : abilities.engines()) engines.push_back(engine);
+  return {{"machine", machine.machine()},
+          {"role", std::string(wire::to_word(machine.role_flag()))},
+          {"state", machine.state()},
+          {"owner", machine.owner()},
+          {"version", machine.version()},
+          {"token", machine.token()},
+          {"reason", machine.reason()},
+          {"quarantined", machine.quarantined()},
+          {"charges", std::move(charges)},
+          {"storage_address", machine.storage_address()},
+          {"engines", std::move(engines)},
+          {"memory_bytes", abilities.memory_bytes()},
+          {"gpu_memory_bytes", abilities.gpu_memory_bytes()}};
 }
 
 }  // namespace muster::cli

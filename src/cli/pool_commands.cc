@@ -6,12 +6,15 @@
 #include "cli/command.h"
 #include "cli/flag_checks.h"
 #include "cli/left_out.h"
+#include "cli/machine_cells.h"
 #include "cli/machine_json.h"
 #include "cli/server_address.h"
 #include "cli/table.h"
 #include "cli/times.h"
 #include "client/pool_client.h"
+#include "results/results_file.h"
 #include "wire/job_state.h"
+#include "wire/model_label.h"
 #include "wire/role_flag.h"
 
 namespace muster::cli {
@@ -41,6 +44,8 @@ Json job_json(const pb::JobRow& row) {
           {"state", wire::to_word(row.state())},
           {"researcher", row.researcher()},
           {"model", row.model().name()},
+          {"typed_name", wire::public_model_name(row.model())},
+          {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
           {"tasks", tasks_of(row)},
           {"settled", row.settled_items()},
           {"total", row.total_items()},
@@ -51,8 +56,8 @@ std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& row
   Table table(
       {{"Job"}, {"State"}, {"Model"}, {"Tasks"}, {"Items", Table::Align::kRight}, {"Reason"}});
   for (const auto& row : rows) {
-    table.add_row({row.job(), std::string(wire::to_word(row.state())), row.model().name(),
-                   tasks_of(row), items_of(row), row.reason()});
+    table.add_row({row.job(), std::string(wire::to_word(row.state())),
+                   wire::model_label(row.model()), tasks_of(row), items_of(row), row.reason()});
   }
   return table.text();
 }
@@ -80,10 +85,18 @@ Status show_status(const QuestionOptions& options) {
   }
   std::printf("muster %s, copies %d of %u\n\n", printable(status.version()).c_str(),
               status.view().members_size(), status.copies_wanted());
-  Table table({{"Machine"}, {"Role"}, {"State"}, {"Owner"}, {"Version"}, {"Reason"}});
+  Table table({{"Machine"},
+               {"Role"},
+               {"State"},
+               {"Owner"},
+               {"Version"},
+               {"Reason"},
+               {"Engines"},
+               {"Memory", Table::Align::kRight}});
   for (const auto& machine : status.machines()) {
     table.add_row({machine.machine(), std::string(wire::to_word(machine.role_flag())),
-                   machine.state(), machine.owner(), machine.version(), machine.reason()});
+                   machine.state(), machine.owner(), machine.version(), machine.reason(),
+                   engines_cell(machine), memory_cell(machine)});
   }
   std::printf("%s", table.text().c_str());
   if (status.jobs_size() > 0) std::printf("\n%s", jobs_table(status.jobs()).c_str());

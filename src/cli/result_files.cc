@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/printable.h"
 #include "results/results_file.h"
 #include "results/samples_file.h"
 
@@ -25,20 +26,35 @@ std::string time_stamp() {
   return all;
 }
 
+// The sanitized name, kept inside the output folder and within the file system's limit. The end of
+// a long path is the part that tells checkpoints apart.
+std::string model_folder(const std::string& model) {
+  constexpr size_t kMaxFileNameBytes = 255;
+  std::string name = results::folder_name(model);
+  if (name == "." || name == "..") return name + "__";
+  while (name.size() > kMaxFileNameBytes || !is_utf8(name)) name.erase(0, 1);
+  return name;
+}
+
 }  // namespace
 
 Result<ResultFiles> ResultFiles::begin(const Path& output_path, const std::string& model) {
-  Path folder = output_path / results::folder_name(model);
+  const bool names_file = output_path.extension() == ".json";
+  Path folder = names_file ? output_path.parent_path() : output_path / model_folder(model);
+  if (folder.empty()) folder = ".";
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) return fail(Code::kDisk, folder.string() + ": " + error.message());
-  return ResultFiles(std::move(folder), time_stamp());
+  if (error) {
+    return fail(Code::kDisk, "cannot create " + folder.string() + ": " + error.message() +
+                                 "; run the command again with another --output_path");
+  }
+  return ResultFiles(std::move(folder), names_file ? output_path.stem().string() : "results",
+                     time_stamp());
 }
 
-Result<Path> ResultFiles::write_results(const pb::JobRow& row) const {
-  Path path = folder_ / ("results_" + time_ + ".json");
-  MUSTER_TRY_STATUS(
-      write_file_atomically(path, results::results_json(row).dump(2) + "\n", FileAccess::kUmask));
+Result<Path> ResultFiles::write_results(const Json& results) const {
+  Path path = folder_ / (stem_ + "_" + time_ + ".json");
+  MUSTER_TRY_STATUS(write_file_atomically(path, results.dump(2) + "\n", FileAccess::kUmask));
   return path;
 }
 

@@ -80,6 +80,60 @@ TEST(Results, WhatIsOddAboutTheModelStandsBelowTheTableAndInTheFile) {
   EXPECT_EQ(results::results_json(row)["muster"]["note"], row.result().note());
 }
 
+TEST(Results, ToleranceTiesAndTheTasksNoteAreBelowTheTableAndInTheFile) {
+  pb::JobRow row = finished();
+  EXPECT_TRUE(results::results_json(row)["muster"]["ties"]["tinyMMLU"].is_null());
+  row.mutable_result()->set_note("odd model");
+  pb::TaskResult& task = *row.mutable_result()->mutable_tasks(0);
+  task.set_tolerance(0.0025);
+  task.set_ties(3);
+  task.set_note("try float32; odd model");
+  EXPECT_TRUE(results_table(row).ends_with(
+      "\n\nodd model\n"
+      "tinyMMLU: tolerance 0.0025 x (1 + tokens) nats; 3 of 10 items have their two best choices "
+      "within it\n"
+      "tinyMMLU: try float32\nclass A: first\nclass B: second\n"));
+  EXPECT_EQ(results::results_json(row)["muster"]["tolerance"]["tinyMMLU"], 0.0025);
+  EXPECT_EQ(results::results_json(row)["muster"]["ties"]["tinyMMLU"], 3);
+}
+
+TEST(Results, A16BitJobSaysWhenItWasComputedInFloat32) {
+  pb::JobRow row = finished();
+  const auto says = [&](const char* text) {
+    return results_table(row).find(text) != std::string::npos;
+  };
+  pb::TaskResult& task = *row.mutable_result()->mutable_tasks(0);
+  task.set_numeric_classes(0, "approximate-float32-avx2");
+  row.mutable_result()->mutable_model()->set_dtype("float32");
+  EXPECT_FALSE(says("computed in float32"));
+  row.mutable_result()->mutable_model()->set_dtype("bfloat16");
+  EXPECT_TRUE(says("is bfloat16, but some of its values were computed in float32"));
+  task.set_numeric_classes(1, "approximate-float32-avx512");
+  EXPECT_TRUE(says("is bfloat16, but its values were computed in float32"));
+}
+
+TEST(Results, TheFileCarriesTheTypedNamesAndEveryOption) {
+  pb::JobRow row = finished();
+  EXPECT_EQ(results::results_json(row)["config"]["model_revision"], "main");
+  row.mutable_request()->set_model("lab/m@step1000");
+  EXPECT_EQ(results::results_json(row)["config"]["model_revision"], "step1000");
+  pb::ModelOptions& options = *row.mutable_model()->mutable_options();
+  options.mutable_adapter()->set_name("lora");
+  options.mutable_adapter()->set_path("/runs/a/lora");
+  options.mutable_adapter()->set_commit("beef");
+  options.set_max_length(64);
+  options.set_add_bos_token(false);
+  const Json file = results::results_json(row, {"lab/m", "v2", "a_/lora"});
+  EXPECT_EQ(file["model_name"], "a_/lora");
+  EXPECT_EQ(file["model_name_sanitized"], "a___lora");
+  EXPECT_EQ(file["config"]["model_revision"], "v2");
+  EXPECT_EQ(file["config"]["peft_sha"], "beef");
+  EXPECT_EQ(file["config"]["model_args"],
+            "pretrained=lab/m,revision=c0ffee,dtype=float32,peft=/runs/a/lora,max_length=64,"
+            "add_bos_token=False");
+  EXPECT_EQ(results::folder_name("a__/[b"), "a____b");
+}
+
 TEST(Results, TheFileSaysHowLongTheRunTookWhoeverHadIt) {
   pb::JobRow row = finished();
   row.set_accepted_at_ms(1000);

@@ -23,6 +23,7 @@
 #include "identity/openssl.h"
 #include "muster/v1/pool.grpc.pb.h"
 #include "wire/failure.h"
+#include "wire/model_needs.h"
 
 namespace muster::client {
 namespace {
@@ -279,6 +280,19 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
   return fail(refused.code == Code::kUnavailable ? line_->nobody(refused.message) : refused);
 }
 
+Status PoolClient::check_release(const pb::JobRequest& request) {
+  if (!wire::needs_release_2(request)) return {};
+  const auto send = [&](auto& stub, auto* context, auto* out) {
+    return stub.Status(context, pb::GetStatus(), out);
+  };
+  MUSTER_TRY(const auto server, call<pb::PoolStatus>(send, kTries));
+  if (server.release() >= 2) return {};
+  return fail(Code::kUnsupported,
+              "the server at " + line_->address +
+                  " runs an older release of muster, which does not support this model or its "
+                  "options; ask the pool's operator to upgrade the server");
+}
+
 Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request) {
   pb::Submit asked;
   *asked.mutable_request() = request;
@@ -286,6 +300,7 @@ Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request) {
 }
 
 Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
+  MUSTER_TRY_STATUS(check_release(asked.request()));
   if (asked.idempotency_key().empty()) asked.set_idempotency_key(draw_idempotency_key());
   const auto send = [&](auto& stub, auto* context, auto* out) {
     return stub.Submit(context, asked, out);

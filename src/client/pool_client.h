@@ -27,6 +27,10 @@ class PoolClient {
   // which another client would not know.
   [[nodiscard]] bool is_refused_by_proxy() const;
 
+  // kUnsupported if the server's release would ignore or misread a part of the request. It asks the
+  // server only for such a request. submit() calls it.
+  Status check_release(const pb::JobRequest& request);
+
   // Goes on through a server that is lost meanwhile, if it is back within 30 s: what it began under
   // this call's key is found.
   Result<pb::SubmitReply> submit(const pb::JobRequest& request);

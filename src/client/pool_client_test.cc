@@ -47,9 +47,51 @@ TEST(PoolClientTest, AServerThatMayHaveTakenTheOrderIsWaitedForLonger) {
     acceptor->HandleNewConnection(&connection);
   });
   PoolClient pool({.address = "127.0.0.1:" + std::to_string(listener.port), .insecure = true});
-  const auto reply = pool.submit(pb::JobRequest());
+  pb::JobRequest request;
+  request.set_model("lab/m");
+  const auto reply = pool.submit(request);
   ASSERT_TRUE(reply) << reply.error().message;
   EXPECT_EQ(reply->job(), "j");
+}
+
+// Accepts every request, as a server does that ignores the fields it does not know.
+class ServerOfRelease final : public pb::Pool::Service {
+ public:
+  grpc::Status Status(grpc::ServerContext*, const pb::GetStatus*, pb::PoolStatus* reply) override {
+    reply->set_release(release);
+    return grpc::Status::OK;
+  }
+  grpc::Status Submit(grpc::ServerContext*, const pb::Submit*, pb::SubmitReply*) override {
+    ++submissions;
+    return grpc::Status::OK;
+  }
+  std::atomic<uint32_t> release = 0;
+  std::atomic<int> submissions = 0;
+};
+
+TEST(PoolClientTest, ARequestWithNewOptionsNeverReachesAnOldServer) {
+  ServerOfRelease service;
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.RegisterService(&service);
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  const auto server = builder.BuildAndStart();
+  PoolClient pool({.address = "127.0.0.1:" + std::to_string(port), .insecure = true});
+  pb::JobRequest request;
+  request.set_model("lab/m");
+  request.mutable_options()->set_dtype("float32");
+  EXPECT_TRUE(pool.submit(request));
+
+  request.mutable_options()->set_dtype("bfloat16");
+  const auto refused = pool.submit(request);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code, Code::kUnsupported);
+  EXPECT_NE(refused.error().message.find("upgrade the server"), std::string::npos);
+  EXPECT_EQ(service.submissions, 1);
+
+  service.release = 2;
+  EXPECT_TRUE(pool.submit(request));
+  EXPECT_EQ(service.submissions, 2);
 }
 
 }  // namespace

@@ -7,13 +7,27 @@
 
 namespace muster::results {
 
-// lm-eval's results file: results, configs, versions, n-shot, higher_is_better, n-samples, config,
-// date; what is ours stands under "muster".
+// The names that a results file carries. Jobs are identified by their weights, so two users can
+// ask for one job under different names.
+struct TypedNames {
+  std::string model;     // As typed, without a revision.
+  std::string revision;  // A branch, tag or commit; "main" if none was given, and for a directory.
+  std::string adapter;   // The value of peft=, or empty.
+
+  // lm-eval's `model_name`: an adapter takes precedence over its base model.
+  [[nodiscard]] const std::string& result_name() const { return adapter.empty() ? model : adapter; }
+};
+// The names in the request that began the run.
+TypedNames typed_names(const pb::JobRow& row);
+
+// lm-eval's results file. Whatever lm-eval does not have is under "muster". `task_hashes` is empty,
+// as in lm-eval without --log_samples.
+Json results_json(const pb::JobRow& row, const TypedNames& names);
 Json results_json(const pb::JobRow& row);
 
-// Which model, as lm-eval's --model_args has it.
+// The --model_args that select exactly this run's model.
 std::string model_args(const pb::JobRow& row);
-// A model's name as lm-eval makes a folder of it.
+// lm-eval's `model_name_sanitized`: each run of the characters <>:"/\|?*[] becomes "__".
 std::string folder_name(const std::string& model);
 
 }  // namespace muster::results

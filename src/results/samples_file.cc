@@ -14,7 +14,26 @@ Json words_of(const pb::Response& response) {
       {Json(response.loglikelihood()).dump(), response.is_greedy() ? "True" : "False"});
 }
 
+struct SampleHashes {
+  std::string doc, prompt, target;
+};
+
+SampleHashes hashes_of(const eval::Item& item) {
+  return {sha256(item.doc.dump(2)).hex(),
+          sha256(item.requests.empty() ? "" : item.requests.front().context).hex(),
+          sha256(std::to_string(item.gold)).hex()};
+}
+
 }  // namespace
+
+std::string task_hash(const std::vector<eval::Item>& items) {
+  std::string all;
+  for (const eval::Item& item : items) {
+    const SampleHashes hashes = hashes_of(item);
+    all.append(hashes.doc).append(hashes.prompt).append(hashes.target);
+  }
+  return sha256(all).hex();
+}
 
 std::string sample_line(const eval::Item& item, const pb::ItemResult& result) {
   MUSTER_CHECK(static_cast<size_t>(result.responses_size()) == item.requests.size());
@@ -28,8 +47,8 @@ std::string sample_line(const eval::Item& item, const pb::ItemResult& result) {
     said.push_back(Json::array({words_of(response)}));
     filtered.push_back(words_of(response));
   }
-  const std::string target = std::to_string(item.gold), doc = item.doc.dump(2),
-                    prompt = item.requests.empty() ? "" : item.requests.front().context;
+  const std::string target = std::to_string(item.gold);
+  const SampleHashes hashes = hashes_of(item);
   const eval::ItemScore score = eval::score_item(item, responses);
   return Json{{"doc_id", item.doc_id},
               {"doc", item.doc},
@@ -39,9 +58,9 @@ std::string sample_line(const eval::Item& item, const pb::ItemResult& result) {
               {"filtered_resps", std::move(filtered)},
               {"filter", "none"},
               {"metrics", {"acc", "acc_norm"}},
-              {"doc_hash", sha256(doc).hex()},
-              {"prompt_hash", sha256(prompt).hex()},
-              {"target_hash", sha256(target).hex()},
+              {"doc_hash", hashes.doc},
+              {"prompt_hash", hashes.prompt},
+              {"target_hash", hashes.target},
               {"acc", score.acc},
               {"acc_norm", score.acc_norm}}
       .dump();

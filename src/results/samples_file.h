@@ -14,6 +14,9 @@ namespace muster::results {
 // `result` is settled, with a response for each request (checked). Metrics are of this item alone.
 std::string sample_line(const eval::Item& item, const pb::ItemResult& result);
 
+// An entry of lm-eval's `task_hashes`: the SHA-256 of the three hashes of each sample line.
+std::string task_hash(const std::vector<eval::Item>& items);
+
 // The first so many items of a task with so many examples, as this program builds them: they are
 // nowhere stored. kUnsupported: `digest` (TaskResult.task_digest) is not theirs, so that a run of
 // that one was asked something else. O(items), a large task takes seconds.

@@ -64,6 +64,52 @@ class ClassLetters {
   std::vector<std::string> names_;
 };
 
+std::string tolerance_line(const pb::TaskResult& task) {
+  char tolerance[32];
+  std::snprintf(tolerance, sizeof tolerance, "%.2g", task.tolerance());
+  return printable(task.task()) + ": tolerance " + tolerance + " x (1 + tokens) nats; " +
+         std::to_string(task.ties()) + " of " + std::to_string(task.items()) +
+         " items have their two best choices within it";
+}
+
+// A task's note ends with the job's note, which is shown once.
+std::string own_note(const pb::TaskResult& task, const std::string& job_note) {
+  std::string note = task.note();
+  if (const size_t at = note.rfind(job_note); at != std::string::npos) {
+    note.erase(at, job_note.size());
+  }
+  if (note.ends_with("; ")) note.resize(note.size() - 2);
+  return note.starts_with("; ") ? note.substr(2) : note;
+}
+
+// Empty unless the job asked for a 16-bit type and a machine gave values in float32.
+std::string float32_line(const pb::JobResult& result) {
+  const std::string& dtype = result.model().dtype();
+  if (dtype != "bfloat16" && dtype != "float16") return "";
+  size_t classes = 0, in_float32 = 0;
+  for (const pb::TaskResult& task : result.tasks()) {
+    for (const std::string& name : task.numeric_classes()) {
+      ++classes;
+      if (name.find("-float32-") != std::string::npos) ++in_float32;
+    }
+  }
+  if (in_float32 == 0) return "";
+  return "The job's dtype is " + dtype + ", but " + (in_float32 < classes ? "some of " : "") +
+         "its values were computed in float32.";
+}
+
+std::vector<std::string> notes_below(const pb::JobResult& result) {
+  std::vector<std::string> lines;
+  if (!result.note().empty()) lines.push_back(printable(result.note(), kLongestNote));
+  for (const pb::TaskResult& task : result.tasks()) {
+    if (task.tolerance() > 0) lines.push_back(tolerance_line(task));
+    const std::string note = own_note(task, result.note());
+    if (!note.empty()) lines.push_back(printable(task.task() + ": " + note, kLongestNote));
+  }
+  if (std::string line = float32_line(result); !line.empty()) lines.push_back(std::move(line));
+  return lines;
+}
+
 }  // namespace
 
 ResultTable result_table(const pb::JobResult& result) {
@@ -82,10 +128,8 @@ ResultTable result_table(const pb::JobResult& result) {
       first = false;
     }
   }
-  table.legend = letters.legend();
-  if (!result.note().empty()) {
-    table.legend.insert(table.legend.begin(), printable(result.note(), kLongestNote));
-  }
+  table.legend = notes_below(result);
+  for (std::string& line : letters.legend()) table.legend.push_back(std::move(line));
   return table;
 }
 

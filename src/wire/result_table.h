@@ -11,8 +11,9 @@ namespace muster::wire {
 // our `votes` and `class`.
 struct ResultTable {
   std::vector<std::vector<std::string>> rows;  // A metric each, behind the head.
-  // Sentences below: what machines say of the model, if anything, then "class A:
-  // approximate-float32-avx2-...", which the letters of the last column stand for.
+  // The lines below the table: the workers' note on the model, each task's tolerance and note,
+  // whether a 16-bit job was computed in float32, and last the numeric class behind each letter of
+  // the last column, as in "class A: approximate-float32-avx2-...".
   std::vector<std::string> legend;
 };
 ResultTable result_table(const pb::JobResult& result);

@@ -47,7 +47,7 @@ class BadInput(PoolTest):
         self.assert_fails(self.run_with("--llm_name", NEOX, "--model", "vllm"), 78, "--model vllm")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--model_args", "revision=step1000"), 2, "--llm_name", "--model_args")
         named = ("--model", "hf", "--model_args", f"pretrained={NEOX},dtype=auto")
-        self.assert_fails(self.run_with(*named, "--tasks", "tinyMLU"), 78, "nearest is tinyMMLU", "dtype=auto has no effect")
+        self.assert_fails(self.run_with(*named, "--tasks", "tinyMLU"), 78, "nearest is tinyMMLU", "dtype=auto means float32")
 
     def test_directories_that_are_no_models(self):
         os.mkdir(self.path("empty"))

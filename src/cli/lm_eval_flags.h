@@ -1,0 +1,42 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "client/job_request.h"
+
+// The flags of `lm-eval run` (version 0.4.13), as `muster run` takes them. Each flag is applied,
+// accepted with a note because it cannot change a score, or refused because it could.
+namespace muster::cli {
+
+// The flags' values as they were typed.
+struct LmEvalFlags {
+  std::string llm_name;  // muster's short form of --model_args pretrained=...
+  std::string model = "hf";
+  std::vector<std::string> model_args;
+  std::string output_path;
+  bool log_samples = false;
+  // The flags that are not applied, by long name, with their last value.
+  std::map<std::string, std::string> others;
+};
+
+// Declares the flags that are applied. Parsing stores --tasks, --limit and --num_fewshot in `run`
+// and the rest in `flags`; both must outlive `command`.
+void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run);
+// Declares the flags that get a note or are refused. --help lists flags in this order.
+void add_other_lm_eval_flags(CLI::App& command, LmEvalFlags& flags);
+
+// After parsing: sets the model, its revision and its options in `run`, and returns the notes for
+// the user, one line each. kUnsupported: a flag could change a score and is not implemented.
+// kInvalidArgument: the model is not named, or named twice, or a value is malformed.
+Result<std::vector<std::string>> apply_lm_eval_flags(const LmEvalFlags& flags,
+                                                     client::RunOptions& run);
+
+// The long flag of lm-eval that `word` names or abbreviates, as Python's argparse resolves it:
+// "--task" gives "--tasks". Empty if there is none or more than one.
+std::string find_lm_eval_flag(const std::string& word);
+
+}  // namespace muster::cli

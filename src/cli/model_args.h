@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "wire/pb.h"
+
+namespace muster::cli {
+
+// What --model_args asks for.
+struct ModelArgs {
+  std::string pretrained, revision;  // Empty: not given.
+  // The tokenizer and the adapter have only `name`: the text that was typed.
+  pb::ModelOptions options;
+  // One line for each argument that was accepted but has no effect.
+  std::vector<std::string> notes;
+};
+
+// Reads the words that follow --model_args, in the forms that lm-eval 0.4.13 accepts. A word is a
+// JSON object or a comma-separated list of key=value. A value may be quoted, and commas inside
+// quotes or brackets belong to it. The last value of a key counts.
+//
+// Each argument of lm-eval's `hf` backend is applied, or gets a note if it cannot change a score.
+// Any other argument or value is refused (kUnsupported) with advice. Notes and errors never show
+// the value of an argument that may hold a secret.
+Result<ModelArgs> parse_model_args(const std::vector<std::string>& words);
+
+}  // namespace muster::cli
