@@ -222,7 +222,7 @@ def open_website(pool):
     """Its pages' address, once they are there."""
     address, downloads = f"127.0.0.1:{free_port()}", os.path.abspath("downloads")  # Those of ./dev package.
     pool.begin("website", "website", "--listen", address, "--database", pool.path("server", "server.db"), "--downloads", downloads)
-    pool.wait_for("website", "the pages are at")
+    pool.wait_for("website", "the website is at")
     return f"http://{address}"
 
 

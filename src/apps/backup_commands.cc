@@ -49,9 +49,10 @@ Status back_up(const BackupOptions& options) {
                                                    expanded(options.file), io::unix_ms_now()));
   const bool is_plain = contents.key == io::BackupContents::Key::kPlain;
   say(options, "backed up to", contents,
-      " of " + address.text() + "\nThe key of the pool's authority is in it" +
-          (is_plain ? ": whoever reads the file can let anybody in."
-                    : " under the seal of --pool_key: keep that, too."));
+      " of " + address.text() +
+          "\nThe backup contains the key of the pool's certificate authority" +
+          (is_plain ? ". Keep it secret: anyone who reads it can admit machines and users."
+                    : ", encrypted with --pool_key. Keep that key too; a restore needs it."));
   return {};
 }
 
@@ -64,17 +65,17 @@ Status restore(const BackupOptions& options) {
   say(options, "restored", contents,
       " are in " + address.text() + "\nThe pool is as it was on " +
           cli::local_time(contents.taken_ms) +
-          ". Later jobs and tokens are forgotten, and whoever was revoked or removed since may "
-          "come again: say that anew.");
+          ". Later jobs and tokens are lost. Tokens revoked and machines removed since then have "
+          "access again; revoke or remove them again.");
   return {};
 }
 
 void add_flags(CLI::App& command, BackupOptions& options) {
-  command.add_option("FILE", options.file, "the backup")->required();
+  command.add_option("FILE", options.file, "The backup file")->required();
   command.add_option("--state_dir", options.state_dir,
-                     "the server's folder [~/.local/state/muster/server]");
+                     "The server's state directory (default: ~/.local/state/muster/server)");
   add_database_flag(command, options.state);
-  command.add_flag("--json", options.json, "what there was, as JSON");
+  command.add_flag("--json", options.json, "Print JSON instead of text");
 }
 
 }  // namespace
@@ -82,15 +83,15 @@ void add_flags(CLI::App& command, BackupOptions& options) {
 void add_backup_commands(CLI::App& app, cli::Commands& commands) {
   auto to = std::make_shared<BackupOptions>(), from = std::make_shared<BackupOptions>();
   auto* backup = app.add_subcommand(
-      "backup", "the pool's state into a file: its database and keys, while the server runs");
+      "backup", "Write the pool's database and keys to a file; the server can keep running");
   add_flags(*backup, *to);
   backup->footer("Example:\n  muster backup pool.backup");
   commands["backup"] = [to] { return back_up(*to); };
   auto* restored =
-      app.add_subcommand("restore", "a pool from such a file, into either kind of database");
+      app.add_subcommand("restore", "Restore a pool from a backup into SQLite or PostgreSQL");
   add_flags(*restored, *from);
   add_pool_key_flag(*restored, from->state);
-  restored->add_flag("--replace", from->replace, "have the pool that is there no more");
+  restored->add_flag("--replace", from->replace, "Delete the pool in the target database first");
   restored->footer(
       "Example:\n  muster restore pool.backup --database postgresql://muster@sql/muster --pool_key "
       "pool.key");

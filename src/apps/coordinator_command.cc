@@ -22,10 +22,9 @@ Status coordinate(const CoordinatorOptions& options) {
   hub.proxy = options.server.proxy;
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
   io::Freezer freezer(node->loop());
-  const io::StopSignal::Ending ending_freezer(node->signal(), "requests that were being built");
+  const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
   io::ModelLookup lookup(node->loop(), hub);
-  const io::StopSignal::Ending ending_lookup(node->signal(),
-                                             "the Hub, which was asked about a model");
+  const io::StopSignal::Ending ending_lookup(node->signal(), "a model lookup on the Hub");
   std::vector<Node::Hosted> roles;
   roles.push_back({pb::ROLE_COORDINATOR, std::make_unique<roles::coordinator::Coordinator>(
                                              node->keys(), io::random_seed())});
@@ -41,8 +40,9 @@ Status coordinate(const CoordinatorOptions& options) {
 
 void add_coordinator_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<CoordinatorOptions>();
-  auto* command =
-      app.add_subcommand("coordinator", "run jobs: cut them up, lend them out, settle answers");
+  auto* command = app.add_subcommand(
+      "coordinator",
+      "Start a coordinator, which assigns items to workers and compares their answers");
   cli::add_server_flags(*command, options->server);
   add_drain_flag(*command, options->drain);
   add_daemon_flags(*command, options->daemon);

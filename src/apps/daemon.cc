@@ -49,7 +49,7 @@ Status Daemon::open_status_port(const DaemonFlags& flags) {
 static void say_that_it_leaves() {
   pollfd stderr_takes{STDERR_FILENO, POLLOUT, 0};
   if (::poll(&stderr_takes, 1, 0) != 1) return;
-  spdlog::info("leaving, once its work is done; a second signal ends it at once");
+  spdlog::info("leaving after the current work is done; send the signal again to stop at once");
 }
 
 void Daemon::leave_first(std::chrono::seconds at_most) {

@@ -27,12 +27,13 @@ Status tell_health(int port) {
   const std::string url = "http://127.0.0.1:" + std::to_string(port) + "/healthz";
   const auto answer = ask(url);
   if (!answer) {
-    return fail(Code::kUnavailable,
-                answer.error().message + "; does the daemon run, and with this --status_port?");
+    return fail(
+        Code::kUnavailable,
+        answer.error().message + "; check that the process is running with this --status_port");
   }
   const auto health = parse_json(*answer, kMostAnswer);
   if (!health || !health->is_object() || !health->contains("ready")) {
-    return fail(Code::kUnavailable, url + ": that is no daemon of muster");
+    return fail(Code::kUnavailable, url + " is not served by muster; check --status_port");
   }
   std::printf("%s\n", printable(health->dump(), kMostAnswer).c_str());
   if (get_or_null(*health, "ready") == true) return {};
@@ -45,10 +46,9 @@ Status tell_health(int port) {
 void add_health_command(CLI::App& app, cli::Commands& commands) {
   auto port = std::make_shared<int>(kStatusPort);
   auto* command = app.add_subcommand(
-      "health",
-      "whether the daemon on this machine is ready: exit code 0, else 69; no token is "
-      "needed");
-  command->add_option("--status_port", *port, "the daemon's --status_port")
+      "health", "Check whether a local muster process is ready (exit code 0) or not (69)");
+  command
+      ->add_option("--status_port", *port, "The --status_port of that process; no token is needed")
       ->check(CLI::Range(1, 65535))
       ->capture_default_str();
   command->footer("Example:\n  muster health --status_port 8787");

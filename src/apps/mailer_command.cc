@@ -50,7 +50,7 @@ Result<std::string> password_of(const MailerOptions& options) {
 Result<io::SmtpOptions> smtp_options(const MailerOptions& options) {
   if (options.smtp.empty()) return io::SmtpOptions();
   if (options.from.empty() || options.url.empty()) {
-    return fail(Code::kInvalidArgument, "--smtp wants --from and --url, too");
+    return fail(Code::kInvalidArgument, "--smtp requires --from and --url");
   }
   if (const auto fits = io::check_address(options.from); !fits) {
     return fail(fits.error().in("--from"));
@@ -62,8 +62,8 @@ Result<io::SmtpOptions> smtp_options(const MailerOptions& options) {
     smtp.url.erase(begin, at + 1 - begin);
     if (smtp.user.find(':') != std::string::npos) {
       return fail(Code::kInvalidArgument,
-                  "--smtp takes no password, which others on this machine would see; put it into "
-                  "MUSTER_SMTP_PASSWORD or --smtp_password_file");
+                  "--smtp must not contain a password, because other users of this machine can see "
+                  "it; use MUSTER_SMTP_PASSWORD or --smtp_password_file");
     }
     MUSTER_TRY(smtp.password, password_of(options));
   }
@@ -88,9 +88,9 @@ Status send_mails(const MailerOptions& options) {
              }));
   if (!key) return {};
   io::MailQueue mails(connection, loop);
-  const io::StopSignal::Ending ending_mails(signal, "its database");
+  const io::StopSignal::Ending ending_mails(signal, "the database");
   io::Smtp smtp(smtp_flags, loop);
-  const io::StopSignal::Ending ending_smtp(signal, "its mail server");
+  const io::StopSignal::Ending ending_smtp(signal, "the mail server");
   LogConsole console;
   host::Driver driver("", {.console = &console, .mails = &mails, .smtp = &smtp});
   std::string site = options.url;
@@ -103,13 +103,15 @@ Status send_mails(const MailerOptions& options) {
                       roles::mailer::MailerOptions{{site, name}, *key, io::unix_ms_now()},
                       Rng(seed), io::Loop::now()));
   if (smtp_flags.url.empty()) {
-    spdlog::warn("no mail server (--smtp): mails wait in the outbox");
+    spdlog::warn("no mail server is set (--smtp); emails stay in the outbox");
   } else {
-    spdlog::info("mails of {} go out by {}, from {}", name, smtp_flags.url, options.from);
+    spdlog::info("sending the emails of {} through {}, from {}", name, smtp_flags.url,
+                 options.from);
   }
   loop.post(pb::ROLE_MAILER, roles::Tick{});
-  daemon->run(driver,
-              [&] { return std::string(mails.is_reachable() ? "" : "its outbox is away"); });
+  daemon->run(driver, [&] {
+    return std::string(mails.is_reachable() ? "" : "the database with the outbox is unavailable");
+  });
   return {};
 }
 
@@ -129,31 +131,36 @@ CLI::Validator url_of(const std::string& schemes) {
 void add_mailer_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<MailerOptions>();
   auto* command = app.add_subcommand(
-      "mailer", "sends the pool's mails: addresses to confirm, runs that are done, machines lost");
+      "mailer", "Start the mailer, which sends confirmation and notification emails");
   command
       ->add_option("--smtp", options->smtp,
-                   "the mail server, as smtp://USER@HOST:587 or smtps://USER@HOST; without USER it "
-                   "does not log in [none: mails wait]")
+                   "The mail server, as smtp://USER@HOST:587 or smtps://USER@HOST. Without USER, "
+                   "the mailer does not log in. Without a server, emails stay in the outbox")
+      ->type_name("URL")
       ->envname("MUSTER_SMTP")
       ->check(cli::line_of_text(kMostUrlBytes))
       ->check(url_of("smtp,smtps"));
   command->add_option("--smtp_password_file", options->password_file,
-                      "file with the password of USER [MUSTER_SMTP_PASSWORD]");
-  command->add_option("--smtp_ca", options->authority,
-                      "certificates, as PEM, that the mail server's is checked by [the system's]");
+                      "A file that contains USER's password (default: MUSTER_SMTP_PASSWORD)");
+  command
+      ->add_option(
+          "--smtp_ca", options->authority,
+          "A PEM file of CA certificates that verify the mail server (default: the system's)")
+      ->type_name("FILE");
   command->add_flag("--smtp_plain", options->is_plain,
-                    "send in plain text where the mail server has no TLS; on this machine that is "
-                    "done anyway");
-  command->add_option("--from", options->from, "address that the mails come from")
+                    "Send unencrypted if the mail server has no TLS. This is always allowed for a "
+                    "local mail server");
+  command->add_option("--from", options->from, "The sender's email address")
+      ->type_name("EMAIL")
       ->envname("MUSTER_MAIL_FROM")
       ->check(cli::line_of_text(io::kMostAddressBytes));
-  command
-      ->add_option("--url", options->url,
-                   "where people reach the pool's pages, for the links in mails")
+  command->add_option("--url", options->url, "The website's public URL, for the links in emails")
       ->envname("MUSTER_URL")
       ->check(cli::line_of_text(kMostUrlBytes))
       ->check(url_of("https,http"));
-  command->add_option("--pool_name", options->name, "what the pool is called [the host of --url]")
+  command
+      ->add_option("--pool_name", options->name,
+                   "The pool's name in emails (default: the host of --url)")
       ->check(cli::line_of_text(cli::kMostNameBytes));
   add_database_flag(*command, options->state);
   add_daemon_flags(*command, options->daemon);

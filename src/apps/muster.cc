@@ -3,9 +3,12 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <initializer_list>
+#include <memory>
 
 #include "apps/commands.h"
 #include "cli/command.h"
+#include "cli/help.h"
 #include "identity/channels/server_credentials.h"
 
 // Whoever began this may have closed standard streams: then what is opened first, a socket perhaps,
@@ -18,16 +21,30 @@ static void hold_standard_streams() {
   ::close(fd);
 }
 
+static void group_commands(CLI::App& app) {
+  const auto group = [&](const char* heading, std::initializer_list<const char*> names) {
+    for (const char* name : names) app.get_subcommand(name)->group(heading);
+  };
+  group(muster::cli::kForResearchers,
+        {"run", "status", "jobs", "cancel", "why", "compare", "login", "logout"});
+  group(muster::cli::kForLenders, {"worker", "health"});
+  group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
+                                     "machine", "pardon", "user", "backup", "restore"});
+  group(muster::cli::kForDevelopers, {"requests", "sim"});
+}
+
 int main(int argc, char** argv) {
   hold_standard_streams();
   // What is worth saying about a line, muster says itself; gRPC names its source files.
   setenv("GRPC_VERBOSITY", "NONE", 0);
   muster::identity::prepare_grpc();
-  CLI::App app{"muster: evaluates language models on a pool of lent machines", "muster"};
-  app.set_version_flag("--version", "muster " MUSTER_VERSION);
+  CLI::App app{"muster evaluates language models on a pool of lent machines.", "muster"};
+  app.set_version_flag("--version", "muster " MUSTER_VERSION, "Print the version");
+  app.formatter(std::make_shared<muster::cli::HelpFormatter>());
   app.require_subcommand(1);
   app.footer(
-      "Example:\n  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
+      "'muster help COMMAND' lists the flags of a command.\n\nExample:\n  muster run --llm_name "
+      "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   muster::cli::Commands commands;
   muster::cli::add_run_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
@@ -45,5 +62,6 @@ int main(int argc, char** argv) {
   muster::apps::add_backup_commands(app, commands);
   muster::apps::add_health_command(app, commands);
   muster::apps::add_sim_command(app, commands);
+  group_commands(app);
   return muster::cli::run_program(app, commands, argc, argv);
 }

@@ -29,7 +29,7 @@ Status Node::run(const identity::Access& server, const io::NodeIdentity& identit
       membership, identity,
       {keys_->public_key(), [this](std::string_view bytes) { return keys_->sign(bytes); }}, names,
       loop());
-  const io::StopSignal::Ending ending_mesh(signal(), "its line to the server");
+  const io::StopSignal::Ending ending_mesh(signal(), "the connection to the server");
   mesh.on_news = [](const std::string& news) { spdlog::info(printable(news, 1000)); };
   mesh.on_trouble = [](const std::string& trouble) { spdlog::warn(printable(trouble, 1000)); };
   mesh.on_denied = [&](const Error& error) {
@@ -45,7 +45,7 @@ Status Node::run(const identity::Access& server, const io::NodeIdentity& identit
   mesh.start();
   daemon_->leave_first(drain);
   daemon_->run(driver,
-               [&mesh] { return std::string(mesh.is_up() ? "" : "it has no line to the server"); });
+               [&mesh] { return std::string(mesh.is_up() ? "" : "not connected to the server"); });
   return ended;
 }
 

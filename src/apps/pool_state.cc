@@ -25,8 +25,8 @@ Result<io::DatabaseAddress> left_address(const Path& folder) {
   const std::string own = folder_line(folder);
   if (!text->starts_with(own)) {
     return fail(Code::kUnsupported, folder.string() +
-                                        " was copied or moved from a server whose database is "
-                                        "elsewhere: say by --database which one is meant");
+                                        " was copied or moved from a server with an external "
+                                        "database; name the database with --database");
   }
   auto address = io::DatabaseAddress::parse(text->substr(own.size()));
   if (!address) return fail(address.error().in(file.string()));
@@ -69,16 +69,19 @@ Result<std::optional<identity::PoolKey>> PoolStateFlags::key() const {
 
 void add_database_flag(CLI::App& command, PoolStateFlags& flags) {
   command.add_option("--database", flags.database,
-                     "where the pool's state is kept: a file, or postgresql://USER@HOST:PORT/NAME "
-                     "(its password in PGPASSWORD or ~/.pgpass) [the one that the last server with "
-                     "this state folder had, else server.db in that]");
+                     "The pool's database: an SQLite file, or postgresql://USER@HOST:PORT/NAME "
+                     "with the password in PGPASSWORD or ~/.pgpass (default: the database that the "
+                     "server last used, or server.db in its state directory)");
 }
 
 void add_pool_key_flag(CLI::App& command, PoolStateFlags& flags) {
-  command.add_option("--pool_key", flags.pool_key,
-                     "file with a random word ('openssl rand -hex 32'), under which the key of the "
-                     "pool's authority is sealed in the database: a server started elsewhere on it "
-                     "is the same pool [the key is in the state folder]");
+  command
+      .add_option(
+          "--pool_key", flags.pool_key,
+          "A file with a random secret ('openssl rand -hex 32'). The key of the pool's certificate "
+          "authority is then stored in the database, encrypted with this secret, so a server on "
+          "another machine can take over (default: the key stays in the state directory)")
+      ->type_name("FILE");
 }
 
 }  // namespace muster::apps

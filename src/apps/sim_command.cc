@@ -11,49 +11,51 @@ namespace muster::apps {
 
 void add_sim_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<sim::CampaignOptions>();
-  auto* command = app.add_subcommand("sim", "simulate whole pools under faults, one a seed");
-  command->add_option("--seed", options->seed, "the first seed")
+  auto* command = app.add_subcommand("sim", "Simulate pools under faults, one pool for each seed");
+  command->add_option("--seed", options->seed, "The first seed")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  command->add_option("--count", options->count, "how many seeds")
+  command->add_option("--count", options->count, "The number of seeds")
       ->check(CLI::Range(1, 1'000'000'000))
       ->capture_default_str();
-  command->add_flag("--trace", options->trace, "print every event");
-  command->add_flag("--stats", options->stats, "print what each seed drew and took");
-  command->add_flag("--probes", options->probes, "print how often each rare path was reached");
+  command->add_flag("--trace", options->trace, "Print every event");
+  command->add_flag("--stats", options->stats, "Print each seed's scenario and duration");
+  command->add_flag("--probes", options->probes, "Print how often each rare code path was reached");
   command->add_flag("--digest", options->digest,
-                    "print one number for the behaviour of all runs, to compare two versions");
-  command->add_flag("--until_failure", options->until_failure, "stop at the first failure");
+                    "Print one digest of all runs, to compare two versions");
+  command->add_flag("--until_failure", options->until_failure, "Stop at the first failure");
   command
-      ->add_option("--only", options->only,
-                   "one fault, nature or act in every seed and nothing else, by its name")
+      ->add_option("--only", options->only, "Use only this fault, scenario or attack in every seed")
+      ->type_name("NAME")
       ->check([](const std::string& name) {
-        return sim::is_kind(name)
-                   ? ""
-                   : "'" + name + "' is none; docs/internals/simulation.md lists them";
+        return sim::is_kind(name) ? ""
+                                  : "'" + name +
+                                        "' is not a fault, scenario or attack; "
+                                        "docs/internals/simulation.md lists them";
       });
   auto liars = std::make_shared<uint64_t>(0);
   command
-      ->add_option("--liars", *liars,
-                   "count wrong answers in pools with liars instead, over so many items each")
+      ->add_option(
+          "--liars", *liars,
+          "Instead, count wrong answers in pools with dishonest machines, over N items each")
       ->check(CLI::Range(1, 1'000'000'000));
   auto detection = std::make_shared<sim::DetectionOptions>();
   auto* nodes =
       command
           ->add_option("--nodes", detection->nodes,
-                       "measure instead how soon a server with so many nodes notices lost ones")
+                       "Instead, measure how quickly a server with N nodes detects lost ones")
           ->check(CLI::Range(1, 1'000'000));
   command
       ->add_option("--jobs", detection->jobs_over,
-                   "with --nodes: so many jobs that are over in the server's database, and 50 that "
-                   "go on; also print what a heartbeat costs it and what memory they take")
+                   "With --nodes, add N finished jobs and 50 running ones, and print the cost of a "
+                   "heartbeat and the memory used")
       ->check(CLI::Range(0, 10'000'000))
       ->needs(nodes);
   auto items = std::make_shared<int>(0);
   command
       ->add_option("--items", *items,
-                   "run one job of so many items of 3 kB instead, and see what is on its way to "
-                   "the stores")
+                   "Instead, run one job of N items of 3 kB and report the data in flight to the "
+                   "storage nodes")
       ->check(CLI::Range(1, 1'000'000));
   command->footer("Example:\n  muster sim --seed 1 --count 1000");
   commands["sim"] = [options, liars, detection, items]() -> Status {

@@ -53,11 +53,11 @@ Result<std::string> password_from_stdin() {
 }
 
 Result<std::string> password_from_terminal() {
-  MUSTER_TRY(auto first, cli::ask_secret("Password, twelve characters or more"));
+  MUSTER_TRY(auto first, cli::ask_secret("Password (at least 12 characters)"));
   MUSTER_TRY_STATUS(web::Passwords::check(first));
-  MUSTER_TRY(const auto second, cli::ask_secret("The same again"));
+  MUSTER_TRY(const auto second, cli::ask_secret("Repeat the password"));
   if (first == second) return first;
-  return fail(Code::kInvalidArgument, "these are two different passwords");
+  return fail(Code::kInvalidArgument, "the passwords do not match; try again");
 }
 
 // kInvalidArgument as of a flag, before anybody is asked for a password.
@@ -86,14 +86,15 @@ Status create(const UserOptions& options) {
   MUSTER_TRY(const auto came, people.create(newcomer, command_line()));
   if (came != io::People::Came::kNew) {
     const bool by_name = came == io::People::Came::kNameTaken;
-    return fail(Code::kUnsupported, by_name ? "somebody has the name '" + options.name + "'"
-                                            : options.email + " has an account already");
+    return fail(Code::kUnsupported, by_name
+                                        ? "another user already has the name '" + options.name + "'"
+                                        : options.email + " already has an account");
   }
   MUSTER_TRY(const auto made, people.find_by_name(options.name, io::unix_ms_now()));
   if (options.json) {
     if (made) std::cout << person_json(*made, 0, 0).dump(-1, ' ', true) << "\n";
   } else {
-    std::cout << options.name << " may sign in, as " << options.role << "\n";
+    std::cout << options.name << " can now sign in as " << options.role << "\n";
   }
   return {};
 }
@@ -143,13 +144,13 @@ Status disable(const UserOptions& options) {
   io::SharedConnection connection(database);
   io::People people(connection);
   MUSTER_TRY(const auto person, people.find_by_name(options.name, io::unix_ms_now()));
-  if (!person) return fail(Code::kNotFound, "nobody here is called '" + options.name + "'");
+  if (!person) return fail(Code::kNotFound, "there is no user named '" + options.name + "'");
   MUSTER_TRY(const auto changed,
              people.change(person->id, {.role = {}, .is_disabled = true}, command_line()));
   if (changed == io::People::Changed::kOnlyOperator) {
     return fail(Code::kUnsupported, person->name +
-                                        " is the pool's only operator: make another one "
-                                        "first (muster user create --role operator)");
+                                        " is the pool's only operator; first create another with "
+                                        "'muster user create --role operator'");
   }
   MUSTER_TRY(const auto tokens, good_tokens(connection, person->name));
   if (options.json) {
@@ -158,9 +159,10 @@ Status disable(const UserOptions& options) {
               << "\n";
     return {};
   }
-  std::cout << person->name << " is signed out everywhere, and may not sign in\n";
+  std::cout << person->name << " is signed out everywhere and can no longer sign in\n";
   for (const auto& token : tokens) {
-    std::cout << "a token lets programs in yet: muster token revoke " << token << "\n";
+    std::cout << "one of the user's tokens is still active; revoke it with: muster token revoke "
+              << token << "\n";
   }
   return {};
 }
@@ -169,9 +171,9 @@ CLI::App* add(CLI::App& user, const char* name, const char* what,
               const std::shared_ptr<UserOptions>& options) {
   auto* command = user.add_subcommand(name, what);
   command->add_option("--state_dir", options->state_dir,
-                      "the server's folder [~/.local/state/muster/server]");
+                      "The server's state directory (default: ~/.local/state/muster/server)");
   add_database_flag(*command, options->state);
-  command->add_flag("--json", options->json, "JSON on stdout");
+  command->add_flag("--json", options->json, "Print JSON instead of text");
   return command;
 }
 
@@ -180,32 +182,33 @@ CLI::App* add(CLI::App& user, const char* name, const char* what,
 void add_user_commands(CLI::App& app, cli::Commands& commands) {
   constexpr const char* kExample =
       "Example:\n  muster user create Ada --email ada@example.org --role operator";
-  auto* user = app.add_subcommand("user",
-                                  "who may sign in at the website: accounts in the pool's "
-                                  "database");
+  auto* user = app.add_subcommand("user", "Create, list or disable website accounts");
   user->require_subcommand(1);
   user->footer(kExample);
   const auto creating = std::make_shared<UserOptions>(), listing = std::make_shared<UserOptions>(),
              disabling = std::make_shared<UserOptions>();
-  auto* made = add(*user, "create", "make an account; its password is asked for, twice", creating);
-  made->add_option("NAME", creating->name, "what everybody calls him")
+  auto* made =
+      add(*user, "create", "Create an account; the command asks for its password", creating);
+  made->add_option("NAME", creating->name, "The user's public name")
       ->required()
       ->check(cli::line_of_text(cli::kMostNameBytes));
-  made->add_option("--email", creating->email, "where he gets mail")
+  made->add_option("--email", creating->email, "The user's email address")
       ->required()
       ->check(cli::line_of_text(io::kMostAddressBytes));
-  made->add_option("--role", creating->role, "what he may do: lend machines, evaluate models, all")
+  made->add_option("--role", creating->role,
+                   "A lender can lend machines, a researcher can also evaluate models, and an "
+                   "operator can do everything")
       ->check(CLI::IsMember({"lender", "researcher", "operator"}))
       ->capture_default_str();
   made->add_flag("--password_stdin", creating->password_stdin,
-                 "the password is the first line of stdin");
+                 "Read the password from the first line of standard input");
   made->footer(kExample);
-  auto* listed = add(*user, "list", "all of them, by name", listing);
+  auto* listed = add(*user, "list", "List all accounts by name", listing);
   listed->alias("ls");  // As tokens and machines are listed.
   listed->footer("Example:\n  muster user list --json");
   auto* disabled =
-      add(*user, "disable", "sign him out everywhere, and let him in no more", disabling);
-  disabled->add_option("NAME", disabling->name, "what he is called")
+      add(*user, "disable", "Sign a user out everywhere and block further sign-ins", disabling);
+  disabled->add_option("NAME", disabling->name, "The user's name")
       ->required()
       ->check(cli::line_of_text(cli::kMostNameBytes));
   disabled->footer("Example:\n  muster user disable Ada");

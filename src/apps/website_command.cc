@@ -44,14 +44,14 @@ Result<Path> folder_of_downloads(const WebsiteOptions& options) {
   Path folder = expanded(options.downloads);
   std::error_code error;
   if (folder.empty() || std::filesystem::is_directory(folder, error)) return folder;
-  return fail(Code::kNotFound, "--downloads: " + folder.string() + " is no folder");
+  return fail(Code::kNotFound, "--downloads: " + folder.string() + " is not a directory");
 }
 
 void warn_of_plain_text(const Address& address) {
   if (is_loopback(address.host)) return;
   spdlog::warn(
-      "the pages are sent in plain text: whoever is on the way can read and change them; give "
-      "--tls_cert and --tls_key, or put a proxy that speaks TLS in front");
+      "the website is served in plain text, so others on the network can read and change it; pass "
+      "--tls_cert and --tls_key, or put a TLS proxy in front");
 }
 
 CLI::Validator address_or_network() {
@@ -59,7 +59,7 @@ CLI::Validator address_or_network() {
             const std::string address = text.substr(0, text.find('/'));
             return is_in_network(address, text)
                        ? ""
-                       : "must be an IP address, or a network of such, as 10.244.0.0/16";
+                       : "must be an IP address or a network, such as 10.244.0.0/16";
           },
           "ADDRESS[/BITS]"};
 }
@@ -74,7 +74,7 @@ Status serve_pages(const WebsiteOptions& options) {
   MUSTER_TRY(const auto daemon, Daemon::begin(options.daemon, "website"));
   MUSTER_TRY(const auto database, options.state.address(io::StateDir::default_path("server")));
   PoolActing acting(options.server, options.machines_reach, warn);
-  const io::StopSignal::Ending ending_pool(daemon->signal(), "its line to the server");
+  const io::StopSignal::Ending ending_pool(daemon->signal(), "the connection to the server");
   const auto status = [&server] {
     return server.ask([](client::PoolClient& pool) { return pool.status(true); });
   };
@@ -86,9 +86,9 @@ Status serve_pages(const WebsiteOptions& options) {
                                                      .trusted_proxies = options.trusted_proxies,
                                                      .downloads = std::move(downloads),
                                                      .on_news = warn}));
-  const io::StopSignal::Ending ending_website(daemon->signal(), "pages that are open");
+  const io::StopSignal::Ending ending_website(daemon->signal(), "open browser connections");
   if (!is_over_tls) warn_of_plain_text(address);
-  spdlog::info("the pages are at {}://{}", is_over_tls ? "https" : "http",
+  spdlog::info("the website is at {}://{}", is_over_tls ? "https" : "http",
                Address{address.host, website->port()}.text());
   host::Driver driver("", {});
   daemon->run(driver, [&] { return website->silence(); });
@@ -101,32 +101,40 @@ Status serve_pages(const WebsiteOptions& options) {
 void add_website_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<WebsiteOptions>();
   auto* command = app.add_subcommand(
-      "website", "the pool's pages: who is in it, what runs, and the leaderboard");
+      "website", "Start the website, with the leaderboard, jobs, machines and accounts");
   command
       ->add_option("--listen", options->listen,
-                   "address of the pages, and port [30001], as 0.0.0.0:30001")
+                   "The address to listen on, such as 0.0.0.0:30001; the port defaults to 30001")
+      ->type_name("HOST[:PORT]")
       ->check(cli::host_with_port())
       ->capture_default_str();
   command
       ->add_option("--trusted_proxy", options->trusted_proxies,
-                   "address of a proxy in front, or its network, as 10.244.0.0/16, whose "
-                   "X-Forwarded-For and X-Forwarded-Proto are believed; several: once each")
+                   "The address or network, such as 10.244.0.0/16, of a reverse proxy whose "
+                   "X-Forwarded-For and X-Forwarded-Proto headers are trusted. Can be repeated")
+      ->type_name("NETWORK")
       ->check(address_or_network());
-  command->add_option("--downloads", options->downloads,
-                      "a folder whose files everybody may have, with their checksums: programs and "
-                      "images for machines that are lent (./dev package makes them) [none]");
+  command
+      ->add_option("--downloads", options->downloads,
+                   "A directory of programs and images from ./dev package, offered to everyone "
+                   "with checksums")
+      ->type_name("DIR");
   command
       ->add_option("--address", options->machines_reach,
-                   "where machines that are lent reach the server, for the commands that the pages "
-                   "show [--ip; for a name without a dot, or this machine's own address, the host "
-                   "that the pages are asked at]")
+                   "The server's address in the join commands that the website shows (default: "
+                   "--ip, or the host in the browser's URL if --ip is local or has no dot)")
       ->envname("MUSTER_ADDRESS")
       ->check(cli::host_with_port());
-  auto* certificate = command->add_option(
-      "--tls_cert", options->certificate,
-      "the pages' certificate, and those between it and its authority behind it, as PEM; new ones "
-      "in its place are found within a minute");
-  auto* key = command->add_option("--tls_key", options->key, "the certificate's key, as PEM");
+  auto* certificate =
+      command
+          ->add_option("--tls_cert", options->certificate,
+                       "A PEM file with the website's certificate, followed by any intermediate "
+                       "certificates. A renewed file is loaded within a minute")
+          ->type_name("FILE");
+  auto* key =
+      command
+          ->add_option("--tls_key", options->key, "A PEM file with the certificate's private key")
+          ->type_name("FILE");
   certificate->needs(key);
   key->needs(certificate);
   cli::add_server_flags(*command, options->server);

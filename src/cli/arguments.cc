@@ -16,6 +16,10 @@ std::vector<std::string> canonical_arguments(std::vector<std::string> words) {
     if (!word.starts_with("--")) continue;
     std::replace(word.begin() + 2, std::find(word.begin(), word.end(), '='), '-', '_');
   }
+  if (!words.empty() && words.front() == "help") {
+    words.erase(words.begin());
+    words.emplace_back("--help");
+  }
   const auto names_model = [](const std::string& word) {
     const std::string flag = flag_part(word);
     return flag == "--llm_name" || flag == "--model_args" || flag == "-a";

@@ -8,6 +8,7 @@
 
 #include "base/printable.h"
 #include "cli/arguments.h"
+#include "cli/usage_error.h"
 
 namespace muster::cli {
 namespace {
@@ -16,7 +17,10 @@ namespace {
 Status all_printed() {
   std::cout.flush();
   const bool printed = std::fflush(stdout) == 0 && std::ferror(stdout) == 0 && std::cout.good();
-  return printed ? Status() : fail(Code::kDisk, "what was printed could not be written");
+  return printed
+             ? Status()
+             : fail(Code::kDisk,
+                    "the output could not be written; check the disk or the pipe that receives it");
 }
 
 // The exit code, and on stderr why.
@@ -27,6 +31,12 @@ int told(const Status& status) {
     std::fprintf(stderr, "muster: %s\n", printable(status.error().message, 4000).c_str());
   }
   return exit_code(status.error().code);
+}
+
+// `muster` or `muster token`, with nothing after it.
+bool lacks_subcommand(const CLI::App& command, const std::vector<std::string>& words) {
+  return !command.get_subcommands({}).empty() &&
+         (words.empty() || command.check_name(words.back()));
 }
 
 }  // namespace
@@ -44,20 +54,20 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
     return 2;
   }
   ::signal(SIGPIPE, SIG_IGN);  // A reader that is gone is a write that fails, told at the end.
+  std::vector<std::string> words = canonical_arguments({argv + 1, argv + argc});
+  const auto command = find_command(app, words);
+  if (!command) return told(fail(command.error()));
+  if (lacks_subcommand(**command, words)) {
+    std::cout << (*command)->help();
+    return exit_code(Code::kInvalidArgument);
+  }
   try {
-    std::vector<std::string> words = canonical_arguments({argv + 1, argv + argc});
     std::reverse(words.begin(), words.end());  // CLI11 takes them in reverse.
     app.parse(std::move(words));
   } catch (const CLI::ParseError& error) {
-    // CLI11 says of a word it does not know only that a command is missing.
-    const std::string word = argc > 1 ? argv[1] : "";
-    if (!word.empty() && word[0] != '-' && !commands.contains(word)) {
-      std::fprintf(stderr, "muster: no command is called '%s'; see muster --help\n",
-                   printable(word).c_str());
-      return 2;
-    }
-    const int code = app.exit(error) == 0 ? 0 : 2;
-    return code != 0 ? code : told(all_printed());
+    if (error.get_exit_code() != 0) return told(fail(usage_error(**command, error)));
+    app.exit(error);  // Prints the help or the version.
+    return told(all_printed());
   }
   const Status status = commands.at(app.get_subcommands().front()->get_name())();
   if (status) return told(all_printed());

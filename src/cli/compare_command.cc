@@ -40,7 +40,7 @@ Result<RunName> parse_run(const std::string& text) {
   const auto [last, error] = std::from_chars(begin, end, name.run);
   if (error == std::errc() && last == end && name.run > 0) return name;
   return fail(Code::kInvalidArgument,
-              "'" + text + "' names no run: a job's id, or that and its run, as in 3fa9c2d1.2");
+              "'" + text + "' is not a run; write JOB or JOB.RUN, such as 3fa9c2d1.2");
 }
 
 std::string name_of(const RunItems& run) {
@@ -52,13 +52,14 @@ Result<RunItems> fetch(client::PoolClient& pool, const std::string& text) {
   MUSTER_TRY(auto reply, pool.items(name.job, name.run));
   RunItems run{.row = std::move(*reply.mutable_row()), .tasks = {}};
   if (run.row.state() != pb::JOB_STATE_DONE) {
-    return fail(Code::kFailed, "run " + name_of(run) + " is not done: it is " +
+    return fail(Code::kFailed, "run " + name_of(run) + " has no results to compare; its state is " +
                                    std::string(wire::to_word(run.row.state())));
   }
   run.tasks = {reply.tasks().begin(), reply.tasks().end()};
   if (!run.tasks.empty()) return run;
-  return fail(Code::kNotFound, "what became of the items of run " + name_of(run) +
-                                   " was not kept: a release of muster before this one ran it");
+  return fail(Code::kNotFound, "run " + name_of(run) +
+                                   " has no per-item results, because an earlier release of muster "
+                                   "ran it; repeat it with 'muster run --force'");
 }
 
 // As this program builds the task.
@@ -109,7 +110,8 @@ void print_result(const TaskComparison& one, bool are_many) {
   const eval::Comparison& result = *one.result;
   std::printf("  B - A %+.4f", result.difference);
   if (result.interval) {
-    std::printf(", 95 %% from %+.4f to %+.4f", result.interval->low, result.interval->high);
+    std::printf(", 95%% confidence interval %+.4f to %+.4f", result.interval->low,
+                result.interval->high);
   }
   if (result.counts) {
     std::printf("; both right %lld, only A %lld, only B %lld, both wrong %lld",
@@ -118,7 +120,7 @@ void print_result(const TaskComparison& one, bool are_many) {
                 static_cast<long long>(result.counts->only_b),
                 static_cast<long long>(result.counts->both_wrong));
   }
-  if (are_many) std::printf("; p = %.4g before it was adjusted", result.p_value);
+  if (are_many) std::printf("; unadjusted p = %.4g", result.p_value);
   std::printf("\n");
 }
 
@@ -156,16 +158,18 @@ Status compare(const CompareOptions& options) {
 void add_compare_command(CLI::App& app, Commands& commands) {
   auto options = std::make_shared<CompareOptions>();
   auto* command =
-      app.add_subcommand("compare", "which of two runs is better, by the items that both answered");
-  command->add_option("job", options->a, "a job's id, or how it begins; a run of it as JOB.RUN")
+      app.add_subcommand("compare", "Compare two runs item by item, with a significance test");
+  command
+      ->add_option("job", options->a,
+                   "Run A: a job id or its prefix, or JOB.RUN for an earlier run")
       ->required()
       ->check(line_of_text(kMostNameBytes));
-  command->add_option("other_job", options->b, "the same")
+  command->add_option("other_job", options->b, "Run B, in the same form")
       ->required()
       ->check(line_of_text(kMostNameBytes));
-  command->add_option("--task", options->task, "this task alone")
+  command->add_option("--task", options->task, "Compare only this task")
       ->check(line_of_text(kMostNameBytes));
-  command->add_flag("--json", options->json, "JSON on stdout");
+  command->add_flag("--json", options->json, "Print JSON instead of text");
   add_server_flags(*command, options->server);
   command->footer("Example:\n  muster compare 3fa9c2d1 8ca2d714.2 --task tinyMMLU");
   commands["compare"] = [options] { return compare(*options); };

@@ -31,7 +31,7 @@ Result<std::chrono::seconds> parse_duration(const std::string& text) {
   const int64_t unit = error == std::errc() && end - rest == 1 ? seconds_of(*rest) : 0;
   if (unit == 0 || count <= 0 || count > kMost / unit) {
     return fail(Code::kInvalidArgument,
-                "'" + text + "' is no time span: 90s, 30m, 24h or 7d, ten years at most");
+                "'" + text + "' is not a duration; write 90s, 30m, 24h or 7d, up to 10 years");
   }
   return std::chrono::seconds(count * unit);
 }
@@ -41,7 +41,7 @@ CLI::Validator duration() {
             const auto parsed = parse_duration(text);
             return parsed ? std::string() : parsed.error().message;
           },
-          "TIME"};
+          "DURATION"};
 }
 
 }  // namespace muster::cli

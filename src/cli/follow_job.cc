@@ -30,8 +30,10 @@ class JobFollower {
     interruptible = &pool_;
     const auto reply = pool_.submit(request);
     if (reply) announce(*reply);
+    if (!output_.json) pool_.on_unchanged = [this] { view_.show(row_); };
     const Status followed = reply ? follow(reply->job()) : fail(reply.error());
     interruptible = nullptr;
+    pool_.on_unchanged = nullptr;
     view_.clear();
     const bool is_left = reply && !followed && followed.error().code == Code::kInterrupted;
     if (is_left) return detached(reply->job());
@@ -41,9 +43,10 @@ class JobFollower {
 
  private:
   void announce(const pb::SubmitReply& reply) {
-    const char* how = !reply.attached()                     ? "accepted"
-                      : reply.state() == pb::JOB_STATE_DONE ? "done before; --force runs it again"
-                                                            : "in progress already; attached";
+    const char* how = !reply.attached() ? "accepted"
+                      : reply.state() == pb::JOB_STATE_DONE
+                          ? "has already finished; use --force to run it again"
+                          : "is already running; attached to it";
     if (output_.json) {
       print(Json{{"type", "accepted"},
                  {"job", reply.job()},
@@ -62,7 +65,7 @@ class JobFollower {
   Status follow(const std::string& job) {
     std::optional<Error> failure;
     for (bool told = false; !over_ && !failure;) {
-      std::string waits = "the server is lost, waiting for it";
+      std::string waits = "lost the connection to the server; retrying";
       const Status watched = pool_.watch(job, [&](const pb::JobUpdate& update) {
         if (update.has_failure()) {
           const Error error = wire::to_error(update.failure());
@@ -98,8 +101,10 @@ class JobFollower {
   }
 
   Status detached(const std::string& job) {
-    view_.say("detached; the job goes on. The same command attaches again; 'muster cancel " + job +
-              "' ends it");
+    view_.say(
+        "detached; the job keeps running. Run the same command to attach again, or 'muster "
+        "cancel " +
+        job + "' to stop the job");
     return fail(Code::kInterrupted, "");
   }
 

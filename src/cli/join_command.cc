@@ -77,13 +77,15 @@ Address address_for_others(const Address& server, std::string& warning) {
   if (!is_loopback(server.host)) return server;
   const auto own = own_address();
   if (!own || !answers(*own, server.port)) {
-    warning = "the server listens for this machine alone: start it with --ip 0.0.0.0 for others";
+    warning =
+        "the server accepts only local connections; restart it with --ip 0.0.0.0 so that other "
+        "machines can join";
     return server;
   }
   std::array<char, INET_ADDRSTRLEN> text{};
   inet_ntop(AF_INET, &*own, text.data(), text.size());
-  warning = "where others reach this machine by another address than " + std::string(text.data()) +
-            ", put that into the command";
+  warning = "if other machines cannot reach this one at " + std::string(text.data()) +
+            ", pass the right address with --address";
   return {text.data(), server.port};
 }
 

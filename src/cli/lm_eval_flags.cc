@@ -146,7 +146,7 @@ void add_task_flags(CLI::App& command, client::RunOptions& run) {
   command.add_option("-f,--num_fewshot", run.num_fewshot, "The number of examples in each prompt")
       ->type_name("N")
       ->take_last()
-      ->check(CLI::NonNegativeNumber)
+      ->check(CLI::Range(0, 1'000'000))
       ->group(kModelGroup);
 }
 

@@ -26,7 +26,9 @@ struct LoginOptions {
 Status log_in(const LoginOptions& options) {
   MUSTER_TRY(auto access, options.server.access());
   if (access.insecure) {
-    return fail(Code::kUnsupported, "a server that was started with --insecure lets everybody in");
+    return fail(Code::kUnsupported,
+                "a server that was started with --insecure needs no login; pass --insecure to each "
+                "command");
   }
   if (!options.token.empty()) {
     MUSTER_TRY(access.token, identity::Token::parse(options.token));
@@ -39,7 +41,7 @@ Status log_in(const LoginOptions& options) {
   const pb::Holder& holder = certificate.holder;
   std::string who(wire::to_word(holder.role()));
   if (!holder.owner().empty()) who = holder.owner() + ", " + who;
-  std::printf("at the pool of %s as %s; kept in %s\n", printable(login.server).c_str(),
+  std::printf("logged in to %s as %s; the login is saved in %s\n", printable(login.server).c_str(),
               printable(who).c_str(), printable(identity::login_file().string()).c_str());
   return {};
 }
@@ -49,7 +51,7 @@ Status log_out() {
   const Path file = identity::login_file();
   const bool was_in = std::filesystem::remove(file, error);
   if (error) return fail(Code::kDisk, file.string() + ": " + error.message());
-  std::printf("%s\n", was_in ? "logged out" : "nobody had logged in");
+  std::printf("%s\n", was_in ? "logged out" : "you were not logged in");
   return {};
 }
 
@@ -57,18 +59,17 @@ Status log_out() {
 
 void add_login_commands(CLI::App& app, Commands& commands) {
   const auto options = std::make_shared<LoginOptions>();
-  auto* login = app.add_subcommand("login",
-                                   "be at a pool from now on, by a token that an operator made, or "
-                                   "your account at its website");
+  auto* login =
+      app.add_subcommand("login", "Log in to a pool with a token from its operator or its website");
   login
       ->add_option("token", options->token,
-                   "the word; who shares this machine sees it here, but not in --token_file or "
-                   "MUSTER_TOKEN")
+                   "The token. Other users of this machine can see arguments, so prefer "
+                   "--token_file or MUSTER_TOKEN")
       ->check(line_of_text(kMostWord));
   add_server_flags(*login, options->server);
   login->footer("Example:\n  MUSTER_TOKEN=muster_... muster login --ip pool.example.org");
   commands["login"] = [options] { return log_in(*options); };
-  auto* logout = app.add_subcommand("logout", "be at no pool any more");
+  auto* logout = app.add_subcommand("logout", "Log out and delete the saved login");
   logout->footer("Example:\n  muster logout");
   commands["logout"] = [] { return log_out(); };
 }

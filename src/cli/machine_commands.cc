@@ -58,14 +58,15 @@ struct Removal {
   const char *state, *words;  // Behind "machine 8ca2d714 ".
   void (*mark)(pb::RemoveMachine& asked);
 };
-constexpr Removal kRemoved{"removed", "is removed; 'muster pardon' lets it in again",
+constexpr Removal kRemoved{"removed", "is removed; 'muster pardon' allows it to join again",
                            [](pb::RemoveMachine&) {}};
 constexpr Removal kDrained{"leaving",
-                           "is given nothing new, and removed once it holds nothing; 'muster "
-                           "pardon' lets it stay",
+                           "is draining: it gets no new work and is removed once it holds no work "
+                           "or data; 'muster pardon' cancels this",
                            [](pb::RemoveMachine& asked) { asked.set_drain(true); }};
-constexpr Removal kQuarantined{"quarantined", "is lent to nobody; 'muster pardon' lets it in again",
-                               [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
+constexpr Removal kQuarantined{
+    "quarantined", "is quarantined and gets no work; 'muster pardon' ends the quarantine",
+    [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
 
 Status remove(const MachineOptions& options, const Removal& removal) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
@@ -86,10 +87,10 @@ Status remove(const MachineOptions& options, const Removal& removal) {
 CLI::App* add_removal(CLI::App& machine, const char* name, const char* what,
                       MachineOptions& options) {
   auto* command = machine.add_subcommand(name, what);
-  command->add_option("machine", options.machine, "its id, or how it begins")
+  command->add_option("machine", options.machine, "The machine's id, or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
-  command->add_flag("--json", options.json, "JSON on stdout");
+  command->add_flag("--json", options.json, "Print JSON instead of text");
   add_server_flags(*command, options.server);
   command->footer(std::string("Example:\n  muster machine ") + name + " 8ca2d714");
   return command;
@@ -98,24 +99,25 @@ CLI::App* add_removal(CLI::App& machine, const char* name, const char* what,
 }  // namespace
 
 void add_machine_commands(CLI::App& app, Commands& commands) {
-  auto* machine = app.add_subcommand("machine", "the pool's machines, one by one");
+  auto* machine = app.add_subcommand("machine", "List, drain, quarantine or remove machines");
   machine->require_subcommand(1);
   machine->footer("Example:\n  muster machine ls");
   const auto listing = std::make_shared<MachineOptions>(),
              removing = std::make_shared<MachineOptions>(),
              draining = std::make_shared<MachineOptions>(),
              quarantining = std::make_shared<MachineOptions>();
-  auto* listed =
-      machine->add_subcommand("ls", "those that are here, were within a week, or are barred");
-  listed->add_flag("--json", listing->json, "JSON on stdout");
+  auto* listed = machine->add_subcommand(
+      "ls", "List the machines that are connected, were seen in the last week, or are banned");
+  listed->alias("list");
+  listed->add_flag("--json", listing->json, "Print JSON instead of text");
   add_server_flags(*listed, listing->server);
   listed->footer("Example:\n  muster machine ls --json");
-  add_removal(*machine, "remove", "send one away, and let it in no more", *removing);
-  const auto* quarantined =
-      add_removal(*machine, "quarantine", "lend one to nobody; it stays connected", *quarantining);
-  const auto* drained =
-      add_removal(*machine, "drain",
-                  "remove one once its work is done and others hold what it stores", *draining);
+  add_removal(*machine, "remove", "Disconnect a machine and ban it from the pool", *removing);
+  const auto* quarantined = add_removal(
+      *machine, "quarantine", "Stop giving a machine work; it stays connected", *quarantining);
+  const auto* drained = add_removal(
+      *machine, "drain",
+      "Remove a machine after it has finished its work and its data has been copied", *draining);
   commands["machine"] = [=] {
     if (listed->parsed()) return list_machines(*listing);
     if (quarantined->parsed()) return remove(*quarantining, kQuarantined);

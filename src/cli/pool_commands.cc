@@ -184,7 +184,7 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
                        Action action, const std::shared_ptr<QuestionOptions>& options,
                        const std::string& example = "") {
   auto* command = app.add_subcommand(name, what);
-  command->add_flag("--json", options->json, "JSON on stdout");
+  command->add_flag("--json", options->json, "Print JSON instead of text");
   add_server_flags(*command, options->server);
   command->footer(std::string("Example:\n  muster ") + name + example);
   commands[name] = [options, action] { return action(*options); };
@@ -194,28 +194,29 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
 }  // namespace
 
 void add_pool_commands(CLI::App& app, Commands& commands) {
-  add_question(app, commands, "status", "who is in the pool and what it does", show_status,
+  add_question(app, commands, "status", "Show the pool's machines and running jobs", show_status,
                std::make_shared<QuestionOptions>());
-  add_question(app, commands, "jobs", "every job and its state", show_jobs,
+  add_question(app, commands, "jobs", "List the jobs and their states", show_jobs,
                std::make_shared<QuestionOptions>());
   auto options = std::make_shared<QuestionOptions>();
   auto* cancel =
-      add_question(app, commands, "cancel", "end a job", cancel_job, options, " 3fa9c2d1");
-  cancel->add_option("job", options->job, "its id, or how it begins")
+      add_question(app, commands, "cancel", "Cancel a job", cancel_job, options, " 3fa9c2d1");
+  cancel->add_option("job", options->job, "The job's id, or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
   auto what = std::make_shared<QuestionOptions>();
-  auto* why = add_question(app, commands, "why",
-                           "why a job or a machine is as it is: every wait, refusal and "
-                           "lost vote",
-                           explain, what, " 3fa9c2d1");
-  why->add_option("what", what->job, "a job's or machine's id, or how it begins")
+  auto* why =
+      add_question(app, commands, "why",
+                   "Explain a job's or machine's state, with its delays, refusals and lost votes",
+                   explain, what, " 3fa9c2d1");
+  why->add_option("id", what->job, "The id of a job or machine, or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
   auto machine = std::make_shared<QuestionOptions>();
-  auto* pardon = add_question(app, commands, "pardon", "lend a quarantined machine again",
+  auto* pardon = add_question(app, commands, "pardon",
+                              "Readmit a machine that was quarantined, drained or removed",
                               pardon_machine, machine, " 8ca2d714");
-  pardon->add_option("machine", machine->machine, "its id, or how it begins")
+  pardon->add_option("machine", machine->machine, "The machine's id, or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
 }

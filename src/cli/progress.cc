@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
+#include <string_view>
+#include <utility>
 
 #include "base/printable.h"
 #include "cli/terminal.h"
@@ -16,6 +18,8 @@ constexpr size_t kMostWords = 1000;  // Bytes of a line.
 constexpr int64_t kBarWidth = 30;
 constexpr size_t kLeastColumns = 20;  // To draw in.
 constexpr auto kLineEvery = std::chrono::seconds(5);
+constexpr double kMinRateSeconds = 3;  // A shorter measurement says little about the rest.
+constexpr std::string_view kNoCoordinator = "waiting for a coordinator";  // The server's words.
 
 std::string duration_text(double seconds) {
   const auto whole = static_cast<long>(std::ceil(seconds));
@@ -41,7 +45,7 @@ ProgressView::ProgressView() : terminal_(::isatty(STDERR_FILENO) == 1 && !is_pla
 std::string ProgressView::rate(const pb::JobRow& row) const {
   const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - first_at_;
   const auto done = static_cast<double>(row.settled_items() - first_settled_);
-  if (done <= 0 || passed.count() <= 0) return "";
+  if (first_settled_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return "";
   const double per_second = done / passed.count();
   char text[96];
   const auto left = static_cast<double>(row.total_items() - row.settled_items());
@@ -60,13 +64,22 @@ std::string ProgressView::bar(const pb::JobRow& row) const {
          std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items()) + rate(row);
 }
 
+// Every new job has the reason kNoCoordinator until a coordinator first reports on it. It is true
+// only if the job is still unassigned at the next update.
+std::string ProgressView::reason_of(const pb::JobRow& row) {
+  if (row.reason() != kNoCoordinator) return waiting_words(row.reason());
+  const bool is_unassigned = row.coordinator().empty();
+  return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";
+}
+
 void ProgressView::show(const pb::JobRow& row) {
   const auto now = std::chrono::steady_clock::now();
-  if (first_settled_ < 0 && row.total_items() > 0) {
+  // The rate is measured from the first settled item, so that loading the model does not count.
+  if (first_settled_ < 0 && row.settled_items() > 0) {
     first_settled_ = row.settled_items();
     first_at_ = now;
   }
-  const std::string reason = waiting_words(row.reason()), behind = reason.empty() ? "" : "  ";
+  const std::string reason = reason_of(row), behind = reason.empty() ? "" : "  ";
   const size_t columns = terminal_ ? terminal_columns() : 0;
   if (columns >= kLeastColumns) {
     std::fprintf(stderr, "\r\033[K%s", fitting(bar(row) + behind + reason, columns).c_str());

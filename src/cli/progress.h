@@ -12,7 +12,7 @@ namespace muster::cli {
 class ProgressView {
  public:
   ProgressView();
-  // A new state of the job.
+  // The state of the job, whether it has changed or not.
   void show(const pb::JobRow& row);
   // A sentence that stays.
   void say(const std::string& text);
@@ -20,11 +20,12 @@ class ProgressView {
   void clear();
 
  private:
+  std::string reason_of(const pb::JobRow& row);
   [[nodiscard]] std::string bar(const pb::JobRow& row) const;
   [[nodiscard]] std::string rate(const pb::JobRow& row) const;
 
   bool terminal_;
-  bool drawn_ = false;
+  bool drawn_ = false, was_unassigned_ = false;
   int64_t first_settled_ = -1, last_settled_ = -1;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{};
   std::string last_reason_;

@@ -28,5 +28,17 @@ TEST(Progress, SaysWhatAJobWaitsForBeforeItHasItems) {
             "0 of 9 items settled\n");
 }
 
+TEST(Progress, AJobThatGetsACoordinatorAtOnceDoesNotWaitForOne) {
+  testing::internal::CaptureStderr();
+  ProgressView view;
+  pb::JobRow row;
+  row.set_reason("waiting for a coordinator");
+  view.show(row);
+  row.set_coordinator("8ca2d714");
+  view.show(row);
+  view.show(row);
+  EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
+}
+
 }  // namespace
 }  // namespace muster::cli

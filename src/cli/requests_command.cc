@@ -31,9 +31,11 @@ Status print_requests(const RequestsOptions& options) {
 void add_requests_command(CLI::App& app, Commands& commands) {
   auto options = std::make_shared<RequestsOptions>();
   auto* command =
-      app.add_subcommand("requests", "print a task's requests as muster-engine reads them");
-  command->add_option("task", options->task, "name of the task")->required();
-  command->add_option("--limit", options->limit, "the first N documents, or a share below 1")
+      app.add_subcommand("requests", "Print a task's requests as JSON lines for muster-engine");
+  command->add_option("task", options->task, "The task, such as tinyMMLU")->required();
+  command
+      ->add_option("--limit", options->limit,
+                   "Print only the first N items, or that fraction if N is below 1")
       ->check(number_between(1e-9, 1e9));
   command->footer("Example:\n  muster requests tinyMMLU --limit 2");
   commands["requests"] = [options] { return print_requests(*options); };

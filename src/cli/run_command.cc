@@ -104,9 +104,7 @@ void add_run_command(CLI::App& app, Commands& commands) {
   add_server_flags(*command, options->server);
   add_other_lm_eval_flags(*command, options->lm_eval);
   command->footer(
-      "Examples:\n"
-      "  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag\n"
-      "  muster run --model hf --model_args pretrained=gpt2,dtype=float --tasks tinyMMLU");
+      "Example:\n  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   commands["run"] = [options] { return run_job(*options); };
 }
 

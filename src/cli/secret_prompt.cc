@@ -58,7 +58,7 @@ Result<std::string> ask_secret(const std::string& prompt) {
   const QuietTerminal terminal;
   if (!terminal.is_quiet()) {
     return fail(Code::kInvalidArgument,
-                "there is no terminal to ask for a password at; --password_stdin reads it");
+                "cannot ask for a password without a terminal; use --password_stdin");
   }
   terminal.show(prompt + ": ");
   std::string line;
@@ -66,7 +66,7 @@ Result<std::string> ask_secret(const std::string& prompt) {
     const char letter = terminal.read();
     const bool is_over = letter == '\n' || letter == '\r' || letter == kEnd;
     if (is_over || letter == kInterrupt) terminal.show("\n");
-    if (letter == kInterrupt) return fail(Code::kInterrupted, "nothing was done");
+    if (letter == kInterrupt) return fail(Code::kInterrupted, "interrupted; nothing was changed");
     if (is_over) return line;
     if (letter == kBackspace || letter == '\b') {
       remove_character(line);

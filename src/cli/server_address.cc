@@ -21,20 +21,35 @@ constexpr size_t kMostTokenFile = 4096;
 constexpr int kUsualPort = 30000;  // Of a server.
 
 void add_server_flags(CLI::App& command, ServerAddress& address) {
-  command.add_option("--ip", address.ip, "the server's address [MUSTER_SERVER, else this machine]")
-      ->check(host_with_port());
-  command.add_option("--port", address.port, "the server's port [MUSTER_SERVER, else 30000]")
-      ->check(CLI::Range(1, 65535));
-  command.add_option("--token_file", address.token_file,
-                     "file with a token of the pool [MUSTER_TOKEN; on the server's machine the "
-                     "server's own]");
+  constexpr const char* kGroup = "Connection to the server";
+  command
+      .add_option("--ip", address.ip,
+                  "The server's address (default: MUSTER_SERVER, the saved login, or this machine)")
+      ->type_name("HOST")
+      ->check(host_with_port())
+      ->group(kGroup);
+  command
+      .add_option("--port", address.port,
+                  "The server's port (default: from MUSTER_SERVER or the saved login, or 30000)")
+      ->check(CLI::Range(1, 65535))
+      ->group(kGroup);
+  command
+      .add_option("--token_file", address.token_file,
+                  "A file that contains a token for the pool (default: MUSTER_TOKEN, or the local "
+                  "token on the server's machine)")
+      ->group(kGroup);
   command
       .add_option("--proxy", address.proxy,
-                  "http://[USER:PASSWORD@]HOST:PORT between here and the server, or none; for "
-                  "nothing on this machine and in no_proxy. Who shares this machine sees it here, "
-                  "but not in the variable [https_proxy, else HTTPS_PROXY]")
-      ->check(proxy_or_none());
-  command.add_flag("--insecure", address.insecure, "without TLS, as the server was told");
+                  "The HTTP proxy, as http://[USER:PASSWORD@]HOST:PORT, or 'none'. It is not used "
+                  "for this machine or for hosts in no_proxy. Other users of this machine can see "
+                  "flags, so put a password in the variable (default: https_proxy or HTTPS_PROXY)")
+      ->type_name("URL")
+      ->check(proxy_or_none())
+      ->group(kGroup);
+  command
+      .add_flag("--insecure", address.insecure,
+                "Connect without TLS to a local server that was started with --insecure")
+      ->group(kGroup);
 }
 
 namespace {
@@ -118,7 +133,7 @@ Result<identity::Access> ServerAddress::access_from(const Address& usual) const 
   }
   if (insecure && !is_loopback(address.host)) {
     return fail(Code::kPermission,
-                "--insecure is for a server on this machine alone: leave it out");
+                "--insecure works only with a server on this machine; remove the flag");
   }
   identity::Access access{.address = address.text(), .insecure = insecure};
   if (is_here) {

@@ -82,7 +82,7 @@ Status create(const TokenOptions& options) {
   const bool lends = options.role == "worker" || options.role == "coordinator";
   if (options.print_docker_command && !lends) {
     return fail(Code::kInvalidArgument,
-                "--print_docker_command is for a worker's or a coordinator's token");
+                "--print_docker_command requires --role worker or --role coordinator");
   }
   MUSTER_TRY(const auto server, options.server.access_of_person());
   pb::CreateToken asked;
@@ -120,7 +120,7 @@ Status list_tokens(const TokenOptions& options) {
   }
   std::printf("%s", table.text().c_str());
   if (list.in_all() > static_cast<uint64_t>(list.rows_size())) {
-    std::printf("the newest %d of %llu\n", list.rows_size(),
+    std::printf("showing the newest %d of %llu tokens\n", list.rows_size(),
                 static_cast<unsigned long long>(list.in_all()));
   }
   return {};
@@ -133,7 +133,7 @@ Status revoke(const TokenOptions& options) {
   if (options.json) {
     std::printf("%s\n", token_json(reply.row()).dump(-1, ' ', true).c_str());
   } else {
-    std::printf("token %s is revoked; whom it let in is in no more\n",
+    std::printf("token %s is revoked; its holders have lost access\n",
                 printable(reply.row().id()).c_str());
   }
   return {};
@@ -142,7 +142,7 @@ Status revoke(const TokenOptions& options) {
 CLI::App* add(CLI::App& token, const char* name, const char* what,
               const std::shared_ptr<TokenOptions>& options) {
   auto* command = token.add_subcommand(name, what);
-  command->add_flag("--json", options->json, "JSON on stdout");
+  command->add_flag("--json", options->json, "Print JSON instead of text");
   add_server_flags(*command, options->server);
   return command;
 }
@@ -150,43 +150,51 @@ CLI::App* add(CLI::App& token, const char* name, const char* what,
 }  // namespace
 
 void add_token_commands(CLI::App& app, Commands& commands) {
-  auto* token = app.add_subcommand("token", "what lets machines and people into the pool");
+  auto* token = app.add_subcommand(
+      "token", "Create, list or revoke the tokens that admit machines and users");
   token->require_subcommand(1);
   token->footer("Example:\n  muster token create --role worker --owner lab --print_join_command");
   const auto creating = std::make_shared<TokenOptions>(),
              listing = std::make_shared<TokenOptions>(),
              revoking = std::make_shared<TokenOptions>();
   auto* made =
-      add(*token, "create", "make one, and print it: nobody can ask for it again", creating);
-  made->add_option("--role", creating->role, "whom it is for")
+      add(*token, "create", "Create a token and print it; it cannot be shown again", creating);
+  made->add_option("--role", creating->role, "The role that the token grants")
       ->check(CLI::IsMember({"worker", "coordinator", "researcher", "operator"}))
       ->capture_default_str();
-  made->add_option("--owner", creating->owner,
-                   "whose machines they are, or who it is; votes of one owner count as one")
+  made->add_option(
+          "--owner", creating->owner,
+          "The user, or the owner of the machines. Votes from one owner's machines count as one")
       ->check(line_of_text(kMostNameBytes));
-  made->add_option("--uses", creating->uses, "how many it lets in (0: any number)")
+  made->add_option("--uses", creating->uses,
+                   "How many times the token can be used; 0 means no limit")
       ->check(CLI::Range(0, 1000))
       ->capture_default_str();
-  made->add_option("--ttl", creating->ttl, "for how long it lets somebody in: 90s, 30m, 24h, 7d")
+  made->add_option("--ttl", creating->ttl,
+                   "How long the token can be used to join, such as 90s, 30m, 24h or 7d")
+      ->type_name("DURATION")
       ->check(duration())
       ->capture_default_str();
   made->add_flag("--print_join_command", creating->print_join_command,
-                 "print what its holder types");
+                 "Print the command that joins the pool with this token");
   made->add_flag("--print_docker_command", creating->print_docker_command,
-                 "print what its holder types to lend a machine as a container");
+                 "Print the command that joins the pool from a Docker container");
   made->add_option("--address", creating->address,
-                   "where its holder reaches the server, for these commands [--ip, and for this "
-                   "machine's own its address in its network]")
+                   "The server's address in the printed commands (default: --ip, or this machine's "
+                   "network address if the server is local)")
       ->envname("MUSTER_ADDRESS")
       ->check(host_with_port());
   read_own_variables(*made);
   made->footer("Example:\n  muster token create --role worker --owner lab --print_join_command");
-  auto* listed = add(*token, "ls", "those that let somebody in, the newest first", listing);
-  listed->add_flag("--all", listing->all, "the others, too");
+  auto* listed = add(*token, "ls", "List the active tokens, newest first", listing);
+  listed->alias("list");
+  listed->add_flag("--all", listing->all, "Include expired, spent and revoked tokens");
   listed->footer("Example:\n  muster token ls --all");
   auto* revoked =
-      add(*token, "revoke", "end it, and send away whom it let in within seconds", revoking);
-  revoked->add_option("token", revoking->id, "its name as 'token ls' has it, or how that begins")
+      add(*token, "revoke", "Revoke a token and disconnect its holders within seconds", revoking);
+  revoked
+      ->add_option("token", revoking->id,
+                   "The token's id from 'muster token ls', or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
   revoked->footer("Example:\n  muster token revoke 3fa9c2d1");

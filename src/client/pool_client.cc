@@ -233,15 +233,16 @@ Error refused_by_transport(const grpc::Status& status, const std::string& addres
   switch (status.error_code()) {
     case grpc::StatusCode::INVALID_ARGUMENT:
       return {Code::kInvalidArgument,
-              "the server at " + address + " refuses " + status.error_message()};
+              "the server at " + address + " refused the request: " + status.error_message()};
     case grpc::StatusCode::PERMISSION_DENIED:
       return {Code::kPermission,
-              "the server at " + address + " refuses: " + status.error_message()};
+              "the server at " + address + " refused the request: " + status.error_message()};
     case grpc::StatusCode::RESOURCE_EXHAUSTED:
       return {Code::kTryLater, "the server at " + address + ": " + status.error_message()};
     case grpc::StatusCode::DEADLINE_EXCEEDED:
       return {Code::kUnavailable,
-              "the server at " + address + " did not answer in time; see its log, or try again"};
+              "the server at " + address +
+                  " did not answer in time; try again, or check the server's log"};
     default:
       return {Code::kUnavailable,
               "the server at " + address + " did not answer: " + status.error_message()};
@@ -260,7 +261,7 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
   if (!line_->connects_by(now + (has_order ? kReturnWait : kConnectWait))) {
     MUSTER_TRY_STATUS(line_->check_pool());
     return fail(line_->nobody("no muster server answers at " + line_->address +
-                              (line_->access.insecure ? " without TLS; leave --insecure out, "
+                              (line_->access.insecure ? " without TLS; remove --insecure, "
                                                       : "; check --ip and --port, ") +
                               "or start 'muster server'"));
   }
@@ -383,7 +384,9 @@ Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {
   if (line_->access.insecure) {
-    return fail(Code::kUnsupported, "a server that was started with --insecure has no tokens");
+    return fail(
+        Code::kUnsupported,
+        "a server that was started with --insecure has no tokens; restart it without that flag");
   }
   MUSTER_TRY_STATUS(line_->open());
   MUSTER_TRY(const Digest authority, identity::fingerprint(line_->login->authority));
@@ -444,12 +447,13 @@ Status PoolClient::watch(const std::string& job,
 
 // Shows what is new, not what the server repeats to be heard. False when no more is wanted.
 bool PoolClient::follow(Watching& watching,
-                        const std::function<bool(const pb::JobUpdate&)>& visit) {
+                        const std::function<bool(const pb::JobUpdate&)>& visit) const {
   std::string shown;
   while (const auto update = watching.next()) {
     std::string row = update->row().SerializeAsString();
     const bool again = row == shown && update->message().empty() && !update->has_failure();
     shown = std::move(row);
+    if (again && on_unchanged) on_unchanged();
     if (!again && !visit(*update)) return false;
   }
   return true;

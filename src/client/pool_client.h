@@ -23,6 +23,9 @@ class PoolClient {
   // A sentence for a person, of what keeps nobody from going on. Else it goes to stderr.
   std::function<void(const std::string&)> on_news;
 
+  // Called during watch() when the server repeats the last update, about every 2 s. May be empty.
+  std::function<void()> on_unchanged;
+
   // Whether it is a proxy on the way that says no (kPermission): it is left alone for a while,
   // which another client would not know.
   [[nodiscard]] bool is_refused_by_proxy() const;
@@ -73,7 +76,7 @@ class PoolClient {
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);
-  static bool follow(Watching& watching, const std::function<bool(const pb::JobUpdate&)>& visit);
+  bool follow(Watching& watching, const std::function<bool(const pb::JobUpdate&)>& visit) const;
 
   std::unique_ptr<Line> line_;
 };

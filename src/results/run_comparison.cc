@@ -88,7 +88,7 @@ std::string chance_of(double p) {
   std::snprintf(text, sizeof text, p < 0.01 ? "p = %.3f" : "p = %.2f",
                 std::floor(p * power + 0.5) / power);
   const std::string words = p < 0.001 ? "p < 0.001" : text;
-  return (p < kSure ? "that is hardly chance (" : "that may be chance (") + words + ")";
+  return (p < kSure ? "that is unlikely to be chance (" : "that may be chance (") + words + ")";
 }
 
 std::string about_values(double difference, double p) {

@@ -47,7 +47,8 @@ TEST(RunComparison, ChanceIsRoundedAsThePagesDoIt) {
   EXPECT_EQ(said(all[0], 0.625),
             "On the same 2 items B is right on 1 more than A; that may be chance (p = 0.63).");
   EXPECT_EQ(said(all[0], 0.0034),
-            "On the same 2 items B is right on 1 more than A; that is hardly chance (p = 0.003).");
+            "On the same 2 items B is right on 1 more than A; that is unlikely to be chance (p = "
+            "0.003).");
 }
 
 // By itself each task would be called hardly chance (p = 0.031).
@@ -72,7 +73,8 @@ TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
   EXPECT_EQ(all[0].common, 2);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 1, 0, 0}));
   EXPECT_EQ(said(all[0], 0.0004),
-            "On the 2 items that both answered B is right on 1 fewer than A; that is hardly chance "
+            "On the 2 items that both answered B is right on 1 fewer than A; that is unlikely to "
+            "be chance "
             "(p < 0.001).");
   const auto none = compare_runs(a, b, nothing_is_ours);
   EXPECT_EQ(none[0].common, 0);
@@ -102,7 +104,8 @@ TEST(RunComparison, ManyItemsAreCountedForPeople) {
             "On the same 14,042 items A and B are right on the very same ones.");
   const auto better = compare_runs(run_of({{"t", std::string(14042, '0')}}), run, nothing_is_ours);
   EXPECT_EQ(said(better[0], 0),
-            "On the same 14,042 items B is right on 14,042 more than A; that is hardly chance (p < "
+            "On the same 14,042 items B is right on 14,042 more than A; that is unlikely to be "
+            "chance (p < "
             "0.001).");
 }
 

@@ -74,8 +74,9 @@ Result<std::vector<eval::Item>> asked_items(const std::string& name, int64_t sho
   std::vector<Digest> digests;
   for (const eval::Item& item : built) digests.push_back(eval::request_digest(item.requests));
   if (built.size() == items && eval::frozen_digest(digests).view() == digest) return built;
-  return fail(Code::kUnsupported,
-              name + " was asked by another release of muster, whose text this one has not");
+  return fail(Code::kUnsupported, name +
+                                      " was run with the prompts of another release of muster; use "
+                                      "that release to write its samples");
 }
 
 Result<std::string> sample_lines(const std::vector<eval::Item>& asked, const pb::ItemChunk& chunk) {
@@ -84,8 +85,10 @@ Result<std::string> sample_lines(const std::vector<eval::Item>& asked, const pb:
   for (const pb::ItemResult& result : chunk.results()) {
     if (number >= asked.size() ||
         static_cast<size_t>(result.responses_size()) != asked[number].requests.size()) {
-      return fail(Code::kDataLoss, "item " + std::to_string(number) + " of " + chunk.task() +
-                                       " has other answers than requests");
+      return fail(
+          Code::kDataLoss,
+          "item " + std::to_string(number) + " of " + chunk.task() +
+              " has a different number of answers than requests; run the job again with --force");
     }
     lines += sample_line(asked[number++], result) + "\n";
   }

@@ -29,7 +29,7 @@ class Site:
         self.port = free_port()
         self.process = pool.start("website", "--listen", f"127.0.0.1:{self.port}", "--database", database,
                                   "--trusted_proxy", "127.0.0.1")
-        self.process.wait_for("the pages are at")
+        self.process.wait_for("the website is at")
         self.readers = itertools.cycle(f"192.0.2.{number}" for number in range(1, 255))
 
     def get(self, path, **fields):

@@ -206,7 +206,7 @@ class Kubernetes(unittest.TestCase):
         """As documented, but that nobody is there to be asked for the password."""
         made = kubectl("exec", "-i", "deploy/server", "--", "sh", "-c", "muster user create Ada --email ada@example.org --role operator "
                        '--password_stdin --database "$DATABASE"', input="correct Horse 7 staple\n")
-        self.assertIn("Ada may sign in", made)
+        self.assertIn("Ada can now sign in", made)
 
     def restore(self):
         documented("kubectl exec deploy/server -- sh -c 'muster backup ")

@@ -41,7 +41,7 @@ class PagesTest(PoolTest):
         self.address_of_pages = f"127.0.0.1:{free_port()}"
         website = self.start("website", "--listen", self.address_of_pages,
                              "--database", os.path.join(self.server.state, "server.db"), *flags, **more)
-        website.wait_for("the pages are at http://" + self.address_of_pages)
+        website.wait_for("the website is at http://" + self.address_of_pages)
         eventually(lambda: self.ask("/api/v1/pool")[0] == 200, "nothing is known of the pool")
         return website
 

@@ -63,7 +63,7 @@ class Accounts:
         self.port_of_pages = free_port()
         self.website = self.start("website", "--listen", f"127.0.0.1:{self.port_of_pages}", "--database", self.database(),
                                   "--trusted_proxy", "127.0.0.1", "--address", "pool.example:30000")
-        self.website.wait_for("the pages are at http://")
+        self.website.wait_for("the website is at http://")
         eventually(lambda: self.browser().status("GET", "/pool") == 200, "nothing is known of the pool")
 
     def browser(self, *arguments, **more):
@@ -288,7 +288,7 @@ class Accounts:
         self.assert_fails(self.create("a@b"), 2, "no '@'")
         done = self.create(ARABIC, "operator", PASSWORD, "--json")
         self.assertEqual(json.loads(done.stdout)["name"], ARABIC)
-        self.assert_fails(self.create(ARABIC), 78, "somebody has the name")
+        self.assert_fails(self.create(ARABIC), 78, "another user already has the name")
         self.assert_fails(self.muster("user", "disable", ARABIC, "--database", self.database()), 78, "only operator")
         self.create("Ada")
         ada = self.browser()

@@ -81,7 +81,7 @@ class Backup(PostgresTest):
         self.server.kill()
         done = self.muster("restore", file, "--state_dir", self.server.state, "--replace")
         self.assertIn(time.strftime("as it was on %Y-%m-%d %H:%M:%S", time.localtime(taken // 1000)), done.stdout, done.stderr)
-        self.assertIn("revoked or removed since may come again", done.stdout)
+        self.assertIn("revoke or remove them again", done.stdout)
         self.start("server", state=self.server.state).wait_for("coordinator .* joined")
         self.assertEqual([job["job"] for job in self.jobs()], [kept])
         self.run_job("--tasks", "tinyHellaswag", "--limit", "2", model=NEOX)

@@ -67,7 +67,7 @@ class Leaving(PoolTest):
         self.server.send_signal(signal.SIGSTOP)
         twice, patient, at_once = self.workers
         twice.send_signal(signal.SIGTERM)
-        twice.wait_for("leaving, once its work is done")
+        twice.wait_for("leaving after the current work is done")
         self.assertEqual(twice.stop(), 130)  # A second one.
         self.assertEqual(at_once.stop(), 0)
         self.assertEqual(at_once.count("leaving"), 0)
@@ -111,7 +111,7 @@ class Leaving(PoolTest):
         machine = self.machine_of(worker)
         done = self.muster("machine", "drain", machine[:6])
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("removed once it holds nothing", done.stdout)
+        self.assertIn("removed once it holds no work or data", done.stdout)
         self.assertEqual(worker.wait(60), 77)
         self.assertIn("'muster pardon", "\n".join(worker.lines))
         ls = json.loads(self.muster("machine", "ls", "--json").stdout)

@@ -37,7 +37,7 @@ class HalfDead(PoolTest):
         code, out, err = run.end()
         self.assertEqual(code, 0, err)
         self.assertEqual(json.loads(out.splitlines()[-1])["state"], "done")
-        self.assertIn("the server is lost, waiting for it", err)
+        self.assertIn("lost the connection to the server; retrying", err)
 
 
 class Stopping(PoolTest):

@@ -30,7 +30,7 @@ class Mailer(PoolTest):
     def mail_by(self, url, *more, **settings):
         mailer = self.start("mailer", "--smtp", url, "--from", "muster@pool.example", "--url", "https://pool.example/",
                             "--database", self.database, *more, **settings)
-        mailer.wait_for("mails of pool.example go out by")
+        mailer.wait_for("sending the emails of pool.example through")
         return mailer
 
     def operator(self):

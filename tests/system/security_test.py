@@ -306,7 +306,7 @@ class TokensOfAnOperator(PoolTest):
     def test_the_printed_command_is_what_joins(self):
         done = self.muster("token", "create", "--print_join_command")
         self.assertRegex(done.stdout, r"^MUSTER_TOKEN=muster_\S{80} muster worker --ip \S+ --port \d+\n$")
-        self.assertIn("this machine alone", done.stderr)
+        self.assertIn("only local connections", done.stderr)
         command = done.stdout.replace(" muster ", f" exec {self.program} ", 1).strip()
         worker = Process(["sh", "-c", f"{command} --state_dir {self.path('joined')}"], env=self.elsewhere)
         self.daemons.append(worker)
@@ -360,7 +360,7 @@ class TokensOfAnOperator(PoolTest):
             self.assertIn(words, self.muster("logout", env=at).stdout)
 
     def test_bad_input(self):
-        for arguments, code, words in ((["create", "--ttl", "soon"], 2, "no time span"), (["create", "--ttl", "0s"], 2, "0s"),
+        for arguments, code, words in ((["create", "--ttl", "soon"], 2, "not a duration"), (["create", "--ttl", "0s"], 2, "0s"),
                                        (["create", "--uses", "-1"], 2, "range"), (["create", "--role", "king"], 2, "king"),
                                        (["create", "--owner", "x" * 65], 2, "64"), (["revoke", ""], 78, "no such"), ([], 2, "")):
             with self.subTest(arguments=arguments):

@@ -80,7 +80,7 @@ class Health(StatusTest):
         server.kill()
         for node in nodes:
             eventually(lambda: status.health(node.shown, "/readyz")[0] == 503, "it is ready without a server")  # noqa: B023
-            self.assertEqual(status.health(node.shown)[1]["why"], ["it has no line to the server"])
+            self.assertEqual(status.health(node.shown)[1]["why"], ["not connected to the server"])
             self.assertEqual(status.health(node.shown, "/livez")[0], 200)
             done = self.ask(node)
             self.assertEqual((done.returncode, json.loads(done.stdout)["ready"], done.stderr), (69, False, ""))
