@@ -225,55 +225,55 @@ Status serve_pool(const ServerOptions& options) {
 
 void add_server_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<ServerOptions>();
-  auto* command =
-      app.add_subcommand("server", "the one address of a pool: who is in it, who does what");
-  command->add_option("--ip", options->ip, "address to listen on")
+  auto* command = app.add_subcommand(
+      "server", "Start the pool's server, which admits machines and schedules jobs");
+  command
+      ->add_option("--ip", options->ip, "The address to listen on; 0.0.0.0 accepts other machines")
       ->check(cli::host_with_port())
       ->capture_default_str();
-  command->add_option("--port", options->port, "port to listen on [30000]")
+  command->add_option("--port", options->port, "The port to listen on (default: 30000)")
       ->check(CLI::Range(1, 65535));
-  command->add_option("--storage_nodes", options->storage_nodes, "copies of every answer")
+  command
+      ->add_option("--storage_nodes", options->storage_nodes,
+                   "The number of storage nodes; each keeps a copy of every answer")
       ->check(CLI::Range(1, 7))
       ->capture_default_str();
   command
       ->add_option("--quarantine_after", options->quarantine_after,
-                   "times a machine may be outvoted before it is lent no more; 200 items on which "
-                   "it agrees in between make up for one; 0: never")
+                   "Quarantine a machine after it is outvoted N times; 200 agreeing items in a row "
+                   "cancel one of them. 0 disables this")
       ->capture_default_str();
   command
-      ->add_option(
-          "--retain", options->retain_days,
-          "days for which the answers of a job are kept on the storage nodes when it is over")
+      ->add_option("--retain", options->retain_days,
+                   "The number of days that storage nodes keep the answers of a finished job")
       ->check(cli::number_between(0, 36500))
       ->capture_default_str();
   command
-      ->add_option(
-          "--coordinator", options->coordinators,
-          "with --insecure: machine id of a coordinator, as 'muster coordinator' says it at its "
-          "start; may be given several times [the first one that comes, for good]")
+      ->add_option("--coordinator", options->coordinators,
+                   "With --insecure, the machine id of a coordinator, which it logs at startup. "
+                   "Can be repeated (default: the first coordinator that connects, permanently)")
       ->check(CLI::Validator(is_machine_id, "MACHINE"));
   add_database_flag(*command, options->state);
   add_pool_key_flag(*command, options->state);
   command->add_option(
       "--token_dir", options->token_dir,
-      "folder that is there, in which it leaves worker.token, coordinator.token and "
-      "researcher.token for what starts beside it, as containers do; they hold "
-      "for as long as it runs [none]");
-  command->add_option(
-      "--operator_token_dir", options->operator_dir,
-      "folder that is there, in which it leaves operator.token, for a website beside "
-      "it that acts for those who are signed in [none]");
+      "An existing directory in which to write worker.token, coordinator.token and "
+      "researcher.token for other containers or processes. They are valid while the server runs");
+  command->add_option("--operator_token_dir", options->operator_dir,
+                      "An existing directory in which to write operator.token, for a website that "
+                      "acts for signed-in users");
   command->add_option("--jobs_per_researcher", options->limits.running_jobs,
-                      "jobs that one researcher may have running at once [any number]");
-  command->add_option("--items_per_day", options->limits.items_a_day,
-                      "items that one researcher may have evaluated in 24 hours [any number]");
+                      "The number of jobs that one researcher may run at once (default: no limit)");
+  command->add_option(
+      "--items_per_day", options->limits.items_a_day,
+      "The number of items that one researcher may evaluate in 24 hours (default: no limit)");
   command
       ->add_option("--allow_model", options->limits.models,
-                   "a model that researchers may evaluate, with * for any letters, as "
-                   "'EleutherAI/*'; may be given several times [every model]")
+                   "A model that researchers may evaluate; * matches any characters, as in "
+                   "'EleutherAI/*'. Can be repeated (default: every model)")
       ->check(cli::line_of_text(cli::kMostModelBytes));
   command->add_flag("--insecure", options->insecure,
-                    "on this machine alone: without TLS, and whoever comes is in");
+                    "Run without TLS and admit everyone; works only on a loopback address");
   add_daemon_flags(*command, options->daemon);
   command->footer("Example:\n  muster server --port 30000");
   commands["server"] = [options] {

@@ -97,19 +97,24 @@ Status work(const WorkerOptions& options) {
 
 void add_worker_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<WorkerOptions>();
-  auto* command = app.add_subcommand("worker", "lend this machine: it computes, or stores");
+  auto* command =
+      app.add_subcommand("worker", "Lend this machine to a pool, to compute or to store answers");
   cli::add_server_flags(*command, options->server);
-  command->add_option("--role", options->role, "what it may be used for")
+  command
+      ->add_option("--role", options->role,
+                   "What the pool may use this machine for; with auto, the server decides")
       ->check(CLI::IsMember({"auto", "compute", "storage"}))
       ->capture_default_str();
   command
-      ->add_option("--owner", options->owner,
-                   "whose machine this is, where its token leaves that open")
+      ->add_option("--owner", options->owner, "The machine's owner, if its token does not name one")
       ->check(cli::line_of_text(cli::kMostNameBytes));
   command
-      ->add_option("--threads", options->threads, "threads of its engine [its share of the cores]")
+      ->add_option("--threads", options->threads,
+                   "The number of engine threads (default: this worker's share of the cores)")
       ->check(CLI::Range(1, 1024));
-  command->add_option("--device", options->device, "where it computes; auto: on a GPU that can")
+  command
+      ->add_option("--device", options->device,
+                   "Where to compute; auto uses a GPU if a usable one is present")
       ->check(CLI::IsMember({"auto", "cpu", "cuda"}))
       ->capture_default_str();
   command
@@ -120,14 +125,15 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
       ->capture_default_str();
   command->add_flag("--safetensors_only", options->safetensors_only,
                     "Refuse models whose weights are in PyTorch's pickle format");
-  command->add_option("--model_dir", options->model_dir, "folder with model directories");
+  command->add_option("--model_dir", options->model_dir,
+                      "A directory whose subdirectories are local models");
   command
       ->add_option("--storage_ip", options->storage_ip,
-                   "the manual's; 'muster status --json' has it")
+                   "For compatibility; only shown in 'muster status --json'")
       ->check(cli::host_with_port());
   command
       ->add_option("--storage_port", options->storage_port,
-                   "the manual's; 'muster status --json' has it")
+                   "For compatibility; only shown in 'muster status --json'")
       ->check(CLI::Range(0, 65535));
   add_drain_flag(*command, options->drain);
   add_daemon_flags(*command, options->daemon, 0);
