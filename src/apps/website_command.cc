@@ -105,7 +105,7 @@ void add_website_command(CLI::App& app, cli::Commands& commands) {
   command
       ->add_option("--listen", options->listen,
                    "The address to listen on, such as 0.0.0.0:30001; the port defaults to 30001")
-      ->type_name("HOST[:PORT]")
+      ->type_name("ADDRESS")
       ->check(cli::host_with_port())
       ->capture_default_str();
   command

@@ -65,6 +65,7 @@ class Items(PagesTest):
                          dict.fromkeys(TASKS, limit))
         self.assert_filters(run)
         results["config"]["model_args"] = f"pretrained={os.path.basename(NEOX)},dtype=float32"  # As strangers are told.
+        results["model_name"] = results["model_name_sanitized"] = os.path.basename(NEOX)
         self.assertEqual(json.loads(self.ask(f"/api/v1{run}/files/results.json")[1]), results)
         self.assert_samples_of_the_command_line(run, limit)
         cite = self.tell(f"{run}/cite")
