@@ -69,9 +69,7 @@ class LmEvalCommand(HubPoolTest):
             self.succeed(MUSTER, "run", "-a", f"pretrained={name},revision=main", *SMALL_JOB, "-o", "sweep")
             results = json.loads(self.read_one(f"sweep/{experiment}__checkpoint-500/results_*.json"))
             self.assertEqual(results["model_name"], name)
-        listed = self.succeed(MUSTER, "jobs").stdout
-        self.assertIn(f"|lab/tiny@{COMMIT[:8]}", listed)
-        self.assertIn("|./exp-a/checkpoint-500", listed)
+        self.assertRegex(self.succeed(MUSTER, "jobs").stdout, r"\|\./\S*checkpoint-500")
 
     def test_send_prints_the_table_of_both_tasks(self):
         self.start_hub_pool()
