@@ -37,8 +37,13 @@ constexpr Variable kVariables[] = {
 };
 
 Status print_info(const CommandLine& command) {
-  MUSTER_TRY(const Json info, describe_model(command.model));
-  std::printf("%s\n", info.dump(2).c_str());
+  const Result<Json> info = describe_model(command.model);
+  // `muster run` must tell a damaged model from an unsupported one, which share an exit code.
+  if (!info && std::getenv("MUSTER_ENGINE_REPORT_CODE") != nullptr) {
+    std::printf("%s\n", std::string(to_string(info.error().code)).c_str());
+  }
+  if (!info) return fail(info.error());
+  std::printf("%s\n", info->dump(2).c_str());
   if (std::fflush(stdout) == 0) return {};
   return fail(Code::kDisk, "what was printed could not be written");
 }

@@ -5,6 +5,9 @@
 #include <unistd.h>
 
 #include <cstring>
+#include <vector>
+
+#include "wire/failure.h"
 
 extern char** environ;
 
@@ -45,9 +48,15 @@ Result<Json> engine_info(const Path& engine, const Path& model) {
     posix_spawn_file_actions_addclose(&actions, fd);
   }
   std::string program = engine.string(), info = "info", flag = "--model", path = model.string();
-  char* arguments[] = {program.data(), info.data(), flag.data(), path.data(), nullptr};
+  std::string native = "--engine=native", report = "MUSTER_ENGINE_REPORT_CODE=1";
+  char* arguments[] = {program.data(), info.data(), native.data(),
+                       flag.data(),    path.data(), nullptr};
+  std::vector<char*> variables = {report.data()};
+  for (char** variable = environ; *variable != nullptr; ++variable) variables.push_back(*variable);
+  variables.push_back(nullptr);
   pid_t child = -1;
-  const int error = ::posix_spawn(&child, program.c_str(), &actions, nullptr, arguments, environ);
+  const int error =
+      ::posix_spawn(&child, program.c_str(), &actions, nullptr, arguments, variables.data());
   posix_spawn_file_actions_destroy(&actions);
   ::close(out[1]);
   ::close(errors[1]);
@@ -61,8 +70,7 @@ Result<Json> engine_info(const Path& engine, const Path& model) {
                                    "; is there memory left?");
   }
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    const bool disk = WIFEXITED(status) && WEXITSTATUS(status) == exit_code(Code::kDisk);
-    return fail(disk ? Code::kDisk : Code::kUnsupported, sentence(words));
+    return fail(wire::to_code(sentence(text)), sentence(words));
   }
   return parse_json(text, kMaxOutput);
 }

@@ -6,7 +6,8 @@
 
 namespace muster::client {
 
-// What `muster-engine info` says of a model directory; its error when it refuses the directory.
+// What `muster-engine info --engine native` reports about a model directory, or its error:
+// kUnsupported if the native engine lacks a feature, kDataLoss if a file is damaged.
 Result<Json> engine_info(const Path& engine, const Path& model);
 
 }  // namespace muster::client

@@ -1,45 +1,94 @@
 #include "client/job_request.h"
 
 #include <algorithm>
-#include <cstdio>
 
-#include "base/printable.h"
-#include "client/engine_info.h"
+#include "client/directory_pin.h"
 #include "eval/model_name.h"
-#include "eval/model_size.h"
 #include "eval/task.h"
-#include "host/engine_program.h"
-#include "host/model_directory.h"
+#include "wire/model_needs.h"
 
 namespace muster::client {
 namespace {
 
-constexpr size_t kMostPathBytes = 1000;
-
-bool looks_like_path(const std::string& model) {
-  std::error_code error;
-  return model.starts_with('/') || model.starts_with('.') || model.starts_with('~') ||
-         std::filesystem::is_directory(model, error);
+// `revision` applies unless the text has its own.
+Result<eval::ModelName> hub_name(const std::string& typed, const std::string& revision) {
+  const bool has_own = revision.empty() || typed.find('@') != std::string::npos;
+  const std::string text = has_own ? typed : typed + "@" + revision;
+  if (auto name = eval::parse_model_name(text)) return name;
+  return fail(Code::kUnsupported,
+              "'" + text + "' is neither a directory nor a name like EleutherAI/pythia-14m");
 }
 
-Result<pb::ModelPin> checked_directory(const std::string& model) {
-  std::error_code error;
-  const Path directory = std::filesystem::canonical(expanded(model), error);
-  if (error) return fail(Code::kNotFound, model + ": no such directory");
-  if (!is_utf8(directory.string()) || directory.string().size() > kMostPathBytes) {
-    return fail(Code::kUnsupported,
-                directory.string() + ": the pool takes paths in UTF-8 of up to 1000 bytes");
+// "runs/a/" and "./runs/a" are the same subfolder as "runs/a".
+std::string tidy_relative_path(std::string path) {
+  while (path.starts_with("./")) path.erase(0, 2);
+  while (path.size() > 1 && path.ends_with('/')) path.pop_back();
+  return path == "." ? "" : path;
+}
+
+// Pins a directory; the pool pins a repository. As in lm-eval, the model's revision applies to the
+// tokenizer and the adapter too.
+Result<PinnedPart> resolve_part(const std::string& typed, const std::string& revision,
+                                const pb::ModelOptions& options, host::FileSet set) {
+  if (looks_like_path(typed)) return pin_part_directory(typed, options, set);
+  MUSTER_TRY(const eval::ModelName name, hub_name(typed, revision));
+  PinnedPart named;
+  named.part.set_name(name.name);
+  named.part.set_revision(name.revision);
+  return named;
+}
+
+// Returns whether a directory among the parts has pickled weights.
+Result<bool> resolve_parts(const std::string& revision, pb::ModelOptions& options) {
+  bool has_pickle = false;
+  for (const host::FileSet set : {host::FileSet::kTokenizer, host::FileSet::kAdapter}) {
+    const bool is_adapter = set == host::FileSet::kAdapter;
+    if (!(is_adapter ? options.has_adapter() : options.has_tokenizer())) continue;
+    pb::ModelPart& part = is_adapter ? *options.mutable_adapter() : *options.mutable_tokenizer();
+    const auto resolved = resolve_part(part.name(), revision, options, set);
+    if (!resolved) return fail(resolved.error().in(is_adapter ? "peft" : "tokenizer"));
+    part = resolved->part;
+    has_pickle |= resolved->has_pickle;
   }
-  MUSTER_TRY_STATUS(host::model_files(directory));
-  MUSTER_TRY(const Json info, engine_info(host::engine_program(), directory));
-  if (const std::string note = get_string(info, "note").value_or(""); !note.empty()) {
-    std::fprintf(stderr, "muster: %s: %s\n", printable(model).c_str(), printable(note).c_str());
+  return has_pickle;
+}
+
+Status set_hub_model(const RunOptions& run, pb::ModelOptions& options, pb::JobRequest& request) {
+  MUSTER_TRY(const eval::ModelName name, hub_name(run.model, run.revision));
+  if (!run.revision.empty() && name.revision != run.revision) {
+    return fail(Code::kInvalidArgument,
+                run.model + " and revision=" + run.revision + " disagree; give one revision");
   }
-  MUSTER_TRY(const int64_t parameters, get_int(info, "parameters"));
-  MUSTER_TRY_STATUS(eval::check_model_size(model, static_cast<uint64_t>(parameters)));
-  MUSTER_TRY(auto pin, host::pin_directory(directory));
-  pin.set_parameters(static_cast<uint64_t>(parameters));
-  return pin;
+  request.set_model(run.revision.empty() ? run.model : name.name + "@" + name.revision);
+  request.set_typed_name(name.name);
+  MUSTER_TRY_STATUS(resolve_parts(name.revision, options));
+  return {};
+}
+
+Status set_directory_model(const RunOptions& run, pb::ModelOptions& options,
+                           pb::JobRequest& request) {
+  MUSTER_TRY(const bool has_pickled_part, resolve_parts(run.revision, options));
+  pb::ModelPin& pin = *request.mutable_directory_pin();
+  MUSTER_TRY(pin, pin_model_directory(run.model, options));
+  if (has_pickled_part) pin.set_has_pickle(true);
+  if (wire::has_options(options)) {
+    *pin.mutable_options() = options;
+    pin.mutable_options()->clear_dtype();
+  }
+  request.set_model(pin.name());  // Its path, which may be long, is in the pin.
+  request.set_typed_name(run.model);
+  return {};
+}
+
+Status set_model_and_options(const RunOptions& run, pb::JobRequest& request) {
+  pb::ModelOptions options = run.model_options;
+  options.set_subfolder(tidy_relative_path(options.subfolder()));
+  options.set_gguf_file(tidy_relative_path(options.gguf_file()));
+  MUSTER_TRY_STATUS(host::file_choice(options));
+  MUSTER_TRY_STATUS(looks_like_path(run.model) ? set_directory_model(run, options, request)
+                                               : set_hub_model(run, options, request));
+  if (wire::has_options(options) || !options.dtype().empty()) *request.mutable_options() = options;
+  return {};
 }
 
 }  // namespace
@@ -55,15 +104,7 @@ Result<pb::JobRequest> make_request(const RunOptions& options) {
                eval::resolve_fewshot(*task, options.num_fewshot));
     request.add_tasks(task->name);
   }
-  request.set_model(options.model);
-  if (looks_like_path(options.model)) {
-    MUSTER_TRY(*request.mutable_directory_pin(), checked_directory(options.model));
-    request.set_model(request.directory_pin().name());  // Its path, which may be long, is there.
-  } else if (!eval::parse_model_name(options.model)) {
-    return fail(Code::kUnsupported, "'" + options.model +
-                                        "' is neither a directory nor a name like "
-                                        "EleutherAI/pythia-14m");
-  }
+  MUSTER_TRY_STATUS(set_model_and_options(options, request));
   if (options.limit) request.set_limit(*options.limit);
   if (options.num_fewshot) request.set_num_fewshot(static_cast<int32_t>(*options.num_fewshot));
   request.set_adaptive(options.redundancy == "auto");

@@ -1,14 +1,11 @@
 #pragma once
 
-#include <string>
-
-#include "base/result.h"
+#include <string_view>
 
 namespace muster::eval {
 
-// kUnsupported for a model of a family (config.json's model_type) that the engine does not read
-// (engine/model/decoder_spec.h), with a sentence for whoever asked for it by this name: so that
-// nobody fetches it first. An empty one passes, for the engine sees the file.
-Status check_model_family(const std::string& model, const std::string& family);
+// Whether the native engine implements a family, which is config.json's model_type. The list
+// follows engine/model/decoder_spec.h; the pool uses it before any machine has the model's files.
+bool is_native_family(std::string_view family);
 
 }  // namespace muster::eval

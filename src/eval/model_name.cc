@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "base/hex.h"
+#include "base/printable.h"
 
 namespace muster::eval {
 namespace {
 
 constexpr size_t kMostCharacters = 96;
+constexpr size_t kMaxRelativePathBytes = 250;
 
 bool is_word_character(char c) {
   const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -30,8 +32,8 @@ bool is_half_of_a_name(std::string_view text) {
 
 bool is_model_name(std::string_view name) {
   const size_t slash = name.find('/');
-  return slash != name.npos && is_half_of_a_name(name.substr(0, slash)) &&
-         is_half_of_a_name(name.substr(slash + 1));
+  if (slash == name.npos) return is_half_of_a_name(name);
+  return is_half_of_a_name(name.substr(0, slash)) && is_half_of_a_name(name.substr(slash + 1));
 }
 
 bool is_revision(std::string_view revision) {
@@ -40,6 +42,18 @@ bool is_revision(std::string_view revision) {
     const size_t end = std::min(revision.find('/', begin), revision.size());
     const std::string_view part = revision.substr(begin, end - begin);
     if (!is_word(part) || !is_word_character(part.front())) return false;
+    begin = end + 1;
+  }
+  return true;
+}
+
+bool is_relative_path(std::string_view path) {
+  if (path.size() > kMaxRelativePathBytes || printable(path) != path) return false;
+  if (path.find('\\') != path.npos) return false;
+  for (size_t begin = 0; begin <= path.size();) {
+    const size_t end = std::min(path.find('/', begin), path.size());
+    const std::string_view part = path.substr(begin, end - begin);
+    if (part.empty() || part == "." || part == "..") return false;
     begin = end + 1;
   }
   return true;

@@ -10,7 +10,8 @@ TEST(ModelName, TakesTheHubsNames) {
   EXPECT_EQ(parse_model_name("EleutherAI/pythia-14m")->revision, "main");
   EXPECT_EQ(parse_model_name("EleutherAI/pythia-14m@step143000")->revision, "step143000");
   EXPECT_EQ(parse_model_name("a/b@refs/pr/1")->name, "a/b");
-  for (const char* name : {"HuggingFaceTB/SmolLM2-135M", "a/b", "_a/b_", "a/Llama-3.1-8B"}) {
+  for (const char* name :
+       {"HuggingFaceTB/SmolLM2-135M", "gpt2", "a/b", "_a/b_", "a/Llama-3.1-8B"}) {
     EXPECT_TRUE(is_model_name(name)) << name;
   }
 }
@@ -19,7 +20,8 @@ TEST(ModelName, TakesNothingThatLeavesItsFolder) {
   const std::string longest(96, 'a'), too_long(97, 'a');
   EXPECT_TRUE(is_model_name(longest + "/" + longest));
   const std::string names[] = {"",
-                               "a",
+                               "..",
+                               "a--b",
                                "a/",
                                "/a",
                                "a/b/c",
@@ -46,6 +48,17 @@ TEST(ModelName, TakesNothingThatLeavesItsFolder) {
     EXPECT_FALSE(is_revision(revision)) << revision;
     EXPECT_FALSE(parse_model_name("a/b@" + revision)) << revision;
   }
+}
+
+TEST(ModelName, ARelativePathStaysBelowItsFolder) {
+  for (const char* path : {"a", "runs/epoch=3", "my model.Q4_K_M.gguf", ".hidden", "a..b"}) {
+    EXPECT_TRUE(is_relative_path(path)) << path;
+  }
+  for (const char* path : {"", "/a", "a/", "a//b", ".", "..", "a/../b", "a\\b", "a\nb", "\xff"}) {
+    EXPECT_FALSE(is_relative_path(path)) << path;
+  }
+  EXPECT_FALSE(is_relative_path(std::string("a\0b", 3)));
+  EXPECT_FALSE(is_relative_path(std::string(251, 'a')));
 }
 
 TEST(ModelName, KnowsCommits) {

@@ -2,8 +2,11 @@
 
 #include <curl/curl.h>
 
+#include <algorithm>
+#include <charconv>
 #include <memory>
 
+#include "base/lower_case.h"
 #include "dial/proxy_rules.h"
 
 namespace muster::io {
@@ -12,6 +15,45 @@ namespace {
 size_t pass_on(char* data, size_t size, size_t count, void* user) {
   const auto& sink = *static_cast<const std::function<bool(std::string_view)>*>(user);
   return sink({data, size * count}) ? size * count : 0;
+}
+
+size_t note_header(char* data, size_t size, size_t count, void* user) {
+  auto& head = *static_cast<HttpHead*>(user);
+  const std::string_view line(data, size * count);
+  if (line.starts_with("HTTP/")) {  // Each redirect begins another response.
+    head = {};
+    const size_t space = std::min(line.find(' '), line.size() - 1);
+    std::from_chars(line.data() + space + 1, line.data() + line.size(), head.status);
+  } else if (const size_t colon = line.find(':'); colon != std::string_view::npos) {
+    const size_t begin = line.find_first_not_of(" \t\r\n", colon + 1);
+    if (begin == std::string_view::npos) return line.size();
+    const size_t end = line.find_last_not_of(" \t\r\n") + 1;
+    head.headers[lower(line.substr(0, colon))] = line.substr(begin, end - begin);
+  }
+  return line.size();
+}
+
+void trust(const Authorities& authorities, CURL* curl) {
+  if (!authorities.file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, authorities.file.c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities.file.c_str());
+  }
+  if (!authorities.directory.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAPATH, authorities.directory.c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAPATH, authorities.directory.c_str());
+  }
+}
+
+std::string describe_curl_error(CURLcode outcome) {
+  if (outcome == CURLE_PEER_FAILED_VERIFICATION) {
+    return "the server's certificate is not trusted; name its certificate authority in "
+           "SSL_CERT_FILE";
+  }
+  if (outcome == CURLE_SSL_CACERT_BADFILE) {
+    return "cannot read the certificate authorities; check SSL_CERT_FILE, REQUESTS_CA_BUNDLE and "
+           "CURL_CA_BUNDLE";
+  }
+  return curl_easy_strerror(outcome);
 }
 
 int ask_whether_stopped(void* user, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
@@ -32,7 +74,7 @@ Error not_got(const HttpGet& request, CURLcode outcome, CURL* curl) {
   return {Code::kTryLater, request.url + ": " +
                                (is_refused ? "the proxy refuses it (" + std::to_string(connected) +
                                                  "); check --proxy, or https_proxy"
-                                           : std::string(curl_easy_strerror(outcome)))};
+                                           : describe_curl_error(outcome))};
 }
 
 }  // namespace
@@ -64,6 +106,11 @@ Result<int> http_get(const HttpGet& request) {
   curl_easy_setopt(curl.get(), CURLOPT_NOPROXY, never_proxied().c_str());
   if (request.deadline) {
     curl_easy_setopt(curl.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(request.deadline->count()));
+  }
+  trust(request.authorities, curl.get());
+  if (request.head != nullptr) {
+    curl_easy_setopt(curl.get(), CURLOPT_HEADERFUNCTION, note_header);
+    curl_easy_setopt(curl.get(), CURLOPT_HEADERDATA, request.head);
   }
   curl_easy_setopt(curl.get(), CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl.get(), CURLOPT_XFERINFOFUNCTION, ask_whether_stopped);

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,24 @@
 #include "base/result.h"
 
 namespace muster::io {
+
+// The status line and headers of the last response, after any redirects.
+struct HttpHead {
+  int status = 0;
+  std::map<std::string, std::string> headers;  // By name in lower case.
+
+  // The value of a header, whose name is given in lower case; empty if it is absent.
+  [[nodiscard]] std::string value(const std::string& name) const {
+    const auto found = headers.find(name);
+    return found == headers.end() ? "" : found->second;
+  }
+};
+
+// The certificate authorities that HTTPS servers are checked against. Empty: the system's.
+struct Authorities {
+  std::string file;       // A bundle in PEM format.
+  std::string directory;  // Hashed as by `openssl rehash`.
+};
 
 // One HTTP GET (libcurl): redirects followed, the Authorization header kept to the first host. No
 // proxy is for loopback, nor for what no_proxy lists.
@@ -22,6 +41,8 @@ struct HttpGet {
   std::function<bool()> stopped;
   std::string proxy;  // For all of it; "none": no proxy; empty: as the variables say (libcurl).
   std::optional<std::chrono::milliseconds> deadline;  // For all of it, however it dribbles.
+  Authorities authorities;
+  HttpHead* head = nullptr;  // If set, it is complete before the sink is first called.
 };
 
 // Returns the status code, 200 or not; the sink has then seen that answer's body. kTryLater when

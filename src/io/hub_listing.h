@@ -1,19 +1,18 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
+#include "host/model_layout.h"
 
 namespace muster::io {
 
-// A file of a repository, as the Hub describes it. Its name has letters, digits and "._-"; files
-// with another one are passed over.
+// A file of a repository, as the Hub describes it.
 struct HubFile {
-  std::string name;
+  std::string path;  // Within the repository; eval::is_relative_path() holds for each component.
   uint64_t bytes = 0;
   std::string hash;        // Hex; names the blob.
   bool is_sha256 = false;  // Else a git blob SHA-1, which covers a header before the bytes:
@@ -22,37 +21,34 @@ struct HubFile {
   }
 };
 
+// A repository at one commit. Both fields become parts of paths and URLs, so whoever makes one
+// checks them (eval/model_name.h).
+struct HubCommit {
+  std::string name, commit;
+};
+
 // What a branch, a tag or a commit is now.
 struct HubRevision {
   std::string commit;
-  uint64_t parameters = 0;  // 0: the Hub does not say.
-  std::string family;       // config.json's model_type; empty: the Hub does not say.
+  uint64_t stored_elements = 0;  // Of all tensors, buffers included. 0: the Hub does not say.
 };
 
-// What is used of a repository at one commit; each name stands once.
+// What a job uses of one folder of a repository.
 struct HubListing {
-  std::vector<HubFile> files;   // All that is used, but
-  std::vector<HubFile> shards;  // of these only what the index names, which is one of the files.
-
-  [[nodiscard]] uint64_t bytes() const;  // Of both.
+  host::ModelLayout layout;
+  std::map<std::string, HubFile> files;  // By name: every file and shard of the layout.
 };
 
-// Whether a file of this name is fetched: config.json, the tokenizer's, weights and their index.
-bool is_fetched(const std::string& name);
-
-// The Hub's answers about `model`: api/models/NAME/revision/REVISION, and
-// api/models/NAME/tree/COMMIT, which mirrors give with sizes and hashes, too. kTryLater: it is not
-// what the Hub answers, for a commit, a size or a hash is missing, or is none. kUnsupported: the
-// repository has no weights that are read, or an adapter, or more files than a page of the Hub's.
+// Reads the answer to api/models/NAME/revision/REVISION. kTryLater if it has no commit.
 Result<HubRevision> read_hub_revision(const std::string& model, const Json& answer);
-Result<HubListing> read_hub_tree(const std::string& model, const Json& tree);
 
-// Of a model in shards, those that its index names, and no others. kUnsupported when it names one
-// that is not there; kDataLoss when it cannot be read.
-Result<std::vector<HubFile>> shards_in_index(const std::string& model, std::string_view index,
-                                             const HubListing& listing);
+// Reads the answer to api/models/NAME/tree/COMMIT/FOLDER, with all of its pages joined.
+// kUnsupported as host::check_files(); kPermission if the hashes are masked, as those of a gated
+// repository are; kTryLater if a size or a hash is invalid.
+Result<HubListing> read_hub_tree(const std::string& model, const Json& tree,
+                                 const host::FileChoice& choice);
 
-// The most that is read of a listing, and of an index.
+// The most that is read of a listing.
 constexpr size_t kMaxListingBytes = 16u << 20;
 
 }  // namespace muster::io

@@ -16,46 +16,53 @@ Json large(const std::string& name, const Json& size = 7) {
   entry["lfs"] = {{"oid", kSha256}, {"size", size}};
   return entry;
 }
-Result<HubListing> read(const std::vector<Json>& files) { return read_hub_tree("lab/tiny", files); }
+// A listing of these files and a config.json.
+Result<HubListing> read(std::vector<Json> files,
+                        const host::FileChoice& choice = {.needs_tokenizer = false}) {
+  files.push_back(plain(choice.path_of("config.json")));
+  return read_hub_tree("lab/tiny", files, choice);
+}
 
 TEST(HubRevision, IsACommitAndASize) {
   const auto found =
       read_hub_revision("lab/tiny", {{"sha", kCommit}, {"safetensors", {{"total", 14067712u}}}});
   ASSERT_TRUE(found) << found.error().message;
   EXPECT_EQ(found->commit, kCommit);
-  EXPECT_EQ(found->parameters, 14067712u);
-  EXPECT_EQ(read_hub_revision("lab/tiny", {{"sha", kCommit}})->parameters, 0u);
-  EXPECT_EQ(found->family, "");
-  for (const Json& config : {Json(), Json("llama"), Json{{"model_type", 7}}}) {
-    EXPECT_EQ(read_hub_revision("lab/tiny", {{"sha", kCommit}, {"config", config}})->family, "");
-  }
-  const Json config{{"model_type", "llama"}};
-  EXPECT_EQ(read_hub_revision("lab/tiny", {{"sha", kCommit}, {"config", config}})->family, "llama");
+  EXPECT_EQ(found->stored_elements, 14067712u);
+  EXPECT_EQ(read_hub_revision("lab/tiny", {{"sha", kCommit}})->stored_elements, 0u);
   EXPECT_EQ(read_hub_revision("lab/tiny", {{"sha", "main"}}).error().code, Code::kTryLater);
 }
 
 TEST(HubListing, HasWhatIsUsed) {
-  const auto whole = read({plain("config.json"), large("model.safetensors"),
-                           large("model-1.safetensors"), plain("README.md")});
+  const auto whole =
+      read({large("model.safetensors", 9), large("model-1.safetensors"), plain("README.md", -1)});
   ASSERT_TRUE(whole) << whole.error().message;
   EXPECT_EQ(whole->files.size(), 2u);
-  EXPECT_TRUE(whole->shards.empty());
-  const auto cut = read({plain("model.safetensors.index.json"), large("model-1.safetensors"),
-                         large("model-2.safetensors"), large("other.safetensors")});
-  ASSERT_TRUE(cut) << cut.error().message;
-  EXPECT_EQ(cut->shards.size(), 2u);
-  EXPECT_EQ(cut->bytes(), 21u);
-  const auto used =
-      shards_in_index("lab/tiny", R"({"weight_map":{"w":"model-2.safetensors"}})", *cut);
-  ASSERT_TRUE(used && used->size() == 1);
-  EXPECT_EQ((*used)[0].name, "model-2.safetensors");
+  EXPECT_EQ(whole->files.at("model.safetensors").bytes, 9u);
+  EXPECT_EQ(whole->files.at("model.safetensors").hash, kSha256);
+  EXPECT_EQ(whole->files.at("config.json").hash, kBlob);
+  EXPECT_EQ(read_hub_tree("lab/tiny", {{"error", "none"}}, {}).error().code, Code::kTryLater);
+}
+
+TEST(HubListing, HasOnlyTheChosenFolder) {
+  const auto listing = read(
+      {large("model.safetensors"), large("a/pytorch_model.bin"), large("a/b/model.safetensors")},
+      {.folder = "a", .needs_tokenizer = false});
+  ASSERT_TRUE(listing) << listing.error().message;
+  EXPECT_EQ(listing->files.at(listing->layout.weights).path, "a/pytorch_model.bin");
+}
+
+TEST(HubListing, MaskedHashesMeanAGatedRepository) {
+  Json masked = large("model.safetensors");
+  masked["lfs"]["oid"] = std::string(64, '*');
+  EXPECT_EQ(read({masked}).error().code, Code::kPermission);
 }
 
 // -1 became 2^64 - 1 bytes, and with another file's 5 a model of one parameter.
 TEST(HubListing, RefusesASizeThatIsNone) {
   for (const Json& size :
        {Json(-1), Json(), Json("7"), Json(7.0), Json(int64_t{1} << 41), Json(UINT64_MAX)}) {
-    for (const Json& file : {plain("config.json", size), large("model.safetensors", size)}) {
+    for (const Json& file : {plain("tokenizer.json", size), large("tokenizer.json", size)}) {
       const auto listing = read({large("model.safetensors"), file});
       ASSERT_FALSE(listing) << file;
       EXPECT_EQ(listing.error().code, Code::kTryLater) << file;
@@ -70,37 +77,20 @@ TEST(HubListing, RefusesAFileThatStandsTwice) {
 }
 
 TEST(HubListing, RefusesAnAdapterBesideAWholeModel) {
-  const auto listing =
-      read({plain("config.json"), large("model.safetensors"), plain("adapter_config.json")});
+  const auto listing = read({large("model.safetensors"), plain("adapter_config.json")});
   ASSERT_FALSE(listing);
   EXPECT_EQ(listing.error().code, Code::kUnsupported);
   EXPECT_NE(listing.error().message.find("adapter_config.json"), std::string::npos);
 }
 
-// What a page has no room for is not known: it could be what says how the text is cut.
-TEST(HubListing, RefusesAPageThatMayNotBeAll) {
-  std::vector<Json> files = {large("model.safetensors")};
-  while (files.size() < 999) files.push_back(plain("notes-" + std::to_string(files.size())));
-  EXPECT_TRUE(read(files));
-  files.push_back(plain("one more"));
-  EXPECT_EQ(read(files).error().code, Code::kUnsupported);
-  EXPECT_EQ(read_hub_tree("lab/tiny", {{"error", "none"}}).error().code, Code::kTryLater);
-}
-
-// A path ends at its zero byte, a URL at a question mark.
 TEST(HubListing, PassesOverNamesThatAreMoreThanAName) {
-  for (const char* name : {"model/x.safetensors", "model?x.safetensors", "model%2f.safetensors",
-                           "model x.safetensors", "model\n.safetensors"}) {
-    EXPECT_TRUE(read({large("model.safetensors"), large(name)})->shards.empty());
-    EXPECT_EQ(read({plain("model.safetensors.index.json"), large(name)}).error().code,
-              Code::kUnsupported)
-        << name;
+  const Json index = plain("model.safetensors.index.json");
+  EXPECT_TRUE(read({index, large("model-1.safetensors")}));
+  for (const std::string& name :
+       {std::string("../x.safetensors"), std::string("model\n.safetensors"),
+        std::string("model\0x.safetensors", 19)}) {
+    EXPECT_EQ(read({index, large(name)}).error().code, Code::kUnsupported) << name;
   }
-  EXPECT_EQ(
-      read({plain("model.safetensors.index.json"), large(std::string("model\0x.safetensors", 19))})
-          .error()
-          .code,
-      Code::kUnsupported);
 }
 
 }  // namespace

@@ -58,23 +58,43 @@ std::string stripped(std::string text) {
   return text;
 }
 
-Result<std::string> read_token(const Path& home) {
-  if (is_true(variable("HF_HUB_DISABLE_IMPLICIT_TOKEN"))) return std::string();
-  std::string token = stripped(first_of({"HF_TOKEN", "HUGGING_FACE_HUB_TOKEN"}));
-  if (token.empty()) {
+bool is_plain_token(const std::string& token) {
+  return std::all_of(token.begin(), token.end(),
+                     [](unsigned char c) { return c > 0x20 && c < 0x7F; });
+}
+
+std::string token_in(const Path& file) {
+  return stripped(read_file(file, kMostTokenBytes).value_or(""));
+}
+
+Status read_token(const Path& home, HubSettings& settings) {
+  if (is_true(variable("HF_HUB_DISABLE_IMPLICIT_TOKEN"))) return {};
+  settings.token = stripped(first_of({"HF_TOKEN", "HUGGING_FACE_HUB_TOKEN"}));
+  if (settings.token.empty()) {
     const std::string file = variable("HF_TOKEN_PATH");
-    const Path path = file.empty() ? home / "token" : path_of(file);
-    token = stripped(read_file(path, kMostTokenBytes).value_or(""));
+    settings.token_file = file.empty() ? home / "token" : path_of(file);
+    settings.token = token_in(settings.token_file);
   }
-  const bool plain =
-      std::all_of(token.begin(), token.end(), [](unsigned char c) { return c > 0x20 && c < 0x7F; });
-  if (!plain) {
-    return fail(Code::kInvalidArgument, "HF_TOKEN: a token has letters and digits only, no blanks");
-  }
-  return token;
+  if (is_plain_token(settings.token)) return {};
+  return fail(Code::kInvalidArgument, "HF_TOKEN: a token has letters and digits only, no blanks");
+}
+
+Authorities read_authorities() {
+  Authorities named{first_of({"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}),
+                    variable("SSL_CERT_DIR")};
+  std::error_code error;
+  // Python's requests accepts a directory as its bundle.
+  if (std::filesystem::is_directory(named.file, error)) return {"", named.file};
+  return named;
 }
 
 }  // namespace
+
+std::string HubSettings::current_token() const {
+  if (token_file.empty()) return token;
+  const std::string renewed = token_in(token_file);
+  return is_plain_token(renewed) ? renewed : "";
+}
 
 Result<HubSettings> HubSettings::from_environment() {
   HubSettings settings;
@@ -88,7 +108,8 @@ Result<HubSettings> HubSettings::from_environment() {
   settings.endpoint = variable("HF_ENDPOINT");
   if (settings.endpoint.empty()) settings.endpoint = "https://huggingface.co";
   while (settings.endpoint.ends_with('/')) settings.endpoint.pop_back();
-  MUSTER_TRY(settings.token, read_token(home));
+  MUSTER_TRY_STATUS(read_token(home, settings));
+  settings.authorities = read_authorities();
   settings.offline = is_true(first_of({"HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"}));
   settings.no_links = is_true(variable("HF_HUB_DISABLE_SYMLINKS"));
   return settings;

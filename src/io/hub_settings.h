@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "base/result.h"
+#include "io/http.h"
 
 namespace muster::io {
 
@@ -15,6 +16,9 @@ struct HubSettings {
   // HF_TOKEN, else HUGGING_FACE_HUB_TOKEN, else the file HF_TOKEN_PATH or $HF_HOME/token; none
   // under HF_HUB_DISABLE_IMPLICIT_TOKEN.
   std::string token;
+  Path token_file;  // Set unless a variable gives the token: `hf auth login` may renew the file.
+  // SSL_CERT_FILE, else REQUESTS_CA_BUNDLE, else CURL_CA_BUNDLE; and SSL_CERT_DIR.
+  Authorities authorities;
   // HF_HUB_CACHE, else HUGGINGFACE_HUB_CACHE, else $HF_HOME/hub, where HF_HOME is
   // $XDG_CACHE_HOME/huggingface, else ~/.cache/huggingface, unless set.
   Path cache;
@@ -23,6 +27,9 @@ struct HubSettings {
   bool no_links = false;  // HF_HUB_DISABLE_SYMLINKS: snapshots hold copies.
   std::chrono::milliseconds lookup_deadline{
       20'000};  // For one answer about a model, not its files.
+
+  // The token to send now. Reads `token_file`, if that is set.
+  [[nodiscard]] std::string current_token() const;
 
   // kInvalidArgument names a variable that cannot be what it should be.
   static Result<HubSettings> from_environment();

@@ -23,7 +23,11 @@ constexpr const char* kNames[] = {"HF_HOME",
                                   "HF_ENDPOINT",
                                   "TRANSFORMERS_OFFLINE",
                                   "HF_HUB_DISABLE_IMPLICIT_TOKEN",
-                                  "HF_HUB_DISABLE_SYMLINKS"};
+                                  "HF_HUB_DISABLE_SYMLINKS",
+                                  "SSL_CERT_FILE",
+                                  "SSL_CERT_DIR",
+                                  "REQUESTS_CA_BUNDLE",
+                                  "CURL_CA_BUNDLE"};
 
 class Settings : public ::testing::Test {
  protected:
@@ -83,6 +87,23 @@ TEST_F(Settings, ATokenIsStrippedAndMayStandInAFile) {
   for (const char* bad : {"hf a", "hf_\x01", "hf_\xC3\xBC"}) {
     EXPECT_EQ(with({{"HF_TOKEN", bad}}).error().code, Code::kInvalidArgument) << bad;
   }
+}
+
+TEST_F(Settings, ATokenFileIsReadAgain) {
+  const auto from_file = with({{"HF_HOME", "~"}});
+  const auto from_variable = with({{"HF_HOME", "~"}, {"HF_TOKEN", "hf_a"}});
+  EXPECT_EQ(from_file->current_token(), "");
+  ASSERT_TRUE(write_file_atomically(folder / "token", "hf_renewed\n"));
+  EXPECT_EQ(from_file->current_token(), "hf_renewed");
+  EXPECT_EQ(from_variable->current_token(), "hf_a");
+}
+
+TEST_F(Settings, CertificateAuthoritiesComeFromTheUsualVariables) {
+  EXPECT_EQ(with({{"SSL_CERT_FILE", "/a"}, {"REQUESTS_CA_BUNDLE", "/b"}})->authorities.file, "/a");
+  EXPECT_EQ(with({{"CURL_CA_BUNDLE", "/c"}, {"REQUESTS_CA_BUNDLE", "/b"}})->authorities.file, "/b");
+  EXPECT_EQ(with({{"CURL_CA_BUNDLE", "/c"}})->authorities.file, "/c");
+  EXPECT_EQ(with({{"SSL_CERT_DIR", "/d"}})->authorities.directory, "/d");
+  EXPECT_EQ(with({{"REQUESTS_CA_BUNDLE", folder}})->authorities.directory, folder);
 }
 
 TEST_F(Settings, AnEndpointHasNoSlashAtItsEnd) {

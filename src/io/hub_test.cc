@@ -25,7 +25,9 @@ class OfflineHub : public ::testing::Test {
     write(folder / "token", "hf_secret");
     write(top() / "refs/main", kCommit);
     write(top() / "refs/odd", "../../../token");
-    write(top() / "snapshots" / kCommit / "config.json", "{}");
+    for (const char* name : {"config.json", "tokenizer.json", "model.safetensors"}) {
+      write(top() / "snapshots" / kCommit / name, "{}");
+    }
     HubSettings settings;
     settings.cache = folder / "hub";
     settings.offline = true;
@@ -39,7 +41,9 @@ class OfflineHub : public ::testing::Test {
     ASSERT_TRUE(write_file_atomically(path, text));
   }
   Result<pb::ModelPin> pin(const std::string& model) {
-    return hub->pin(model, [] { return false; });
+    pb::JobRequest request;
+    request.set_model(model);
+    return hub->pin(request, [] { return false; });
   }
   static Result<Path> obtain(ModelSource& source, const std::string& name,
                              const std::string& commit, const std::string& path = "") {
@@ -98,7 +102,8 @@ TEST_F(OfflineHub, ADirectoryIsNamedByADigestAndLooksNowhereElse) {
     ASSERT_FALSE(got);
     EXPECT_EQ(got.error().code, Code::kNotFound);
     const std::string& why = got.error().message;
-    EXPECT_EQ(why.find("--model_dir") != std::string::npos, is_folder) << why;
+    EXPECT_EQ(why.find("path, --model_dir") != std::string::npos, is_folder) << why;
+    EXPECT_NE(why.find("--share_weights"), std::string::npos) << why;
     EXPECT_EQ(why.find('/'), std::string::npos) << "everybody may read it: " << why;
   }
 }
@@ -122,6 +127,49 @@ TEST_F(OfflineHub, ADirectoryThatWasWrittenAnewIsAnotherModel) {
   EXPECT_TRUE(models.still_has(here, *pin)) << "the engine may have all of it";
 }
 
+TEST_F(OfflineHub, ASnapshotWithoutWeightsIsNotHere) {
+  std::filesystem::remove(top() / "snapshots" / kCommit / "model.safetensors");
+  EXPECT_EQ(obtain(*hub, "a/b", kCommit).error().code, Code::kNotFound);
+}
+
+TEST_F(OfflineHub, ASubfolderStaysInItsSnapshot) {
+  pb::ModelPin model;
+  model.set_name("a/b");
+  model.set_commit(kCommit);
+  model.mutable_options()->set_subfolder(std::string("../") + kCommit);
+  const auto got = hub->obtain(model, {[](const std::string&) {}, [] { return false; }});
+  ASSERT_FALSE(got);
+  EXPECT_EQ(got.error().code, Code::kUnsupported);
+}
+
+// A link to itself cannot be read by any user, root included.
+TEST_F(OfflineHub, ADirectoryThatCannotBeReadReportsTheCause) {
+  const Path here = folder / "trained";
+  write(here / "config.json", "{}");
+  std::filesystem::create_symlink("model.safetensors", here / "model.safetensors");
+  LocalModels models("");
+  EXPECT_EQ(obtain(models, "x", std::string(64, 'a'), here).error().message,
+            "cannot read the model at its own path: model.safetensors: Too many levels of symbolic "
+            "links; make it readable for the worker's user, or run with --share_weights");
+}
+
+TEST_F(OfflineHub, ARewrittenAdapterIsNoticedBesideAHubModel) {
+  const Path here = folder / "lora";
+  write(here / "adapter_config.json", "{}");
+  write(here / "adapter_model.safetensors", "one");
+  pb::ModelPin model;
+  pb::ModelPart& adapter = *model.mutable_options()->mutable_adapter();
+  adapter.set_name("lora");
+  adapter.set_path("/elsewhere/lora");
+  adapter.set_commit(host::pin_directory(here, {.set = host::FileSet::kAdapter})->commit());
+  Models models(folder, HubSettings());
+  const Fetch fetch{[](const std::string&) {}, [] { return false; }};
+  EXPECT_EQ(models.obtain_part(model, ModelSource::Part::kAdapter, fetch).value_or(""), here);
+  EXPECT_TRUE(models.still_has("/snapshot", model));
+  write(here / "adapter_model.safetensors", "two");
+  EXPECT_FALSE(models.still_has("/snapshot", model));
+}
+
 // A Hub with one small model, whose files have their names for bytes, until it is away.
 class HubThatGoesAway : public OfflineHub {
  protected:
@@ -139,7 +187,7 @@ class HubThatGoesAway : public OfflineHub {
   Result<Path> obtain_tiny() { return obtain(*hub, "lab/tiny", kCommit); }
 
   static Json entry(const std::string& name) {
-    const HubFile file{.name = name, .bytes = name.size()};
+    const HubFile file{.path = name, .bytes = name.size()};
     Hasher hasher(Hasher::Kind::kSha1);
     hasher.add(file.header());
     hasher.add(name);

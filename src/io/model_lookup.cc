@@ -10,8 +10,8 @@ constexpr char kBusy[] = "the Hub is slow to answer about other models; try agai
 
 }  // namespace
 
-ModelLookup::ModelLookup(host::Inbox& inbox, HubSettings settings)
-    : inbox_(inbox), hub_(std::move(settings)) {
+ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings)
+    : inbox_(inbox), hub_(settings) {
   for (int i = 0; i < kThreads; ++i) threads_.emplace_back([this] { run(); });
 }
 
@@ -52,8 +52,8 @@ void ModelLookup::run() {
 Result<pb::ModelPin> ModelLookup::look_up(const Work& work) {
   const auto waited = std::chrono::steady_clock::now() - work.asked;
   if (waited > kLongestWait) return fail(Code::kTryLater, kBusy);
-  return wire::in_words(guarded(
-      [&] { return hub_.pin(work.pin.request.model(), [this] { return stopped_.load(); }); }));
+  return wire::in_words(
+      guarded([&] { return hub_.pin(work.pin.request, [this] { return stopped_.load(); }); }));
 }
 
 }  // namespace muster::io

@@ -24,7 +24,7 @@ class ModelLookup final : public host::Hub {
   static constexpr std::chrono::seconds kLongestWait{30};
 
   // `inbox` outlives the object.
-  ModelLookup(host::Inbox& inbox, HubSettings settings);
+  ModelLookup(host::Inbox& inbox, const HubSettings& settings);
   ~ModelLookup() override;
   void pin(pb::Role owner, const roles::PinModel& pin) override;
 

@@ -1,8 +1,8 @@
 // What a Hub says of a revision, what it says a repository has, and the index of its shards, with a
-// zero byte between them (io/hub_listing.h). What is let in is a commit; and files that each stand
-// once, with a name that stays in its folder and in its place in a URL, a hash and a size; one
-// whole file of weights, or shards and their index; and a sum of bytes that has not run over. Of
-// the shards those are used that the index names.
+// zero byte between them (io/hub_listing.h). An accepted revision is a commit. An accepted listing
+// has weights, and each of its files has a name that stays in its folder, a hash and a size. Of the
+// shards, exactly those that the index names are used. The first text is also read as the value of
+// each header that io/hub_response.h knows.
 #include "io/hub_listing.h"
 
 #include <algorithm>
@@ -10,7 +10,9 @@
 
 #include "base/check.h"
 #include "base/file.h"
+#include "base/printable.h"
 #include "input.h"
+#include "io/hub_response.h"
 #include "memory.h"
 #include "target.h"
 
@@ -27,14 +29,9 @@ bool is_hex(const std::string& text) {
 }
 
 void check_file(const HubFile& file) {
-  const Path path = Path("/cache") / file.name;
+  const Path path = Path("/cache") / file.path;
   MUSTER_CHECK(path.lexically_normal() == path && path.parent_path() == "/cache");
-  MUSTER_CHECK(std::string(path.c_str()) == "/cache/" + file.name);
-  const auto ends_a_url = [](unsigned char c) {
-    return c <= 0x20 || c >= 0x7f ||
-           std::string_view("?#%&\\\"").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  MUSTER_CHECK(std::none_of(file.name.begin(), file.name.end(), ends_a_url));
+  MUSTER_CHECK(std::string(path.c_str()) == "/cache/" + file.path);
   MUSTER_CHECK(file.hash.size() == (file.is_sha256 ? 64 : 40) && is_hex(file.hash));
 }
 
@@ -45,24 +42,31 @@ void check_revision(const Json& answer, size_t bytes) {
   MUSTER_CHECK(!revision || (revision->commit.size() == 40 && is_hex(revision->commit)));
 }
 
-void check_listing(const HubListing& listing) {
-  std::set<std::string> names;
-  long double bytes = 0;
-  for (const auto* files : {&listing.files, &listing.shards}) {
-    for (const HubFile& file : *files) {
-      check_file(file);
-      MUSTER_CHECK(names.insert(file.name).second);
-      bytes += static_cast<long double>(file.bytes);
-    }
+void check_headers(std::string_view value) {
+  io::HttpHead head{.status = 401};
+  for (const char* name :
+       {"ratelimit", "retry-after", "link", "content-range", "x-error-message"}) {
+    head.headers[name] = value;
   }
-  MUSTER_CHECK(static_cast<long double>(listing.bytes()) == bytes);
-  const bool is_whole = names.contains("model.safetensors");
-  MUSTER_CHECK(is_whole == listing.shards.empty());
-  MUSTER_CHECK(is_whole || names.contains("model.safetensors.index.json"));
+  const auto delay = io::rate_limit_delay(head).count();
+  MUSTER_CHECK(delay >= 1 && delay <= 3600);
+  const std::string query = io::next_page_query(head);
+  MUSTER_CHECK(query.empty() || (query[0] == '?' && query.find_first_of(" #\r\n") == query.npos));
+  (void)io::body_offset(head);
+  const std::string message = io::hub_refusal(head, "a/b", {}).message;
+  MUSTER_CHECK(printable(message, 500) == message);
+}
+
+void check_listing(const HubListing& listing) {
+  const host::ModelLayout& layout = listing.layout;
+  MUSTER_CHECK(listing.files.size() == layout.files.size() + layout.shards.size());
+  for (const auto& [name, file] : listing.files) check_file(file);
+  MUSTER_CHECK(layout.has(layout.weights) && layout.files.back() == "config.json");
+  MUSTER_CHECK(layout.is_sharded() == !layout.shards.empty());
 }
 
 void check_shards(std::string_view index, const HubListing& listing) {
-  const auto used = io::shards_in_index("a/b", index, listing);
+  const auto used = host::shards_in_index(index, listing.layout);
   if (!used) return;
   std::set<std::string> named;
   const Json read = Json::parse(index, nullptr, false);
@@ -70,7 +74,8 @@ void check_shards(std::string_view index, const HubListing& listing) {
     if (name.is_string()) named.insert(name.get<std::string>());
   }
   MUSTER_CHECK(used->size() == named.size());
-  for (const HubFile& file : *used) MUSTER_CHECK(named.contains(file.name));
+  for (const std::string& name : *used)
+    MUSTER_CHECK(named.contains(name) && listing.files.contains(name));
 }
 
 }  // namespace
@@ -78,16 +83,19 @@ void check_shards(std::string_view index, const HubListing& listing) {
 void run(std::string_view input) {
   Input in(input);
   const std::string_view said = in.text(), text = in.text();
+  check_headers(said);
   if (const auto answer = parse_json(said, io::kMaxListingBytes))
     check_revision(*answer, said.size());
   const auto tree = parse_json(text, io::kMaxListingBytes);
   if (!tree) return;
   Result<HubListing> listing;
-  const size_t memory = peak_bytes([&] { listing = io::read_hub_tree("a/b", *tree); });
+  const size_t memory =
+      peak_bytes([&] { listing = io::read_hub_tree("a/b", *tree, {.needs_tokenizer = false}); });
   MUSTER_CHECK(memory <= kMemory + kMemoryPerByte * text.size());
   if (!listing) {
     const Code code = listing.error().code;
-    MUSTER_CHECK(code == Code::kTryLater || code == Code::kUnsupported);
+    MUSTER_CHECK(code == Code::kTryLater || code == Code::kUnsupported ||
+                 code == Code::kPermission);
     return;
   }
   check_listing(*listing);
@@ -109,10 +117,14 @@ std::vector<std::string> seeds() {
       R"({"weight_map":{"a":"model-1.safetensors","b":"model-2.safetensors","c":"model-1.safetensors"}})";
   return {answer({file("config.json", false), file("model.safetensors", true),
                   file("tokenizer.json", true), file("README.md", false)}),
-          answer({file("model.safetensors.index.json", false), file("model-1.safetensors", true),
-                  file("model-2.safetensors", true), file("model-3.safetensors", true)}) +
+          answer({file("config.json", false), file("model.safetensors.index.json", false),
+                  file("model-1.safetensors", true), file("model-2.safetensors", true),
+                  file("model-3.safetensors", true)}) +
               index,
-          answer({file("model/../x.safetensors", true), file("pytorch_model.bin", true)})};
+          answer({file("model/../x.safetensors", true), file("pytorch_model.bin", true)}),
+          R"(<https://hub.invalid/tree?cursor=a>; rel="next")",
+          R"("api";r=0;t=55)",
+          "bytes 5-9/10"};
 }
 
 std::vector<std::string> words() {

@@ -3,21 +3,43 @@ import hashlib
 import http.server
 import json
 import os
+import re
 import threading
+import urllib.parse
 
 from .programs import NEOX
 
 COMMIT = "0123456789abcdef0123456789abcdef01234567"
 LARGE = "model.safetensors"
+REPOSITORY = r"(?P<name>[^/]+(?:/[^/]+)?)"
+API = re.compile(rf"/api/models/{REPOSITORY}/(?P<kind>revision|tree)/(?P<revision>[^/]+)(?:/(?P<path>.*))?")
+RESOLVE = re.compile(rf"/{REPOSITORY}/(?P<kind>resolve|cdn)/(?P<revision>[0-9a-f]{{40}})/(?P<path>.*)")
+
+
+def is_large(path):
+    return path.endswith((".safetensors", ".bin", ".gguf"))
 
 
 class FakeHub:
-    """Serves one repository, lab/tiny, with a redirect for its large file; `trouble` makes it fail."""
+    """Serves lab/tiny, which is also called tiny, with redirects for its large files.
 
-    def __init__(self):
-        self.trouble, self.token, self.downloads = None, None, []
+    files         of lab/tiny, by path
+    others        the files of further repositories, by name
+    revisions     the branches and tags besides main; all are at COMMIT
+    token         the only valid token; lab/tiny then requires it
+    access        how lab/tiny requires it: "private", "gated", or None for not at all
+    rate_limits   the waits, in seconds, that the next requests are refused with
+    page_size     entries per page of a listing
+    trouble       "cut", "wrong bytes" or "dribble" for LARGE, or "down" for everything
+    downloads     the paths that were requested to their end
+    offsets       where each download of LARGE was asked to begin
+    """
+
+    def __init__(self, tls=None):
+        self.trouble, self.token, self.access, self.downloads, self.offsets = None, None, "private", [], []
         self.dribbling, self.over = threading.Semaphore(0), threading.Event()
-        self.main, self.files = COMMIT, {}
+        self.main, self.files, self.others = COMMIT, {}, {}
+        self.revisions, self.rate_limits, self.page_size = {"step1000", "refs/pr/3"}, [], 1000
         for name in ("config.json", "tokenizer.json", "tokenizer_config.json", LARGE):
             with open(os.path.join(NEOX, name), "rb") as file:
                 self.files[name] = file.read()
@@ -31,7 +53,9 @@ class FakeHub:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def stop(self):
@@ -39,41 +63,83 @@ class FakeHub:
         self.server.shutdown()
         self.server.server_close()
 
-    def tree(self):
-        entries = [{"type": "directory", "path": "onnx", "size": 0, "oid": "1" * 40},
-                   {"type": "file", "path": "pytorch_model.bin", "size": 1, "oid": "0" * 40}]
-        for name, content in self.files.items():
-            entry = {"type": "file", "path": name, "size": len(content),
-                     "oid": hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()}
-            if name == LARGE:
-                entry["lfs"] = {"oid": hashlib.sha256(content).hexdigest(), "size": len(content)}
+    def answer(self, request):
+        url = urllib.parse.urlsplit(request.path)
+        asked = API.fullmatch(url.path) or RESOLVE.fullmatch(url.path)
+        if self.trouble == "down" or not asked:
+            return self.reply(request, 503 if asked else 404)
+        name, kind = asked["name"], asked["kind"]
+        revision, path = urllib.parse.unquote(asked["revision"]), urllib.parse.unquote(asked["path"] or "")
+        if self.rate_limits:
+            return self.reply(request, 429, b"slow down", {"RateLimit": f'"api";r=0;t={self.rate_limits.pop(0)}'})
+        if name == "tiny":
+            return self.reply(request, 307, headers={"Location": request.path.replace("/tiny/", "/lab/tiny/", 1)})
+        if name == "lab/slow" or (self.trouble == "dribble" and kind == "cdn"):
+            return self.dribble(request)
+        files = self.files if name == "lab/tiny" else self.others.get(name)
+        token = request.headers.get("Authorization")
+        is_locked = name == "lab/tiny" and self.token and self.access and not token
+        if token and token != f"Bearer {self.token}":
+            return self.reply(request, 401, headers={"X-Error-Message": "User Access Token is expired"})
+        if files is None or (is_locked and self.access == "private"):
+            return self.refuse(request, 404 if token else 401, "RepoNotFound")
+        if revision not in {"main", COMMIT} | (self.revisions if name == "lab/tiny" else set()):
+            return self.refuse(request, 404, "RevisionNotFound")
+        if kind == "revision":
+            return self.describe(request, revision)
+        if kind == "tree":
+            return self.list(request, self.tree(files, path, is_locked), url)
+        if is_locked:
+            return self.refuse(request, 401, "GatedRepo")
+        if path not in files:
+            return self.refuse(request, 404, "EntryNotFound")
+        if kind == "resolve" and is_large(path):
+            return self.reply(request, 302, headers={"Location": self.url + url.path.replace("/resolve/", "/cdn/")})
+        return self.send_file(request, path, files[path])
+
+    def describe(self, request, revision):
+        answer = {"sha": self.main if revision == "main" else COMMIT, "safetensors": {"total": 13_000_000}}
+        self.reply(request, 200, json.dumps(answer).encode())
+
+    @staticmethod
+    def tree(files, folder, is_masked):
+        entries = [] if folder else [{"type": "directory", "path": "onnx", "size": 0, "oid": "1" * 40},
+                                     {"type": "file", "path": "training_args.bin", "size": 1, "oid": "0" * 40}]
+        for path, content in files.items():
+            if os.path.dirname(path) != folder:
+                continue
+            entry = {"type": "file", "path": path, "size": len(content), "oid": "2" * 40}
+            if is_large(path):
+                digest = "*" * 64 if is_masked else hashlib.sha256(content).hexdigest()
+                entry["lfs"] = {"oid": digest, "size": len(content)}
+            else:
+                entry["oid"] = hashlib.sha1(b"blob %d\0" % len(content) + content).hexdigest()
             entries.append(entry)
         return entries
 
-    def answer(self, request):
-        path = request.path.split("?")[0]
-        if self.token and request.headers.get("Authorization") != f"Bearer {self.token}":
-            return self.reply(request, 401, b"")
-        if path.startswith("/api/models/lab/slow/") or (self.trouble == "dribble" and path == f"/cdn/{LARGE}"):
-            return self.dribble(request)
-        if path in ("/api/models/lab/tiny/revision/main", f"/api/models/lab/tiny/revision/{COMMIT}"):
-            revision = {"sha": self.main if path.endswith("/main") else COMMIT,
-                        "config": {"model_type": "gpt2" if self.trouble == "family" else "gpt_neox"},
-                        "siblings": [{"rfilename": name} for name in self.files],
-                        "safetensors": {"total": 7_000_000_000 if self.trouble == "large" else 13_000_000}}
-            return self.reply(request, 200, json.dumps(revision).encode())
-        if path == f"/api/models/lab/tiny/tree/{COMMIT}":
-            return self.reply(request, 200, json.dumps(self.tree()).encode())
-        name = path.rsplit("/", 1)[-1]
-        if path == f"/lab/tiny/resolve/{COMMIT}/{LARGE}":
-            request.send_response(302)
-            request.send_header("Location", f"{self.url}/cdn/{LARGE}")
-            request.send_header("Content-Length", "0")
-            return request.end_headers()
-        if path in (f"/lab/tiny/resolve/{COMMIT}/{name}", f"/cdn/{LARGE}") and name in self.files:
-            self.downloads.append(name)
-            return self.reply(request, 200, self.files[name])
-        return self.reply(request, 404, b"")
+    def list(self, request, entries, url):
+        if not entries:
+            return self.refuse(request, 404, "EntryNotFound")
+        first = int(urllib.parse.parse_qs(url.query).get("cursor", ["0"])[0])
+        end = first + self.page_size
+        link = {"Link": f'<{self.url}{url.path}?cursor={end}>; rel="next"'} if end < len(entries) else {}
+        return self.reply(request, 200, json.dumps(entries[first:end]).encode(), link)
+
+    def send_file(self, request, path, content):
+        first, last = re.fullmatch(r"bytes=(\d+)-(\d*)", request.headers.get("Range", "bytes=0-")).groups()
+        first, end = int(first), int(last) + 1 if last else len(content)
+        trouble = self.trouble if path == LARGE else None
+        if not last:
+            self.downloads.append(path)
+            self.offsets += [first] if path == LARGE else []
+        if trouble == "wrong bytes":
+            content = content[:-1] + bytes([content[-1] ^ 1])
+        if "Range" not in request.headers:
+            status, body, headers = 200, content, {}
+        else:
+            status, body = 206, content[first:end]
+            headers = {"Content-Range": f"bytes {first}-{end - 1}/{len(content)}"}
+        self.reply(request, status, body, headers, sent=len(body) // 2 if trouble == "cut" and not last else None)
 
     def dribble(self, request):
         """Gives an answer byte by byte, without end."""
@@ -88,17 +154,17 @@ class FakeHub:
             pass
         request.close_connection = True
 
-    def reply(self, request, status, body):
-        large = request.path.endswith(LARGE)
+    def refuse(self, request, status, code):
+        self.reply(request, status, b'{"error": "refused"}', {"X-Error-Code": code})
+
+    @staticmethod
+    def reply(request, status, body=b"", headers=None, sent=None):
         request.send_response(status)
-        request.send_header("Content-Length", str(len(body)))
-        request.end_headers()
-        if large and self.trouble == "cut":
-            body = body[:len(body) // 2]
-        if large and self.trouble == "wrong bytes":
-            body = body[:-1] + bytes([body[-1] ^ 1])
+        for name, value in {"Content-Length": str(len(body)), **(headers or {})}.items():
+            request.send_header(name, value)
         try:
-            request.wfile.write(body)
-        except ConnectionError:
+            request.end_headers()
+            request.wfile.write(body[:sent])
+        except OSError:
             pass
         request.close_connection = True

@@ -53,20 +53,32 @@ class BadInput(PoolTest):
         os.mkdir(self.path("empty"))
         self.assert_fails(self.run_with("--llm_name", self.path("empty")), 78, "config.json")
         self.assert_fails(self.run_with("--llm_name", self.path("nowhere")), 78, "no such directory")
-        self.assert_fails(self.run_with("--llm_name", self.model_copy(model_type="mamba")), 78, "model_type", "mamba")
-        self.assert_fails(self.run_with("--llm_name", self.model_copy(hidden_act="swish_2")), 78, "hidden_act")
+        for name, advice in (("model.safetensors", "no weights"), ("tokenizer.json", "tokenizer=")):
+            partial = self.model_copy()
+            os.remove(os.path.join(partial, name))
+            self.assert_fails(self.run_with("--llm_name", partial), 78, advice)
 
-        pickled = self.model_copy()
+        adapter = self.model_copy()
+        os.rename(os.path.join(adapter, "config.json"), os.path.join(adapter, "adapter_config.json"))
+        os.rename(os.path.join(adapter, "model.safetensors"), os.path.join(adapter, "adapter_model.safetensors"))
+        self.assert_fails(self.run_with("--llm_name", adapter), 78, "pretrained=BASE,peft=ADAPTER")
+
+        for family in ("gpt_neox", "mamba"):
+            for name, words in (("model.safetensors", "truncated"), ("tokenizer.json", "not valid JSON")):
+                cut = self.model_copy(model_type=family)
+                os.truncate(os.path.join(cut, name), 1_000_000)
+                self.assert_fails(self.run_with("--llm_name", cut), 78, name, words)
+
+        damaged = self.model_copy()  # Only the native engine reads the merges.
+        edit_json(os.path.join(damaged, "tokenizer.json"), {"model": {"type": "BPE", "vocab": {"a": 0}, "merges": ["a b"]}})
+        self.assert_fails(self.run_with("--llm_name", damaged), 78, "merges")
+
+    def test_directories_that_only_the_transformers_engine_reads_are_submitted(self):
+        pickled, odd = self.model_copy(), self.model_copy()
         os.rename(os.path.join(pickled, "model.safetensors"), os.path.join(pickled, "pytorch_model.bin"))
-        self.assert_fails(self.run_with("--llm_name", pickled), 78, "pickled", "save_pretrained")
-
-        cut = self.model_copy()
-        os.truncate(os.path.join(cut, "model.safetensors"), 1_000_000)
-        self.assert_fails(self.run_with("--llm_name", cut), 78, "truncated")
-
-        odd = self.model_copy()
         edit_json(os.path.join(odd, "tokenizer.json"), {"normalizer": {"type": "Lowercase"}})
-        self.assert_fails(self.run_with("--llm_name", odd), 78, "normalizer.type = Lowercase")
+        for folder in (pickled, odd, self.model_copy(model_type="mamba"), self.model_copy(hidden_act="relu")):
+            self.assert_fails(self.run_with("--llm_name", folder), 69, "no muster server answers")
 
     def test_numbers_that_are_none_and_text_that_is_not_one_line(self):
         wrong_numbers = ("nan", "-nan", "inf", "-inf", "-1", "1e99", "x", "")

@@ -2,15 +2,20 @@
 import hashlib
 import json
 import os
+import pathlib
+import re
+import ssl
+import subprocess
 import sys
 import threading
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from pool.fake_hub import COMMIT, LARGE  # noqa: E402
+from pool.fake_hub import COMMIT, LARGE, FakeHub  # noqa: E402
 from pool.processes import files_up_to  # noqa: E402
 from pool.programs import NEOX  # noqa: E402
 from pool.test_cases import HubPoolTest  # noqa: E402
+from pool.waiting import eventually  # noqa: E402
 
 
 class Hub(HubPoolTest):
@@ -47,16 +52,85 @@ class Hub(HubPoolTest):
         self.assertEqual(self.run_tiny("lab/tiny", "--force").returncode, 0)
         self.assert_fails(self.run_tiny("lab/other"), 75, "HF_HUB_OFFLINE")
 
-    def test_what_is_not_there_private_or_too_large(self):
+    def accepted(self, name="lab/tiny"):
+        """The id of the job for this model, which is left waiting for workers."""
+        run = self.begin_run("--llm_name", name, "--tasks", "tinyHellaswag", "--limit", "2")
+        run.wait_for("job .* (accepted|attached)")
+        run.kill()
+        return re.search("job ([0-9a-f]{16})", "\n".join(run.lines))[1]
+
+    def test_a_one_word_name_a_revision_and_a_listing_in_pages(self):
+        self.hub.page_size = 2
         self.start_hub_pool()
-        self.assert_fails(self.run_tiny("lab/none"), 78, "no such model")
-        self.assert_fails(self.run_tiny("lab/tiny@v9"), 78, "no such model or revision")
-        self.hub.trouble = "family"
-        self.assert_fails(self.run_tiny(), 78, "of the family gpt2; this engine reads llama and gpt_neox")
-        self.hub.trouble = "large"
-        self.assert_fails(self.run_tiny(), 78, "7000 M parameters")
-        self.hub.trouble, self.hub.token = None, "hf_right"
-        self.assert_fails(self.run_tiny(), 77, "HF_TOKEN")
+        done = self.run_tiny("tiny@refs/pr/3")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("pretrained=tiny,", done.stdout)
+        with open(self.path("hf", "hub", "models--tiny", "refs", "refs", "pr", "3")) as ref:
+            self.assertEqual(ref.read(), COMMIT)
+
+    def test_a_job_keeps_the_id_that_release_1_gives_it(self):
+        self.start_pool([], env=self.env)
+        self.assertEqual(self.accepted(), "a548f8cb499aae44")
+
+    def test_mistyped_gated_and_unusable_models(self):
+        self.start_pool([], env=self.env)
+        self.assert_fails(self.run_tiny("lab/none"), 78, "no such model; check the name")
+        self.assert_fails(self.run_tiny("lab/tiny@v9"), 78, "no such revision")
+        self.hub.others["lab/bare"] = {"config.json": b"{}", LARGE: b""}
+        self.assert_fails(self.run_tiny("lab/bare"), 78, "lab/bare: it has no tokenizer", "tokenizer=")
+        self.hub.token = "hf_right"
+        self.assert_fails(self.run_tiny(), 78, "If the model is private", "HF_TOKEN")
+        self.hub.access = "gated"
+        self.assert_fails(self.run_tiny(), 77, "is gated", "HF_TOKEN", "--share_weights")
+
+    def test_an_expired_token_blocks_only_what_needs_one_until_it_is_renewed(self):
+        token = pathlib.Path(self.path("token"))
+        token.write_text("hf_expired")
+        self.start_pool([], env={**self.env, "HF_TOKEN_PATH": str(token)})
+        job = self.accepted()
+        self.hub.token = "hf_right"
+        self.assert_fails(self.run_tiny(), 77, "rejects the token (User Access Token is expired)")
+        token.write_text("hf_right")
+        self.assertEqual(self.accepted(), job)
+
+    def test_a_rate_limit_is_waited_out_at_submit(self):
+        self.start_pool([], env=self.env)
+        self.hub.rate_limits = [1]
+        self.accepted()
+        self.hub.rate_limits = [250]
+        self.begin_run("--llm_name", "lab/tiny").wait_for("rate limit is reached; retry in 250 s")
+
+    def test_a_commit_is_known_while_the_hub_is_down(self):
+        self.start_hub_pool()
+        self.assertEqual(self.run_tiny().returncode, 0)
+        self.forget_daemons()
+        self.hub.trouble = "down"
+        self.start_hub_pool()
+        self.assert_fails(self.run_tiny(), 75, "503")
+        done = self.run_tiny(f"lab/tiny@{COMMIT}")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_a_coordinator_without_the_files_remembers_a_commit(self):
+        self.start_pool([], env=self.env)
+        job = self.accepted()
+        self.hub.trouble = "down"
+        self.assertEqual(self.accepted(f"lab/tiny@{COMMIT}"), job)
+
+    def test_a_certificate_authority_can_be_named(self):
+        key, certificate = self.path("hub.key"), self.path("hub.crt")
+        subprocess.run(["openssl", "req", "-x509", "-nodes", "-subj", "/CN=hub", "-addext", "subjectAltName=IP:127.0.0.1",
+                        "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", key, "-out", certificate],
+                       check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        hub = FakeHub(tls)
+        self.addCleanup(hub.stop)
+        env = {**self.env, "HF_ENDPOINT": hub.url}
+        self.start_pool([], env=env)
+        self.assert_fails(self.run_tiny(), 75, "not trusted", "SSL_CERT_FILE")
+        self.forget_daemons()
+        self.start_pool([], env={**env, "SSL_CERT_FILE": certificate})
+        self.accepted()
 
     def test_a_token_opens_a_private_model(self):
         self.hub.token = "hf_right"
@@ -97,8 +171,9 @@ class Hub(HubPoolTest):
         run = threading.Thread(target=lambda: setattr(self, "done", self.run_tiny()))
         run.start()
         self.workers[2].wait_for("cannot load the model: .*resolve")
+        self.assertEqual(self.hub.offsets[:2], [0, len(self.hub.files[LARGE]) // 2])
         self.hub.trouble = "wrong bytes"
-        self.workers[2].wait_for("cannot load the model: .*hash")
+        eventually(lambda: any(worker.count("cannot load the model: .*hash") for worker in self.workers), "no wrong hash")
         top = self.path("hf", "hub", "models--lab--tiny")
         self.assertFalse(os.path.exists(os.path.join(top, "snapshots", COMMIT, LARGE)))
         self.assertNotIn(hashlib.sha256(self.hub.files[LARGE]).hexdigest(), os.listdir(os.path.join(top, "blobs")))

@@ -1,0 +1,173 @@
+// Which files are used, and what is concluded from them.
+#include "host/model_summary.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "host/parameter_count.h"
+
+namespace muster::host {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using Files = std::map<std::string, std::string>;
+
+std::string number(uint64_t value, size_t bytes) {
+  std::string out;
+  for (size_t i = 0; i < bytes; ++i) out += static_cast<char>(value >> (8 * i));
+  return out;
+}
+
+// A safetensors file that states these shapes and holds 4 bytes of data.
+std::string safetensors(const std::map<std::string, std::vector<uint64_t>>& shapes,
+                        const char* type = "F32") {
+  Json header = Json::object();
+  for (const auto& [name, shape] : shapes) {
+    header[name] = {{"dtype", type}, {"shape", shape}, {"data_offsets", {0, 4}}};
+  }
+  return number(header.dump().size(), 8) + header.dump() + "data";
+}
+
+Result<ModelSummary> summarize(const Files& files,
+                               const FileChoice& choice = {.needs_tokenizer = false}) {
+  std::set<std::string> names;
+  ModelReader reader;
+  for (const auto& [name, content] : files) {
+    names.insert(name);
+    reader.sizes[name] = content.size();
+  }
+  MUSTER_TRY_STATUS(check_files(names, choice));
+  reader.layout = choose_files(names, choice);
+  reader.read_start = [&](const std::string& name, uint64_t bytes) -> Result<std::string> {
+    return files.at(name).substr(0, bytes);
+  };
+  return summarize_model(reader, ReadHeaders::kAlways);
+}
+
+TEST(ModelLayout, PrefersTokenizerJsonAndSafetensors) {
+  std::set<std::string> names = {"config.json",       "merges.txt",        "model.onnx",
+                                 "model.safetensors", "modeling.py",       "pytorch_model.bin",
+                                 "tokenizer.json",    "training_args.bin", "vocab.json"};
+  EXPECT_THAT(choose_files(names, {}).files,
+              ElementsAre("tokenizer.json", "model.safetensors", "config.json"));
+  EXPECT_THAT(choose_files(names, {.set = FileSet::kTokenizer}).files,
+              ElementsAre("tokenizer.json", "config.json"));
+  names.erase("tokenizer.json");
+  names.erase("model.safetensors");
+  EXPECT_THAT(choose_files(names, {}).files,
+              ElementsAre("merges.txt", "vocab.json", "pytorch_model.bin", "config.json"));
+}
+
+TEST(ModelLayout, AdvisesOnWhatCannotWork) {
+  const std::pair<std::set<std::string>, const char*> cases[] = {
+      {{}, "no config.json"},
+      {{"config.json", "tokenizer.json", "tf_model.h5"}, "no weights"},
+      {{"config.json", "model.safetensors", "tokenizer_config.json"},
+       "tokenizer=NAME_OR_DIRECTORY"},
+      {{"adapter_config.json", "adapter_model.safetensors"}, "pretrained=BASE,peft=ADAPTER"},
+      {{"m.Q8_0.gguf"}, "gguf_file=m.Q8_0.gguf"}};
+  for (const auto& [names, advice] : cases) {
+    const Status status = check_files(names, {});
+    ASSERT_FALSE(status) << advice;
+    EXPECT_THAT(status.error().message, HasSubstr(advice));
+  }
+}
+
+TEST(ModelLayout, TheSubfolderDoesNotApplyToTheAdapter) {
+  pb::ModelOptions options;
+  options.set_subfolder("a");
+  options.set_gguf_file("b/m.gguf");
+  EXPECT_EQ(file_choice(options)->folder, "a/b");
+  EXPECT_EQ(file_choice(options)->gguf, "m.gguf");
+  EXPECT_EQ(file_choice(options, FileSet::kTokenizer)->folder, "a");
+  EXPECT_EQ(file_choice(options, FileSet::kAdapter)->folder, "");
+  options.set_gguf_file("../m.gguf");
+  EXPECT_FALSE(file_choice(options));
+}
+
+TEST(ModelSummary, CountsPublishedModelsFromTheirConfigs) {
+  const Json pythia_70m = {{"model_type", "gpt_neox"},  {"hidden_size", 512},
+                           {"intermediate_size", 2048}, {"num_hidden_layers", 6},
+                           {"num_attention_heads", 8},  {"vocab_size", 50304}};
+  EXPECT_EQ(parameters_from_config(pythia_70m), 70'426'624u);
+  const Json smollm2 = {{"model_type", "llama"},     {"hidden_size", 576},
+                        {"intermediate_size", 1536}, {"num_hidden_layers", 30},
+                        {"num_attention_heads", 9},  {"num_key_value_heads", 3},
+                        {"vocab_size", 49152},       {"tie_word_embeddings", true}};
+  EXPECT_EQ(parameters_from_config(smollm2), 134'515'008u);
+  EXPECT_FALSE(parameters_from_config({{"model_type", "llama"}}));
+}
+
+TEST(ModelSummary, CountsNeitherBuffersNorATiedHeadNorUnusedShards) {
+  const auto summary = summarize(
+      {{"config.json", R"({"model_type":"gpt2","tie_word_embeddings":true})"},
+       {"model.safetensors.index.json",
+        R"({"weight_map":{"a":"1.safetensors","b":"2.safetensors"}})"},
+       {"1.safetensors", safetensors({{"wte.weight", {10, 4}}, {"lm_head.weight", {10, 4}}})},
+       {"2.safetensors", safetensors({{"h.0.attn.bias", {1, 1, 8, 8}},
+                                      {"h.0.attn.c_attn.bias", {12}},
+                                      {"h.0.attn.masked_bias", {}},
+                                      {"rotary_emb.inv_freq", {2}}})},
+       {"old.safetensors", "damaged"}});
+  ASSERT_TRUE(summary) << summary.error().message;
+  EXPECT_EQ(summary->parameters, 52u);
+  EXPECT_EQ(summary->native_obstacle, "its model type is gpt2");
+}
+
+TEST(ModelSummary, CountsPackedWeightsUnpacked) {
+  const auto summary = summarize(
+      {{"config.json", R"({"model_type":"qwen2","quantization_config":{"bits":4}})"},
+       {"model.safetensors", safetensors({{"q.qweight", {2, 16}}, {"q.qzeros", {1, 2}}}, "I32")}});
+  EXPECT_EQ(summary.value().parameters, 256u);
+}
+
+TEST(ModelSummary, ALargeModelGetsItsCheckpointsDtype) {
+  const auto summary =
+      summarize({{"config.json",
+                  R"({"model_type":"x","limit":[0.0,Infinity],"text_config":{"dtype":"float16"}})"},
+                 {"model.safetensors", safetensors({{"w", {50'000, 40'000}}})}});
+  pb::ModelPin pin;
+  summary.value().fill({}, pin);
+  EXPECT_EQ(pin.parameters(), 2'000'000'000u);
+  EXPECT_EQ(pin.dtype(), "float16");
+  EXPECT_EQ(parse_model_config(R"({"a":"\"NaN","b":NaN})").value().dump(),
+            R"({"a":"\"NaN","b":null})");
+}
+
+TEST(ModelSummary, EstimatesPicklesFromTheirSize) {
+  const auto summary =
+      summarize({{"config.json", R"({"model_type":"opt","torch_dtype":"float16"})"},
+                 {"pytorch_model.bin", std::string(600, 'x')}});
+  EXPECT_EQ(summary.value().parameters, 300u);
+  EXPECT_TRUE(summary->has_pickle);
+}
+
+TEST(ModelSummary, RefusesTruncatedAndMissingShards) {
+  const std::string whole = safetensors({{"w", {1}}});
+  Files files = {{"config.json", R"({"model_type":"gpt2"})"},
+                 {"model.safetensors.index.json", R"({"weight_map":{"w":"1.safetensors"}})"},
+                 {"2.safetensors", whole}};
+  EXPECT_THAT(summarize(files).error().message, HasSubstr("names 1.safetensors, which is missing"));
+  for (const size_t size : {size_t{0}, size_t{20}, whole.size() - 1}) {
+    files["1.safetensors"] = whole.substr(0, size);
+    EXPECT_THAT(summarize(files).error().message,
+                HasSubstr("1.safetensors: the file is truncated"));
+  }
+}
+
+TEST(ModelSummary, CountsTheTensorsOfAGgufFile) {
+  const auto text = [](const std::string& bytes) { return number(bytes.size(), 8) + bytes; };
+  const std::string tokens = text("tokens") + number(9, 4) + number(8, 4) + number(2, 8) +
+                             text("a") + text(std::string(5'000'000, 'b'));
+  const std::string tensor =
+      text("w") + number(2, 4) + number(32, 8) + number(5, 8) + number(8, 4) + number(0, 8);
+  const std::string file = "GGUF" + number(3, 4) + number(1, 8) + number(1, 8) + tokens + tensor;
+  const FileChoice choice{.gguf = "m.gguf"};
+  EXPECT_EQ(summarize({{"m.gguf", file}}, choice).value().parameters, 160u);
+  EXPECT_EQ(summarize({{"m.gguf", file.substr(0, 99)}}, choice).error().code, Code::kDataLoss);
+  EXPECT_EQ(summarize({{"m.gguf", "<html>"}}, choice).error().code, Code::kDataLoss);
+}
+
+}  // namespace
+}  // namespace muster::host

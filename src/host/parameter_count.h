@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/json.h"
+#include "base/result.h"
+
+// Counts a model's parameters without reading its weights. The counts follow transformers'
+// num_parameters(): tied tensors count once, and buffers such as attention masks do not count.
+// All inputs are untrusted.
+namespace muster::host {
+
+// No count is larger, so sums over a few thousand files cannot overflow.
+inline constexpr uint64_t kMaxParameterCount = uint64_t{1} << 48;
+
+// Parses config.json. Python writes Infinity and NaN into some of them; these become null.
+// kDataLoss unless the text is an object.
+inline constexpr size_t kMaxConfigBytes = 16u << 20;
+Result<Json> parse_model_config(std::string_view text);
+
+// The exact count for a llama or gpt_neox config that states all of its sizes; otherwise nothing.
+std::optional<uint64_t> parameters_from_config(const Json& config);
+
+// The length of a safetensors file's header, including the 8 bytes that state it. `start` is the
+// beginning of a file of `file_bytes`. kDataLoss if the file is too short for that header.
+Result<uint64_t> safetensors_header_bytes(std::string_view start, uint64_t file_bytes);
+
+// The parameters in one safetensors file, of which `start` holds at least the header. Packed
+// quantized weights count as what they unpack to. kDataLoss if the file is damaged or truncated.
+Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file_bytes,
+                                           const Json& config);
+
+// The parameters in a GGUF file (version 2 or 3); nothing if `start` ends within the header.
+// kDataLoss if it is not such a file.
+// Format: https://github.com/ggml-org/ggml/blob/master/docs/gguf.md
+Result<std::optional<uint64_t>> parameters_in_gguf(std::string_view start);
+
+}  // namespace muster::host

@@ -1,0 +1,96 @@
+#include "io/hub_response.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string_view>
+
+#include "base/printable.h"
+
+namespace muster::io {
+namespace {
+
+constexpr uint64_t kDefaultDelaySeconds = 10, kMaxDelaySeconds = 3600;
+
+constexpr char kAccessAdvice[] =
+    "set HF_TOKEN on the coordinator and on every worker, or use your own token with "
+    "'muster run --share_weights'";
+
+// The whole number that follows the first `prefix` in `text`.
+std::optional<uint64_t> number_after(std::string_view text, std::string_view prefix) {
+  const size_t at = text.find(prefix);
+  if (at == std::string_view::npos) return std::nullopt;
+  text.remove_prefix(at + prefix.size());
+  uint64_t number = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  return parsed.ec == std::errc() ? std::optional(number) : std::nullopt;
+}
+
+// Without a token, the Hub answers 401 both for a private repository and for one that is missing.
+bool is_repository_unknown(const HttpHead& head) {
+  return head.value("x-error-code") == "RepoNotFound" ||
+         head.value("x-error-message").starts_with("Invalid username or password");
+}
+
+}  // namespace
+
+std::chrono::seconds rate_limit_delay(const HttpHead& head) {
+  std::string limit = head.value("ratelimit");
+  std::erase(limit, ' ');
+  std::optional<uint64_t> seconds = number_after(limit, ";t=");
+  if (!seconds) seconds = number_after(head.value("retry-after"), "");
+  return std::chrono::seconds(
+      std::clamp<uint64_t>(seconds.value_or(kDefaultDelaySeconds), 1, kMaxDelaySeconds));
+}
+
+std::string next_page_query(const HttpHead& head) {
+  const std::string links = head.value("link");
+  const size_t next = std::min(links.find("rel=\"next\""), links.find("rel=next"));
+  if (next == std::string::npos) return "";
+  const size_t end = links.rfind('>', next), open = links.rfind('<', end);
+  if (end == std::string::npos || open == std::string::npos) return "";
+  const size_t begin = std::min(links.find('?', open), end);
+  const std::string query = links.substr(begin, end - begin);
+  const auto is_plain = [](unsigned char c) { return c > 0x20 && c < 0x7F && c != '#'; };
+  return std::all_of(query.begin(), query.end(), is_plain) ? query : "";
+}
+
+std::optional<uint64_t> body_offset(const HttpHead& head) {
+  if (head.status == 200) return 0;
+  return number_after(head.value("content-range"), "bytes ");
+}
+
+Error gated_error(const std::string& what) {
+  return {Code::kPermission,
+          what + ": the model is gated; accept its terms on the Hub, then " + kAccessAdvice};
+}
+
+Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context) {
+  const std::string code = head.value("x-error-code"), status = std::to_string(head.status);
+  const std::string reason = printable(head.value("x-error-message"), 150);
+  const bool is_denied = head.status == 401 || head.status == 403;
+  if (is_denied && context.token_rejection) {
+    const std::string& why = *context.token_rejection;
+    return {Code::kPermission,
+            what + ": the Hub rejects the token" + (why.empty() ? "" : " (" + why + ")") +
+                ", and without one the model is gated, private or missing; renew HF_TOKEN or run "
+                "'hf auth login' on the pool's machines"};
+  }
+  if (code == "GatedRepo") return gated_error(what);
+  if (is_repository_unknown(head) && !context.is_pinned) {
+    return {Code::kUnsupported, what +
+                                    ": the Hub has no such model; check the name. If the model " +
+                                    "is private, " + kAccessAdvice};
+  }
+  if (is_denied || is_repository_unknown(head)) {
+    return {Code::kPermission, what + ": the Hub denies access (" + status +
+                                   (reason.empty() ? "" : ", " + reason) +
+                                   "); for a private or gated model, " + kAccessAdvice};
+  }
+  if (head.status != 404) return {Code::kTryLater, what + ": the Hub answered " + status};
+  const char* missing = code == "RevisionNotFound" ? "revision"
+                        : code == "EntryNotFound"  ? "file or folder"
+                                                   : "model or revision";
+  return {Code::kUnsupported, what + ": the Hub has no such " + missing};
+}
+
+}  // namespace muster::io

@@ -1,0 +1,67 @@
+// A config.json, a zero byte, and the start of a safetensors or GGUF file (host/parameter_count.h).
+// Every count stays within its limit, and every refusal is kDataLoss. A config that is strict JSON
+// is read unchanged. A GGUF header that is complete gives the same count whatever follows it.
+#include "host/parameter_count.h"
+
+#include "base/check.h"
+#include "input.h"
+#include "target.h"
+
+namespace muster::fuzz {
+namespace {
+
+Json checked_config(std::string_view text) {
+  const auto config = host::parse_model_config(text);
+  const auto strict = parse_json(text, host::kMaxConfigBytes);
+  if (strict && strict->is_object()) MUSTER_CHECK(config && *config == *strict);
+  if (!config) return Json::object();
+  MUSTER_CHECK(host::parameters_from_config(*config).value_or(0) <= host::kMaxParameterCount);
+  return *config;
+}
+
+void check_gguf(std::string_view start) {
+  const auto count = host::parameters_in_gguf(start);
+  MUSTER_CHECK(count || count.error().code == Code::kDataLoss);
+  if (!count || !*count) return;
+  MUSTER_CHECK(**count <= host::kMaxParameterCount);
+  const auto again = host::parameters_in_gguf(std::string(start) + "more");
+  MUSTER_CHECK(again && *again == *count);
+}
+
+std::string field(uint64_t value, size_t bytes) {
+  std::string out;
+  for (size_t i = 0; i < bytes; ++i) out += static_cast<char>(value >> (8 * i));
+  return out;
+}
+
+std::string sized(const std::string& text) { return field(text.size(), 8) + text; }
+
+}  // namespace
+
+void run(std::string_view input) {
+  Input in(input);
+  const Json config = checked_config(in.text());
+  const std::string_view start = in.rest();
+  const auto count = host::parameters_in_safetensors(start, start.size(), config);
+  MUSTER_CHECK(count ? *count <= host::kMaxParameterCount : count.error().code == Code::kDataLoss);
+  check_gguf(start);
+}
+
+std::vector<std::string> seeds() {
+  const std::string llama =
+      R"({"model_type":"llama","hidden_size":8,"intermediate_size":8,"num_hidden_layers":1,)"
+      R"("num_attention_heads":2,"vocab_size":8,"quantization_config":{"bits":4},"a":"\"NaN"})";
+  const std::string safetensors =
+      sized(R"({"a.qweight":{"dtype":"I32","shape":[1,1],"data_offsets":[0,4]}})") + "data";
+  const std::string gguf = "GGUF" + field(3, 4) + field(1, 8) + field(1, 8) + sized("tokens") +
+                           field(9, 4) + field(8, 4) + field(1, 8) + sized("a") + sized("w") +
+                           field(1, 4) + field(32, 8) + field(0, 4) + field(0, 8);
+  return {llama + '\0' + safetensors, std::string(R"({"limit":[0.0,Infinity]})") + '\0' + gguf};
+}
+
+std::vector<std::string> words() {
+  return {"\"shape\":[", "\"data_offsets\":[",   "\"head_dim\":",       "gpt_neox", "-Infinity",
+          "NaN",         "18446744073709551615", "9223372036854775807", ".bias",    "GGUF"};
+}
+
+}  // namespace muster::fuzz
