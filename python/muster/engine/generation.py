@@ -16,7 +16,7 @@ _MAX_BATCH = 32
 _LOOKBACK_SLACK = 2  # A stop string may span more generated tokens than its own encoding has.
 
 
-class _Stops(StoppingCriteria):
+class _Stops(StoppingCriteria):  # type: ignore[misc]
     """Ends each row at its own stop string or end token, and records how many tokens it had by then."""
 
     def __init__(self, tokenizer: Any, prompts: list[Prompt], width: int, end_tokens: set[int]) -> None:
