@@ -80,8 +80,8 @@ class _Session:
 
     def _accept(self, message: object) -> None:
         match message:
-            case {"type": "load", "id": int()}:
-                self._queue.append(dict(message))
+            case {"type": "load", "id": int()} if isinstance(message, dict):
+                self._queue.append(message)
             case {"type": "score", "items": list(items)}:
                 self._queue.append(Lease(self._parse_items(items)))
             case {"type": "withdraw", "ids": list(ids)} if all(isinstance(item, int) for item in ids):
