@@ -10,6 +10,7 @@
 #include <deque>
 #include <mutex>
 #include <optional>
+#include <thread>
 #include <type_traits>
 
 #include "base/digest.h"
@@ -17,6 +18,7 @@
 #include "client/logging_in.h"
 #include "client/whole_status.h"
 #include "dial/tunnel.h"
+#include "host/rate_limit_notice.h"
 #include "identity/certificate.h"
 #include "identity/channels/client_credentials.h"
 #include "identity/channels/knock.h"
@@ -45,6 +47,10 @@ std::string draw_idempotency_key() {
   randombytes_buf(bytes.data(), bytes.size());
   return to_hex(bytes);
 }
+
+// The Hub's rate limits reset every five minutes.
+constexpr std::chrono::minutes kMaxRateLimitWait{10};
+constexpr int kMaxRateLimitWaits = 3;
 
 void say_on_stderr(const std::string& news) {
   std::fprintf(stderr, "muster: %s\n", printable(news).c_str());
@@ -294,10 +300,21 @@ Status PoolClient::check_release(const pb::JobRequest& request) {
                   "options; ask the pool's operator to upgrade the server");
 }
 
+// The server cannot hold a call for as long as a rate limit of the Hub lasts, so the client waits.
 Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request) {
   pb::Submit asked;
   *asked.mutable_request() = request;
-  return submit(std::move(asked));
+  for (int waits = 0;; ++waits) {
+    auto reply = submit(asked);
+    const auto wait = reply ? std::nullopt : host::rate_limit_wait(reply.error());
+    if (!wait || *wait > kMaxRateLimitWait || waits == kMaxRateLimitWaits) return reply;
+    on_news(reply.error().message + "; waiting until then");
+    for (const auto end = std::chrono::steady_clock::now() + *wait;
+         std::chrono::steady_clock::now() < end;) {
+      if (line_->given_up) return fail(Code::kInterrupted, "the job was not submitted");
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+  }
 }
 
 Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {

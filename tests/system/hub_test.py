@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import ssl
 import subprocess
 import sys
@@ -98,7 +99,11 @@ class Hub(HubPoolTest):
         self.hub.rate_limits = [1]
         self.accepted()
         self.hub.rate_limits = [250]
-        self.begin_run("--llm_name", "lab/tiny").wait_for("rate limit is reached; retry in 250 s")
+        run = self.begin_run("--llm_name", "lab/tiny")
+        run.wait_for("rate limit is reached; retry in 250 s; waiting until then")
+        self.assertEqual(run.stop(signal.SIGINT), 130)
+        self.hub.rate_limits = [3000]
+        self.assert_fails(self.run_tiny(), 75, "retry in 3000 s")
 
     def test_a_commit_is_known_while_the_hub_is_down(self):
         self.start_hub_pool()
