@@ -68,7 +68,11 @@ bool is_beyond_native(const Path& model) {
   std::error_code error;
   if (!std::filesystem::exists(model / "config.json", error)) return false;
   const auto info = describe_model(model);
-  return !info && (info.error().code == Code::kUnsupported || info.error().code == Code::kNotFound);
+  if (info) return false;
+  // Python writes Infinity and NaN into some configurations, which is not valid JSON.
+  const bool is_config = info.error().message.starts_with((model / "config.json").string());
+  return is_config || info.error().code == Code::kUnsupported ||
+         info.error().code == Code::kNotFound;
 }
 
 }  // namespace
