@@ -69,7 +69,9 @@ class LmEvalCommand(HubPoolTest):
             self.succeed(MUSTER, "run", "-a", f"pretrained={name},revision=main", *SMALL_JOB, "-o", "sweep")
             results = json.loads(self.read_one(f"sweep/{experiment}__checkpoint-500/results_*.json"))
             self.assertEqual(results["model_name"], name)
-        self.assertRegex(self.succeed(MUSTER, "jobs").stdout, r"\|\./\S*checkpoint-500")
+        jobs = self.succeed(MUSTER, "jobs").stdout
+        for experiment in ("exp-a", "exp-b"):
+            self.assertIn(f"|./{experiment}/checkpoint-500", jobs)
 
     def test_send_prints_the_table_of_both_tasks(self):
         self.start_hub_pool()
