@@ -69,7 +69,8 @@ std::string transformers_reason(const pb::ModelPin& model) {
 }
 
 bool needs_release_2(const pb::ModelPin& model) {
-  const bool is_one_word = model.path().empty() && model.name().find('/') == std::string::npos;
+  const bool is_one_word =
+      model.path().empty() && !model.name().empty() && model.name().find('/') == std::string::npos;
   const bool is_16_bit = !model.dtype().empty() && model.dtype() != "float32";
   return is_16_bit || is_one_word || model.parameters() > kMaxFloat32Parameters ||
          model.has_shared() || !transformers_reason(model).empty();
