@@ -138,16 +138,16 @@ Smtp::~Smtp() { stopped_ = true; }
 void Smtp::send(pb::Role owner, const roles::SendMail& mail) {
   if (thread_.put({owner, mail})) return;
   inbox_.post(owner,
-              roles::MailSent{mail.id, roles::MailSent::Outcome::kAway, "too many mails wait"});
+              roles::MailSent{mail.id, roles::MailSent::Outcome::kAway, "the email queue is full"});
 }
 
 roles::MailSent Smtp::attempt(const roles::SendMail& mail) const {
   if (options_.url.empty())
-    return {mail.id, roles::MailSent::Outcome::kAway, "there is no mail server"};
+    return {mail.id, roles::MailSent::Outcome::kAway, "no mail server is configured"};
   static const bool ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
   const std::unique_ptr<CURL, void (*)(CURL*)> curl(ready ? curl_easy_init() : nullptr,
                                                     curl_easy_cleanup);
-  if (!curl) return {mail.id, roles::MailSent::Outcome::kAway, "libcurl cannot be used"};
+  if (!curl) return {mail.id, roles::MailSent::Outcome::kAway, "cannot initialize libcurl"};
   Talk talk;
   const List headers = list_of(headers_of(options_, mail)), to = list_of({"<" + mail.to + ">"});
   const std::string from = "<" + options_.from + ">";

@@ -79,14 +79,15 @@ TEST(Letters, SeveralFactsAreOneLetter) {
   const Json one{{"machine", "4be09a1700000000"}, {"since_ms", 1'795'600'000'000}},
       other{{"machine", "91aa02fe00000000"}, {"since_ms", 1'795'600'060'000}};
   const Letter letter = compose("machine_silent", {one, other}, kSite, "");
-  EXPECT_EQ(letter.subject, "2 machines are silent at pool.example.org");
+  EXPECT_EQ(letter.subject, "2 machines are offline at pool.example.org");
   const std::string text = as_text(letter, kSite);
-  EXPECT_NE(text.find("Machine 4be09a17 is silent since 2026-11-25 "), std::string::npos) << text;
+  EXPECT_NE(text.find("Machine 4be09a17 has been offline since 2026-11-25 "), std::string::npos)
+      << text;
   EXPECT_NE(text.find("Machine 91aa02fe"), std::string::npos);
   const Json named{
       {"machine", "4be09a1700000000"}, {"label", "desk"}, {"since_ms", 1'795'600'000'000}};
   EXPECT_EQ(compose("machine_silent", {named}, kSite, "").subject,
-            "desk (4be09a17) is silent since 2026-11-25 09:46 UTC");
+            "desk (4be09a17) has been offline since 2026-11-25 09:46 UTC");
   EXPECT_EQ(text.find("unsubscribe"), std::string::npos);
 }
 
@@ -96,8 +97,8 @@ TEST(Letters, TimesAreThoseOfTheReadersClock) {
     fact["minutes_ahead"] = minutes_ahead;
     return compose("machine_silent", {fact}, kSite, "").subject;
   };
-  EXPECT_EQ(subject(60), "Machine 4be09a17 is silent since 2026-11-25 10:46 UTC+1");
-  EXPECT_EQ(subject(-210), "Machine 4be09a17 is silent since 2026-11-25 06:16 UTC-3:30");
+  EXPECT_EQ(subject(60), "Machine 4be09a17 has been offline since 2026-11-25 10:46 UTC+1");
+  EXPECT_EQ(subject(-210), "Machine 4be09a17 has been offline since 2026-11-25 06:16 UTC-3:30");
 }
 
 TEST(Letters, AQuarantineSaysOnHowManyItemsTheMachineWasOutvoted) {
@@ -135,7 +136,7 @@ TEST(Letter, NumbersStandToTheRight) {
 TEST(Letters, WhoseAccountIsGoneIsSentToNoPage) {
   Json fact{{"what", "account"}, {"address", "10.0.0.1"}, {"link", "/account/sign-in"}};
   const std::string gone = as_text(compose("changed", {fact}, kSite, ""), kSite);
-  EXPECT_NE(gone.find(", by somebody at 10.0.0.1. If that was not you, tell an operator.\n"),
+  EXPECT_NE(gone.find(" from IP address 10.0.0.1. If you did not do this, contact an operator.\n"),
             std::string::npos)
       << gone;
   EXPECT_EQ(gone.find("/account/sign-in"), std::string::npos) << gone;

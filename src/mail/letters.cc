@@ -114,7 +114,7 @@ Said job_failed(const Json& fact, const Site&) {
 // With reason, since_ms.
 Said job_waiting(const Json& fact, const Site&) {
   return {"Waiting: " + text(fact, "model") + ": " + text(fact, "reason"),
-          {text(fact, "model") + " on " + tasks_of(fact) + " has waited since " +
+          {text(fact, "model") + " on " + tasks_of(fact) + " has been waiting since " +
                moment(fact, "since_ms") + ": " + text(fact, "reason"),
            page_of_run(fact)}};
 }
@@ -123,18 +123,21 @@ Said job_waiting(const Json& fact, const Site&) {
 
 // With since_ms.
 Said machine_silent(const Json& fact, const Site& site) {
-  const std::string what = name_of_machine(fact) + " is silent since " + moment(fact, "since_ms");
+  const std::string what =
+      name_of_machine(fact) + " has been offline since " + moment(fact, "since_ms");
   return {what,
-          {what + ": it is off, has lost its network, or its muster has ended. Nothing of " +
-               site.name + " is lost by that; others do its work.",
+          {what +
+               ". It is switched off, has lost its network connection, or is no longer running "
+               "muster. No work at " +
+               site.name + " is lost, because other machines take over.",
            page_of_machine(fact)}};
 }
 // With since_ms: from when on it was silent.
 Said machine_back(const Json& fact, const Site&) {
-  const std::string what = name_of_machine(fact) + " is back";
-  return {
-      what,
-      {what + ". It was silent since " + moment(fact, "since_ms") + ".", page_of_machine(fact)}};
+  const std::string what = name_of_machine(fact) + " is back online";
+  return {what,
+          {what + ". It had been offline since " + moment(fact, "since_ms") + ".",
+           page_of_machine(fact)}};
 }
 // With what: "quarantined" or "drained"; reason; outvoted: on how many items, if it is for that.
 Said machine_quarantined(const Json& fact, const Site&) {
@@ -143,9 +146,9 @@ Said machine_quarantined(const Json& fact, const Site&) {
                     what = name + " was " + text(fact, "what");
   std::vector<Part> parts{what + (reason.empty() ? "." : ": " + reason + ".")};
   if (text(fact, "what") == "quarantined") {
-    parts.emplace_back("It is lent to no job until an operator pardons it: muster pardon " +
+    parts.emplace_back("It receives no work until an operator runs 'muster pardon " +
                        short_id(text(fact, "machine")) +
-                       ". Before that look at its memory and its graphics driver.");
+                       "'. Check its memory and GPU driver first.");
   }
   parts.emplace_back(page_of_machine(fact));
   return {outvoted > 0 ? name + " was outvoted on " + counted(outvoted, "item") : what,
@@ -156,14 +159,15 @@ Said machine_quarantined(const Json& fact, const Site&) {
 Said weekly(const Json& fact, const Site& site) {
   const std::string items = counted(number(fact, "items"), "item");
   const int64_t count = number(fact, "count");
-  Table table{{"Machine", "Called", "Items", "Agreed"}};
+  Table table{{"Machine", "Label", "Items", "Agreed"}};
   for (const Json& row : get_or_null(fact, "machines")) {
     table.push_back({short_id(text(row, "machine")), text(row, "label"),
                      grouped(number(row, "items")), grouped(number(row, "agreed"))});
   }
   const std::string whose = count == 1 ? "Your machine" : "Your " + grouped(count) + " machines";
-  std::vector<Part> parts{whose + " answered " + items + " for " + site.name + " last week. In " +
-                          grouped(number(fact, "agreed")) + " of them others agreed."};
+  std::vector<Part> parts{whose + " answered " + items + " for " + site.name +
+                          " last week. Other machines agreed on " +
+                          grouped(number(fact, "agreed")) + " of them."};
   if (table.size() > 1) parts.emplace_back(std::move(table));
   parts.emplace_back(Link{"My machines", "/machines/mine"});
   return {items + " from your machines last week", std::move(parts)};
@@ -179,49 +183,50 @@ Said coordinator_connected(const Json& fact, const Site& site) {
 }
 // With needs (some words), text (sentences), link.
 Said operator_attention(const Json& fact, const Site& site) {
-  return {site.name + " needs you: " + text(fact, "needs"),
-          {site.name + " needs you: " + text(fact, "text"),
-           Link{"What needs a person", text(fact, "link")}}};
+  return {site.name + " needs attention: " + text(fact, "needs"),
+          {site.name + " needs attention: " + text(fact, "text"),
+           Link{"View details", text(fact, "link")}}};
 }
 
 // ---- Accounts: name, link; whoever has the address reads it.
 
 // With expires_ms.
 Said verify(const Json& fact, const Site& site) {
-  return {
-      "Confirm your address at " + site.name,
-      {"This address was given for the account " + text(fact, "name") + " at " + site.name +
-           ". Confirm it until " + moment(fact, "expires_ms") + ", with the account's password.",
-       Link{"Confirm the address", text(fact, "link")}, "If that was not you, do nothing."}};
+  return {"Confirm your email address at " + site.name,
+          {"This email address was entered for the account " + text(fact, "name") + " at " +
+               site.name + ". Confirm it by " + moment(fact, "expires_ms") +
+               ". You will need the account's password.",
+           Link{"Confirm your email address", text(fact, "link")},
+           "If you did not request this, ignore this email."}};
 }
 Said reset(const Json& fact, const Site& site) {
-  return {"Set a new password at " + site.name,
-          {"Somebody asked for a new password of the account " + text(fact, "name") + " at " +
-               site.name + ". Until " + moment(fact, "expires_ms") + " it can be set here.",
+  return {"Reset your password at " + site.name,
+          {"A password reset was requested for the account " + text(fact, "name") + " at " +
+               site.name + ". The link is valid until " + moment(fact, "expires_ms") + ".",
            Link{"Set a new password", text(fact, "link")},
-           "If that was not you, do nothing: the old one stays."}};
+           "If you did not request this, ignore this email. Your password will not change."}};
 }
 Said known_address(const Json& fact, const Site& site) {
   return {"You already have an account at " + site.name,
-          {"Somebody, probably you, gave this address for a new account at " + site.name +
-               ". It has one already: " + text(fact, "name") + ".",
-           Link{"If you have forgotten its password", text(fact, "link")}}};
+          {"This email address was entered for a new account at " + site.name +
+               ". It already belongs to the account " + text(fact, "name") + ".",
+           Link{"Reset your password", text(fact, "link")}}};
 }
 // With what: "password", "address", "token" or "account"; at_ms, address.
 Said changed(const Json& fact, const Site& site) {
   const std::string what = text(fact, "what"), from = text(fact, "address");
-  const std::string said = what == "token" ? "A token of yours at " + site.name + " was made"
-                           : what == "account"
-                               ? "Your account at " + site.name + " was deleted"
-                               : "Your " + what + " at " + site.name + " was changed";
+  const std::string said =
+      what == "token"     ? "A token for your account at " + site.name + " was created"
+      : what == "account" ? "Your account at " + site.name + " was deleted"
+                          : "Your " + (what == "address" ? "email address" : what) + " at " +
+                                site.name + " was changed";
   const std::string when = said + " at " + moment(fact, "at_ms") +
-                           (from.empty() ? "." : ", by somebody at " + from + ".");
-  if (what == "account") return {said, {when + " If that was not you, tell an operator."}};
-  return {
-      said,
-      {when + (what == "password" ? " Programs that had an API token of yours need another." : "") +
-           " If that was not you, set a new password, and tell an operator.",
-       Link{"Sign-in and sessions", text(fact, "link")}}};
+                           (from.empty() ? "." : " from IP address " + from + ".");
+  if (what == "account") return {said, {when + " If you did not do this, contact an operator."}};
+  return {said,
+          {when + (what == "password" ? " Programs that used your API tokens need new ones." : "") +
+               " If you did not do this, reset your password and contact an operator.",
+           Link{"Sign-in and sessions", text(fact, "link")}}};
 }
 
 struct Composer {
@@ -230,34 +235,37 @@ struct Composer {
   const char* many;  // Behind the number, as the subject of several: "6 runs are done".
   const char* why;
 };
-constexpr const char* kYourRuns = "You get this because it is a run of yours.";
-constexpr const char* kYourMachines = "You get this because it is a machine of yours.";
+constexpr const char* kYourRuns = "You are receiving this email because you submitted the run.";
+constexpr const char* kYourMachines = "You are receiving this email because you own the machine.";
 constexpr const char* kYourMachineOrPool =
-    "You get this because it is a machine of yours, or you operate the pool.";
-constexpr const char* kYourPool = "You get this because you operate the pool.";
-constexpr const char* kYourAccount = "Mails about an account always come.";
+    "You are receiving this email because you own the machine or operate the pool.";
+constexpr const char* kYourPool = "You are receiving this email because you operate the pool.";
+constexpr const char* kYourAccount = "Account security emails cannot be turned off.";
 constexpr Composer kComposers[] = {
     {"job_done", job_done, "runs are done", kYourRuns},
     {"job_failed", job_failed, "runs failed", kYourRuns},
-    {"job_waiting", job_waiting, "runs wait", kYourRuns},
-    {"machine_silent", machine_silent, "machines are silent", kYourMachines},
-    {"machine_back", machine_back, "machines are back", kYourMachines},
-    {"machine_quarantined", machine_quarantined, "machines are lent no more", kYourMachineOrPool},
-    {"weekly", weekly, "weeks of your machines", "You get this because you asked for it."},
+    {"job_waiting", job_waiting, "runs are waiting", kYourRuns},
+    {"machine_silent", machine_silent, "machines are offline", kYourMachines},
+    {"machine_back", machine_back, "machines are back online", kYourMachines},
+    {"machine_quarantined", machine_quarantined, "machines were quarantined or drained",
+     kYourMachineOrPool},
+    {"weekly", weekly, "weekly summaries",
+     "You are receiving this email because you subscribed to the weekly summary."},
     {"coordinator_connected", coordinator_connected, "coordinators connected", kYourPool},
-    {"operator_attention", operator_attention, "things need you", kYourPool},
-    {"verify", verify, "addresses to confirm", kYourAccount},
-    {"reset", reset, "passwords to set", kYourAccount},
-    {"known_address", known_address, "accounts there are", kYourAccount},
-    {"changed", changed, "changes of your account", kYourAccount}};
+    {"operator_attention", operator_attention, "problems need attention", kYourPool},
+    {"verify", verify, "email addresses to confirm", kYourAccount},
+    {"reset", reset, "password reset requests", kYourAccount},
+    {"known_address", known_address, "sign-up attempts with your email address", kYourAccount},
+    {"changed", changed, "changes to your account", kYourAccount}};
 
 // Of a kind that a later release has: it is told, though not well.
 Said unknown_kind(const Json& fact, const Site& site) {
-  return {"News from " + site.name,
+  return {"Notification from " + site.name,
           {printable(fact.dump(-1, ' ', false, Json::error_handler_t::replace), 2000)}};
 }
-constexpr Composer kUnknown{"", unknown_kind, "news",
-                            "Your muster mailer is older than this mail."};
+constexpr Composer kUnknown{"", unknown_kind, "notifications",
+                            "This notification is unformatted because the pool's mailer is out of "
+                            "date. Ask the operator to upgrade it."};
 
 }  // namespace
 
@@ -295,8 +303,8 @@ Letter compose(std::string_view kind, const std::vector<Json>& facts, const Site
   }
   letter.end.emplace_back(composer.why);
   if (!unsubscribe.empty()) {
-    letter.end.emplace_back(Link{"Stop these mails", "/unsubscribe?token=" + unsubscribe});
-    letter.end.emplace_back(Link{"Have them daily, or others", "/account/notifications"});
+    letter.end.emplace_back(Link{"Unsubscribe", "/unsubscribe?token=" + unsubscribe});
+    letter.end.emplace_back(Link{"Notification settings", "/account/notifications"});
   }
   return letter;
 }

@@ -48,7 +48,8 @@ bool is_of_api(const Request& request) {
 Answer api_answer(const Routes& routes, Accounts& accounts, const Request& request) {
   const auto& segments = request.target.segments;
   const bool is_ours = segments.size() >= kApiSegments && segments[1] == "v1";
-  if (!is_ours) return problem(ProblemKind::kNotFound, "the API is at /api/v1");
+  if (!is_ours)
+    return problem(ProblemKind::kNotFound, "This path does not exist. The API is at /api/v1.");
   return accounts.counted(request, [&] { return routes.answer(request, kApiSegments); });
 }
 
@@ -61,7 +62,7 @@ Answer page_answer(Accounts& accounts, const Downloads& downloads, const Request
       request.target.segments == std::vector<std::string>{"unsubscribe"}) {
     return one_click(accounts, request);
   }
-  Problem problem{.kind = ProblemKind::kMethod, .detail = "pages are only read"};
+  Problem problem{.kind = ProblemKind::kMethod, .detail = "Pages support only GET and HEAD."};
   problem.allowed = {"GET", "HEAD"};
   return to_problem(std::move(problem));
 }
@@ -144,10 +145,10 @@ Status Website::listen(HttpServer::Options options) {
 Reply Website::refuse(Problem problem, const Request& request) const {
   if (problem.kind == ProblemKind::kInternal) {
     on_news_("request " + request.id + ": " + problem.detail);
-    problem.detail = "something is wrong here; the log of the website has more";
+    problem.detail = "An internal error occurred. The website's log has the details.";
   } else if (!database_.empty() && problem.detail.starts_with(database_)) {
     // PostgreSQL's words have its host and port once more. The watch tells the log.
-    problem.detail = "the database cannot be asked now";
+    problem.detail = "The database is unavailable. Try again later.";
   }
   return to_reply(problem, request.id);
 }

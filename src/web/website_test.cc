@@ -599,7 +599,7 @@ TEST_P(WebsiteTest, ARowThatCannotBeReadIsNotSaidToBeIncomparable) {
   writer_->session() << "UPDATE jobs SET row = 'zz' WHERE job = '" + other + "'";
   const Json fault = ask(board).json();
   EXPECT_EQ(fault["status"], 500);
-  EXPECT_EQ(fault["detail"], "something is wrong here; the log of the website has more");
+  EXPECT_EQ(fault["detail"], "An internal error occurred. The website's log has the details.");
   EXPECT_THAT(logged(), HasSubstr("request " + fault["request"].get<std::string>() + ": "));
   EXPECT_THAT(logged(), HasSubstr("a row of table jobs cannot be read"));
   save_job(other, pb::JOB_STATE_DONE);
@@ -779,7 +779,7 @@ TEST_P(WebsiteTest, OfATaskThatNobodyKnowsHereThereIsNoItemYet) {
   open();
   const Json said = ask(std::string(kRun) + "/items/newer/0").json();
   EXPECT_EQ(said["status"], 404);
-  EXPECT_EQ(said["detail"], "of newer no item is known in this run yet");
+  EXPECT_EQ(said["detail"], "This run has no items of newer yet.");
 }
 
 TEST_P(WebsiteTest, NobodyOnTheWayKeepsAnAnswerUnasked) {

@@ -284,8 +284,8 @@ class Accounts:
         self.assertEqual(ada.status("GET", "/me"), 200)
 
     def test_the_command_line(self):
-        self.assert_fails(self.create("Eve", password="password1234"), 2, "among the first")
-        self.assert_fails(self.create("a@b"), 2, "no '@'")
+        self.assert_fails(self.create("Eve", password="password1234"), 2, "too common")
+        self.assert_fails(self.create("a@b"), 2, "without '@'")
         done = self.create(ARABIC, "operator", PASSWORD, "--json")
         self.assertEqual(json.loads(done.stdout)["name"], ARABIC)
         self.assert_fails(self.create(ARABIC), 78, "another user already has the name")

@@ -91,7 +91,7 @@ class Backup(PostgresTest):
         server.wait_for("serving on")
         for precious in (self.key, os.path.join(server.state, "server.db"), server.state):
             before = os.stat(precious).st_ino
-            self.assert_fails(self.muster("backup", precious, "--state_dir", server.state), 2, precious, "is no backup")
+            self.assert_fails(self.muster("backup", precious, "--state_dir", server.state), 2, precious, "is not a backup")
             self.assertEqual(os.stat(precious).st_ino, before)
         file = self.path("made by mktemp")
         open(file, "w").close()
@@ -99,11 +99,11 @@ class Backup(PostgresTest):
             self.assertEqual(self.muster("backup", file, "--state_dir", server.state).returncode, 0)
 
     def test_what_is_wrong_is_said(self):
-        self.assert_fails(self.muster("backup", self.path("b"), "--state_dir", self.path("nothing")), 78, "no pool there")
+        self.assert_fails(self.muster("backup", self.path("b"), "--state_dir", self.path("nothing")), 78, "no pool found")
         with open(self.path("no"), "w") as file:
             file.write("{}\n{}\n")
         self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", self.path("x")), 78,
-                          "no backup of a pool, or not all of one")
+                          "not a muster backup, or truncated")
         server = self.start("server")
         server.wait_for("serving on")
         self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", server.state), 69, "already runs")

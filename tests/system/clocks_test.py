@@ -92,7 +92,7 @@ class Clocks(ClocksTest, PagesTest):
         website.wait_for("no muster server answers")
         self.set_clock("+0d")
         self.start("server", state=self.server.state).wait_for("serving on")
-        website.wait_for("the pool is heard again", seconds=BY_ITSELF_S)
+        website.wait_for("the connection to the pool is restored", seconds=BY_ITSELF_S)
 
     def test_who_is_an_hour_off_is_told_and_comes_in(self):
         self.start_pool([], coordinator=False)

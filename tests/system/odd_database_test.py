@@ -66,7 +66,7 @@ class OddDatabase(PoolTest):
         self.change("CREATE TABLE job (job TEXT NOT NULL, run BIGINT NOT NULL, state BIGINT NOT NULL, epoch BIGINT NOT NULL, "
                     "row TEXT NOT NULL, PRIMARY KEY (job, run)); INSERT INTO job VALUES ('a', 1, 1, 1, 'zz')")
         before = self.rows("sqlite_master"), self.rows("job")
-        self.assertIn("could not be brought up to date, and are as they were", self.refusal(74))
+        self.assertIn("the schema migration failed and was rolled back", self.refusal(74))
         self.assertEqual((self.rows("sqlite_master"), self.rows("job")), before)
 
 

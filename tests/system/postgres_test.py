@@ -32,7 +32,7 @@ class Elsewhere(PostgresTest):
         first = self.serve()
         self.serve(port=free_port())
         self.assertEqual(first.wait(60), 0)
-        self.assertIn("another server has this pool now", "\n".join(first.lines))
+        self.assertIn("another server has taken over this pool", "\n".join(first.lines))
 
     def test_one_that_cannot_listen_takes_it_from_nobody(self):
         self.serve()
@@ -47,10 +47,10 @@ class Elsewhere(PostgresTest):
             file.write("fedcba9876543210" * 4)
         other = self.serve(serves=False)
         self.assertEqual(other.wait(60), 77)
-        self.assertIn("--pool_key is another pool's", "\n".join(other.lines))
+        self.assertIn("--pool_key belongs to another pool", "\n".join(other.lines))
         none = self.start("server", "--database", self.postgres.url())
         self.assertEqual(none.wait(60), 77)
-        self.assertIn("give --pool_key FILE", "\n".join(none.lines))
+        self.assertIn("pass --pool_key FILE", "\n".join(none.lines))
 
 
 class ComesAndGoes(PostgresTest):
@@ -84,9 +84,9 @@ class ComesAndGoes(PostgresTest):
         load.start()
         eventually(lambda: len(accepted) >= 3, "nothing is accepted")
         self.postgres.kill()
-        server.wait_for("the database is away")
+        server.wait_for("the database is unavailable")
         self.postgres.start()
-        server.wait_for("the database is back")
+        server.wait_for("the database is available again")
         before = len(accepted)
         eventually(lambda: len(accepted) >= before + 3, "nothing is accepted any more")
         stop.set()
@@ -99,11 +99,11 @@ class ComesAndGoes(PostgresTest):
         self.start("coordinator").wait_for("connected to")
         self.postgres.freeze()
         self.assert_refused(1)
-        server.wait_for("the database is away")
+        server.wait_for("the database is unavailable")
         self.assertEqual(self.muster("status").returncode, 0)
         self.assert_refused(2)
         self.postgres.thaw()
-        server.wait_for("the database is back")
+        server.wait_for("the database is available again")
         self.assert_accepted(1)
 
     def test_read_only_it_refuses_with_its_words(self):
@@ -112,7 +112,7 @@ class ComesAndGoes(PostgresTest):
         self.postgres.sql("ALTER DATABASE postgres SET default_transaction_read_only = on")
         self.postgres.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() "
                           "AND application_name = 'muster'")
-        server.wait_for("the database is back")
+        server.wait_for("the database is available again")
         self.assert_refused(1)
         server.wait_for("could not be committed: .*read-only transaction")
         again = self.serve(serves=False, state=self.path("again"), port=free_port())

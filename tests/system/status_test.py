@@ -111,7 +111,7 @@ class Health(StatusTest):
         coordinator.send_signal(signal.SIGTERM)
         coordinator.wait_for("stopping")
         code, said = status.health(coordinator.shown)
-        self.assertEqual((code, said["live"], said["why"]), (503, True, ["it is stopping"]))
+        self.assertEqual((code, said["live"], said["why"]), (503, True, ["the process is stopping"]))
         self.assertEqual(coordinator.wait(), 0)
         self.assertEqual(self.ask(coordinator).returncode, 69)
 

@@ -87,7 +87,7 @@ class Website(PagesTest):
         self.assertEqual(self.ask("/api/v1/jobs")[0], 200)
         self.server = self.start("server", state=self.server.state)
         self.server.wait_for("serving on")
-        website.wait_for("the pool is heard again")
+        website.wait_for("the connection to the pool is restored")
         self.assertGreater(self.tell("/pool")["at_ms"], before)
         self.assertEqual(website.stop(signal.SIGTERM), 0)
 

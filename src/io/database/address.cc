@@ -11,7 +11,7 @@ namespace muster::io {
 namespace {
 
 constexpr size_t kMostBytes = 4096;
-constexpr const char* kTooLong = "longer than the address of a database can be";
+constexpr const char* kTooLong = "the database address is longer than 4096 bytes";
 constexpr const char* kForm = "postgresql://USER@HOST:PORT/NAME";
 
 using Options = std::map<std::string, std::string>;
@@ -29,8 +29,9 @@ Result<Options> read(const std::string& text) {
       PQconninfoParse(text.c_str(), &words), PQconninfoFree);
   const std::unique_ptr<char, decltype(&PQfreemem)> freed(words, PQfreemem);
   if (!found) {
-    return fail(Code::kInvalidArgument, std::string("no address of a database (") + kForm + "): " +
-                                            without_quotes(words != nullptr ? words : "no memory"));
+    return fail(Code::kInvalidArgument,
+                std::string("invalid database address (expected ") + kForm +
+                    "): " + without_quotes(words != nullptr ? words : "out of memory"));
   }
   Options options;
   for (const PQconninfoOption* option = found.get(); option->keyword != nullptr; ++option) {
@@ -114,11 +115,11 @@ Result<DatabaseAddress> DatabaseAddress::parse(const std::string& text) {
   if (!text.starts_with("postgresql://") && !text.starts_with("postgres://")) {
     const size_t scheme = text.find("://");
     if (scheme != std::string::npos || text.empty()) {
-      return fail(Code::kInvalidArgument, std::string("neither a file nor ") + kForm);
+      return fail(Code::kInvalidArgument, std::string("expected a file or ") + kForm);
     }
     // "host=db dbname=pool", as libpq also takes it, would be the name of a file here.
     if (read(text))
-      return fail(Code::kInvalidArgument, std::string("is to be written as ") + kForm);
+      return fail(Code::kInvalidArgument, std::string("write the address as ") + kForm);
     return of_file(expanded(text));
   }
   MUSTER_TRY(Options options, read(text));

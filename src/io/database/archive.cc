@@ -89,7 +89,8 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
 
 Result<pb::PoolRow> Archive::pool() {
   MUSTER_TRY(auto rows, read<pb::PoolRow>({"identity", "", "id", {}, 1}));
-  if (rows.empty()) return fail(Code::kUnavailable, "no server has begun a pool there yet");
+  if (rows.empty())
+    return fail(Code::kUnavailable, "the database has no pool yet; start 'muster server' first");
   return std::move(rows.front());
 }
 

@@ -20,14 +20,14 @@ Result<long long> schema_of(Connection& connection) {
     long long version = 0;
     connection.session() << "SELECT version FROM schema_version", soci::into(version);
     if (version == kSchema) return version;
-    return fail(Code::kUnsupported,
-                connection.name() + " has schema " + std::to_string(version) +
-                    ", and this muster writes " + std::to_string(kSchema) +
-                    ": use the muster of its server, or start this one's server once");
+    return fail(Code::kUnsupported, connection.name() + " has schema " + std::to_string(version) +
+                                        ", but this muster writes schema " +
+                                        std::to_string(kSchema) +
+                                        "; use the same version as the pool's server, or start "
+                                        "this version's server once to migrate the database");
   } catch (const std::exception& error) {
     if (connection.is_lost(error)) throw;
-    return fail(Code::kNotFound,
-                connection.name() + ": there is no pool there (" + reason_of(error) + ")");
+    return fail(Code::kNotFound, connection.name() + ": no pool found (" + reason_of(error) + ")");
   }
 }
 
@@ -40,12 +40,12 @@ Status write_key(const Json& row, const Path& folder, BackupWriter& writer,
   }
   const auto key = read_key_file(folder);
   if (!key) {
-    return fail(key.error().code, key.error().message + "; give the --state_dir of its server");
+    return fail(key.error().code, key.error().message + "; pass the server's --state_dir");
   }
   if (!identity::Authority::read({row.value("certificate", ""), *key})) {
-    return fail(Code::kDataLoss, folder.string() +
-                                     ": authority.key is not this pool's; give the "
-                                     "--state_dir of its server");
+    return fail(
+        Code::kDataLoss,
+        folder.string() + ": authority.key belongs to another pool; pass the server's --state_dir");
   }
   contents.key = BackupContents::Key::kPlain;
   return writer.write(BackupKey{*key});
@@ -103,7 +103,7 @@ Status take_line(soci::session& sql, const BackupLine& line, Restored& restored)
   }
   const auto& [name, row] = std::get<BackupRow>(line);
   const Table* const table = table_named(name);
-  if (table == nullptr) return fail(Code::kDataLoss, "no row of a table");
+  if (table == nullptr) return fail(Code::kDataLoss, "the row belongs to an unknown table");
   ++restored.contents.rows[name];
   if (name == "pool") sql << "DELETE FROM pool";
   return insert_row(sql, *table, row);
@@ -118,8 +118,8 @@ Status place_key(soci::session& sql, const RestoreOptions& options, Restored& re
   if (!restored.sealed_key.empty()) {
     if (!options.key || options.key->open(restored.sealed_key)) return {};
     return fail(Code::kPermission,
-                "the key of the pool's authority is sealed in this backup under another --pool_key "
-                "than this: give that one, as its server will need it");
+                "the CA key in this backup is encrypted with a different --pool_key; pass the "
+                "original key, which the server will also need");
   }
   MUSTER_TRY_STATUS(
       identity::Authority::read({restored.certificate, restored.plain_key}).map([](const auto&) {
@@ -140,9 +140,8 @@ Status check_folder(const Path& folder, const Restored& restored, const RestoreO
   if (key ? *key == restored.plain_key : key.error().code == Code::kNotFound) return {};
   if (!key) return fail(key.error());
   return fail(Code::kFailed, folder.string() +
-                                 " has the authority.key of another pool: restore "
-                                 "into another --state_dir, or give --replace to "
-                                 "have that pool no more");
+                                 " contains the authority.key of another pool; restore into "
+                                 "another --state_dir, or pass --replace to delete that pool");
 }
 
 Result<Restored> restore_in(Connection& connection, const BackupReader& reader, const Path& folder,
@@ -153,8 +152,8 @@ Result<Restored> restore_in(Connection& connection, const BackupReader& reader, 
   MUSTER_TRY(const long long epoch, epoch_there(connection));
   if (epoch > 0 && !options.replace) {
     return fail(Code::kFailed, connection.name() +
-                                   " has a pool: restore into an empty database, "
-                                   "or give --replace to have it no more");
+                                   " already contains a pool; restore into an empty database, or "
+                                   "pass --replace to delete that pool");
   }
   drop_all(sql);
   MUSTER_TRY_STATUS(migrate(connection, reader.schema()));
@@ -193,7 +192,7 @@ Status may_replace(const Path& file) {
     if (there.bytes().empty() || begins_as_backup(there.bytes())) return {};
   }
   return fail(Code::kInvalidArgument,
-              file.string() + " is there, and is no backup: name another file, or delete it");
+              file.string() + " exists and is not a backup; choose another file or delete it");
 }
 
 }  // namespace
@@ -201,7 +200,7 @@ Status may_replace(const Path& file) {
 Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& folder,
                                     const Path& file, int64_t now_ms) {
   if (!address.is_postgres() && !std::filesystem::exists(address.file())) {
-    return fail(Code::kNotFound, address.text() + ": there is no pool there");
+    return fail(Code::kNotFound, address.text() + ": no pool found");
   }
   MUSTER_TRY_STATUS(may_replace(file));
   const auto connection = Connection::to(address);

@@ -38,7 +38,7 @@ Result<BackupLine> line_of(Json line) {
   if (auto key = get_string(line, "authority_key")) return BackupKey{*std::move(key)};
   auto table = get_string(line, "table");
   if (!table || !get_or_null(line, "row").is_object()) {
-    return fail(Code::kDataLoss, "no line of a backup");
+    return fail(Code::kDataLoss, "not a valid backup line");
   }
   return BackupRow{*std::move(table), std::move(line["row"])};
 }
@@ -80,12 +80,12 @@ Result<BackupReader> BackupReader::open(std::string_view bytes, std::string name
   const int64_t format = get_int(head, "muster_backup").value_or(0);
   const int64_t schema = get_int(head, "schema").value_or(0);
   if (format < 1 || schema < kOldest) {
-    return fail(Code::kDataLoss, name + ": no backup of a pool, or not all of one");
+    return fail(Code::kDataLoss, name + ": not a muster backup, or truncated");
   }
   if (format > kFormat || schema > newest) {
     return fail(Code::kUnsupported, name + " was written by a newer muster (schema " +
-                                        std::to_string(schema) + ", and this one knows " +
-                                        std::to_string(newest) + "): upgrade this one");
+                                        std::to_string(schema) + "; this version supports up to " +
+                                        std::to_string(newest) + "); upgrade muster");
   }
   return BackupReader(lines, std::move(name), schema, get_int(head, "taken_ms").value_or(0));
 }

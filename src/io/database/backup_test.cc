@@ -234,7 +234,7 @@ TEST_P(BackupTest, SaysWhatIsMissing) {
   std::filesystem::remove(folder / here / "authority.key");
   const Status without_key = back_up();
   ASSERT_FALSE(without_key);
-  EXPECT_NE(without_key.error().message.find("give the --state_dir"), std::string::npos);
+  EXPECT_NE(without_key.error().message.find("pass the server's --state_dir"), std::string::npos);
   EXPECT_FALSE(std::filesystem::exists(file)) << "nor is half of one left behind";
 }
 

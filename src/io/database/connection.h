@@ -99,7 +99,7 @@ class Transaction {
 // What a person is told of it: without the statement, whose values may be large, or private.
 std::string reason_of(const std::exception& error);
 // What somebody is told for whom there is no room in a queue.
-constexpr const char* kTooSlow = "the database does not keep up";
+constexpr const char* kTooSlow = "the database is overloaded";
 
 // ---- For statements.
 

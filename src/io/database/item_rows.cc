@@ -38,7 +38,7 @@ Result<KeptChunk> read_chunk(const soci::row& row) {
   KeptChunk kept{.at_ms = row.get<long long>(0)};
   MUSTER_TRY(const std::string bytes, unpack(row.get<std::string>(1), wire::kMaxEnvelopeBytes));
   if (kept.chunk.ParseFromString(bytes)) return kept;
-  return fail(Code::kDataLoss, "it is no chunk of items");
+  return fail(Code::kDataLoss, "the data is not a valid chunk of items");
 }
 
 // As its row has it so far; empty: there is none, or it is damaged.
@@ -100,7 +100,7 @@ Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string
   for (const soci::row& row : rows) {
     auto chunk = read_chunk(row);
     if (!chunk) {
-      return fail(Code::kDisk, "what became of items " + std::to_string(from) + " to " +
+      return fail(Code::kDisk, "the results of items " + std::to_string(from) + " to " +
                                    std::to_string(to) + " of " + task + " in job " + job +
                                    " cannot be read: " + chunk.error().message);
     }

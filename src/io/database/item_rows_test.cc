@@ -145,8 +145,9 @@ TEST_P(ItemRowsTest, AChunkThatIsDamagedIsNamed) {
   const auto items = archive_->items("ab", 2, "tinyMMLU", 1, 2);
   ASSERT_FALSE(items);
   EXPECT_EQ(items.error().code, Code::kDisk) << "a fault of ours, which the log is to have";
-  EXPECT_EQ(items.error().message,
-            "what became of items 1 to 2 of tinyMMLU in job ab cannot be read: it is damaged");
+  EXPECT_EQ(
+      items.error().message,
+      "the results of items 1 to 2 of tinyMMLU in job ab cannot be read: the data is corrupt");
 }
 
 }  // namespace

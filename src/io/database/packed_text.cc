@@ -18,16 +18,16 @@ std::string pack(const std::string& bytes) {
 
 Result<std::string> unpack(const std::string& text, size_t most) {
   const auto packed = from_hex(text);
-  if (!packed) return fail(Code::kDataLoss, "it is no hexadecimal text");
+  if (!packed) return fail(Code::kDataLoss, "the data is not hexadecimal");
   std::string bytes(most, '\0');
   uLongf size = bytes.size();
   const int outcome = uncompress(reinterpret_cast<Bytef*>(bytes.data()), &size,
                                  reinterpret_cast<const Bytef*>(packed->data()), packed->size());
   if (outcome == Z_BUF_ERROR) {
     return fail(Code::kDataLoss,
-                "it is cut off, or of more than " + std::to_string(most) + " bytes");
+                "the data is truncated or longer than " + std::to_string(most) + " bytes");
   }
-  if (outcome != Z_OK) return fail(Code::kDataLoss, "it is damaged");
+  if (outcome != Z_OK) return fail(Code::kDataLoss, "the data is corrupt");
   bytes.resize(size);
   return bytes;
 }

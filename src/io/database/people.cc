@@ -202,7 +202,7 @@ Result<bool> People::is_only_operator(const Person& person) {
 
 Result<std::string> People::why_not(const std::string& name, int64_t now_ms) {
   MUSTER_TRY(const auto holder, find_by_name(name, now_ms));
-  if (holder && !makes_room(holder, now_ms)) return "somebody has this name";
+  if (holder && !makes_room(holder, now_ms)) return "This name is taken. Choose another.";
   MUSTER_TRY(const bool owns, owns_something(key_of(name), now_ms));
   return owns ? kOwnsSomething : "";
 }

@@ -45,8 +45,8 @@ class People {
   Result<std::string> why_not(const std::string& name, int64_t now_ms);
   static constexpr int64_t kOwnersForMs = 60'000;
   static constexpr const char* kOwnsSomething =
-      "machines, tokens or jobs of this pool are under this name: whoever owns them asks an "
-      "operator for an account";
+      "Machines, tokens or jobs in this pool already use this name. If they are yours, ask an "
+      "operator for an account.";
 
   // Of these names, by key_of(), those of somebody with an account.
   Result<std::set<std::string>> with_account(const std::set<std::string>& keys);

@@ -122,7 +122,7 @@ TEST_P(PeopleTest, ANameIsOnePersonsAndAnAddressToo) {
   EXPECT_EQ(come("ADA", "other@example.org"), People::Came::kNameTaken);
   EXPECT_EQ(come("Grace", "ADA@example.org"), People::Came::kAddressTaken);
   EXPECT_EQ(mail("known_address", "ada@example.org")["name"], "Ada");
-  EXPECT_EQ(*people_->why_not("ada", kNow), "somebody has this name");
+  EXPECT_EQ(*people_->why_not("ada", kNow), "This name is taken. Choose another.");
   EXPECT_EQ(*people_->why_not("Eve", kNow), "");
 }
 
@@ -195,7 +195,7 @@ TEST_P(PeopleTest, NobodyBecomesTheOwnerOfWhatOthersBrought) {
   token.set_owner("Lab");
   write_row(writer_->session(), token);
   EXPECT_EQ(come("LAB", "eve@example.org"), People::Came::kNameTaken);
-  EXPECT_THAT(*people_->why_not("lab", kNow), HasSubstr("asks an operator"));
+  EXPECT_THAT(*people_->why_not("lab", kNow), HasSubstr("ask an operator"));
   // One that an operator's token let in: no token is in its owner's name.
   pb::MachineRow machine;
   machine.set_machine("00000000000000bb");

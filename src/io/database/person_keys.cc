@@ -44,32 +44,35 @@ bool has_space_at_an_end(std::string_view text) {
 }  // namespace
 
 Status check_name(std::string_view name) {
-  if (name.empty()) return wrong("a name has a letter at least");
+  if (name.empty()) return wrong("Enter a name.");
   if (name.size() > kMostNameBytes) {
-    return wrong("a name may have 64 bytes of UTF-8, which are 64 letters from a to z");
+    return wrong("Use a name of at most 64 bytes (64 ASCII characters).");
   }
-  if (!is_plain(name)) return wrong("a name is one line of text without control characters");
-  if (has_space_at_an_end(name)) return wrong("a name has no space at either end");
+  if (!is_plain(name)) return wrong("Use a name without line breaks or control characters.");
+  if (has_space_at_an_end(name))
+    return wrong("Remove the spaces at the start and end of the name.");
   const std::string key = key_of(name);
-  if (key.find('@') != std::string::npos) return wrong("a name has no '@': an address does");
-  if (key.empty()) return wrong("nothing of that name can be seen");
+  if (key.find('@') != std::string::npos) return wrong("Use a name without '@'.");
+  if (key.empty()) return wrong("Use a name with at least 1 visible character.");
   const bool is_nobody =
       std::find(std::begin(kNobody), std::end(kNobody), key) != std::end(kNobody);
-  if (is_nobody || key.starts_with(kOfTokens)) return wrong("muster itself uses this name");
+  if (is_nobody || key.starts_with(kOfTokens))
+    return wrong("This name is reserved. Choose another.");
   return {};
 }
 
 Status check_address(std::string_view address) {
-  if (address.size() > kMostAddressBytes) return wrong("an address may have 254 bytes");
+  if (address.size() > kMostAddressBytes)
+    return wrong("Use an email address of at most 254 bytes.");
   const size_t at = address.rfind('@');
   const bool has_both = at != std::string_view::npos && at > 0 && at + 1 < address.size();
-  if (!has_both) return wrong("an address has an '@' within it");
+  if (!has_both) return wrong("Enter a valid email address.");
   // What would need quotes in a mail's head, and what could add a line or an address to it.
   constexpr std::string_view kSpecial = " \"(),:;<>[\\]";
   const std::string key = key_of(address);
   if (!is_plain(address) || address.find_first_of(kSpecial) != std::string_view::npos ||
       std::count(key.begin(), key.end(), '@') != 1) {
-    return wrong("an address is one name, '@' and one host");
+    return wrong("Enter a single email address, such as name@example.org.");
   }
   return {};
 }

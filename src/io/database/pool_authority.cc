@@ -45,19 +45,19 @@ Result<std::optional<identity::Authority>> read_folder(const Path& folder) {
   if (authority) return std::optional(std::move(*authority));
   return fail(Code::kDisk, certificate_in(folder).string() +
                                " and authority.key: " + authority.error().message +
-                               "; put both back from a backup ('muster restore')");
+                               "; restore both files from a backup ('muster restore')");
 }
 
 Result<identity::Authority> unseal(const Row& row, const std::optional<identity::PoolKey>& key,
                                    const std::string& database) {
   if (!key) {
-    return fail(Code::kPermission, "the key of this pool's authority is sealed in " + database +
-                                       ": give --pool_key FILE, the one it was sealed with");
+    return fail(Code::kPermission, "this pool's CA key is stored encrypted in " + database +
+                                       "; pass --pool_key FILE with the key that encrypted it");
   }
   auto secret = key->open(row.sealed_key);
   if (!secret) {
-    return fail(Code::kPermission, "the key of this pool's authority, in " + database + ", was " +
-                                       secret.error().message + ": --pool_key is another pool's");
+    return fail(Code::kPermission, "this pool's CA key in " + database +
+                                       " cannot be decrypted; --pool_key belongs to another pool");
   }
   return identity::Authority::read({row.certificate, *secret});
 }
@@ -70,10 +70,11 @@ Result<identity::Authority> authority_of_folder(Connection& connection,
   if (row && (!there || there->certificate() != row->certificate)) {
     return fail(Code::kDisk,
                 connection.name() +
-                    " is of a pool whose authority.crt and authority.key are not in " +
+                    " belongs to a pool whose authority.crt and authority.key are not in " +
                     folder.string() +
-                    ": bring both from the folder of the server before, or from a backup "
-                    "('muster restore'). Without them every machine needs a token again: then " +
+                    "; copy both from the previous server's state directory, or restore them from "
+                    "a backup ('muster restore'). If they are lost, every machine must join again "
+                    "with a token after you run: " +
                     connection.command_for("DELETE FROM authority"));
   }
   if (there) return std::move(*there);

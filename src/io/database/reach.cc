@@ -15,7 +15,7 @@ Status Reach::try_now() {
   if (Clock::now() >= next_) {
     const Status opened = connection_.open();
     if (opened) {
-      news_("the database is back");
+      news_("the database is available again");
       is_there_ = true;
       return {};
     }
@@ -23,7 +23,7 @@ Status Reach::try_now() {
     pause_ = std::clamp<Clock::duration>(pause_ * 2, kFirstPause, kLongestPause);
     next_ = Clock::now() + pause_;
   }
-  return fail(Code::kUnavailable, "the database is away: " + why_);
+  return fail(Code::kUnavailable, "the database is unavailable: " + why_);
 }
 
 void Reach::lose(const std::exception& error) {
@@ -32,8 +32,10 @@ void Reach::lose(const std::exception& error) {
   why_ = reason_of(error);
   pause_ = {};
   next_ = Clock::now();
-  news_("the database is away; what is running goes on, new jobs are refused until it is back: " +
-        why_);
+  news_(
+      "the database is unavailable; running jobs continue, and new jobs are refused until it "
+      "returns: " +
+      why_);
 }
 
 }  // namespace muster::io

@@ -162,7 +162,7 @@ void move_rows(Connection& connection, const std::string& table, const std::stri
     Message message;
     if (!from_text(row.get<std::string>(1), message)) {
       throw std::runtime_error(
-          "a row cannot be read. Bring the database back from a backup; or do without the row: " +
+          "a row cannot be read. Restore the database from a backup, or delete the row: " +
           connection.command_for("DELETE FROM " + table + " WHERE " + row.get<std::string>(0)));
     }
     write_row(sql, message);
@@ -263,9 +263,9 @@ Status migrate(Connection& connection, long long version) {
   sql << "SELECT version FROM schema_version", soci::into(there);
   if (there > kSchema) {
     return fail(Code::kUnsupported, connection.name() + " was written by a newer muster (schema " +
-                                        std::to_string(there) + ", and this one knows " +
+                                        std::to_string(there) + "; this version supports up to " +
                                         std::to_string(kSchema) +
-                                        "): start that one, or upgrade this one");
+                                        "); run the newer version or upgrade this one");
   }
   for (; there < version; ++there) {
     kMigrations[there](connection);
@@ -280,9 +280,7 @@ Status bring_up_to_date(Connection& connection, const std::function<Status()>& t
   } catch (const std::exception& error) {
     return fail(connection.passes(error) ? Code::kUnavailable : Code::kDisk,
                 connection.name() +
-                    ": its tables could not be brought up to date, and are as "
-                    "they were: " +
-                    reason_of(error));
+                    ": the schema migration failed and was rolled back: " + reason_of(error));
   }
 }
 

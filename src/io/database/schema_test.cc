@@ -75,7 +75,7 @@ TEST_P(SchemaTest, AMigrationThatFailsHalfWayChangesNothing) {
   const Status failed = bring_up_to_date(*connection);
   ASSERT_FALSE(failed);
   EXPECT_EQ(failed.error().code, Code::kDisk);
-  for (const char* words : {"could not be brought up to date, and are as they were: a row cannot",
+  for (const char* words : {"the schema migration failed and was rolled back: a row cannot",
                             "DELETE FROM job WHERE job = 'a' AND run = 2"}) {
     EXPECT_NE(failed.error().message.find(words), std::string::npos) << failed.error().message;
   }

@@ -366,7 +366,8 @@ TEST_P(ServerOnPostgresTest, ADatabaseThatWentAndCameBackHasLostNothing) {
   EXPECT_EQ(next_outcome(), roles::Outcome::kFailed);
   database->commit(pb::ROLE_SERVER, job_write(3, "b", 1));
   const auto away = answers.wait<roles::Stored>();
-  EXPECT_TRUE(away.why.starts_with("the database is away: postgresql://muster@/")) << away.why;
+  EXPECT_TRUE(away.why.starts_with("the database is unavailable: postgresql://muster@/"))
+      << away.why;
   EXPECT_FALSE(database->is_reachable());
   database->find(pb::ROLE_SERVER, {7, "", ""});
   EXPECT_EQ(answers.wait<roles::JobsFound>().found.error().code, Code::kTryLater);

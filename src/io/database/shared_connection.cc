@@ -9,8 +9,8 @@ namespace {
 
 tl::unexpected<Error> not_yet(const Connection& connection, const std::string& words = "") {
   return fail(Code::kUnavailable, connection.name() +
-                                      ": no server of this version has begun a pool there yet; "
-                                      "is --database that of the server?" +
+                                      ": no server of this version has created a pool in this "
+                                      "database yet; check that --database matches the server's" +
                                       (words.empty() ? "" : " (" + words + ")"));
 }
 
@@ -76,8 +76,8 @@ Status SharedConnection::connect() {
   }
   if (version < kSchema) return not_yet(*connection);
   if (version > kSchema) {
-    return fail(Code::kUnsupported, connection->name() + " is of a newer muster (schema " +
-                                        std::to_string(version) + "): upgrade this one");
+    return fail(Code::kUnsupported, connection->name() + " was written by a newer muster (schema " +
+                                        std::to_string(version) + "); upgrade muster");
   }
   connection_ = std::move(connection);
   return {};

@@ -45,7 +45,7 @@ class SharedConnection {
   template <typename Given>
   auto in(bool writes, Given&& given) -> decltype(given(std::declval<soci::session&>())) {
     using Answer = decltype(given(std::declval<soci::session&>()));
-    Answer answer = fail(Code::kFailed, "not asked");
+    Answer answer = fail(Code::kFailed, "the query was not run");
     const Work work = [&](soci::session& sql) -> Status {
       answer = given(sql);
       if (!answer) return fail(answer.error());

@@ -88,7 +88,8 @@ Status visit_rows(soci::session& sql, const Table& table,
     auto query = (sql.prepare << "SELECT * FROM " << table.name << (last.is_null() ? "" : behind)
                               << " ORDER BY " << table.key << " LIMIT " << kMostAtOnce);
     for (size_t i = 0; !last.is_null() && i < key.size(); ++i) {
-      if (!values.add(query, last[key[i]])) return fail(Code::kDataLoss, "no key of a row");
+      if (!values.add(query, last[key[i]]))
+        return fail(Code::kDataLoss, "a row has an invalid key");
     }
     const soci::rowset<soci::row> rows = query;
     size_t count = 0;
@@ -103,7 +104,7 @@ Status visit_rows(soci::session& sql, const Table& table,
 
 Status insert_row(soci::session& sql, const Table& table, const Json& row) {
   const auto no_row = [&] {
-    return fail(Code::kDataLoss, std::string("no row of table ") + table.name);
+    return fail(Code::kDataLoss, std::string("invalid row for table ") + table.name);
   };
   if (!row.is_object() || row.empty() || row.size() > kMostColumns) return no_row();
   std::string columns, places;

@@ -178,7 +178,7 @@ bool ServerTables::is_mine() {
 Result<std::string> ServerTables::fence() {
   const Fence fence = connection_.fence();
   if (fence.epoch == epoch_) return fence.transaction;
-  return fail(Code::kUnavailable, "another server has this pool now");
+  return fail(Code::kUnavailable, "another server has taken over this pool");
 }
 
 void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
@@ -249,11 +249,10 @@ Result<std::vector<Message>> ServerTables::read(const Pick& pick) {
 
 tl::unexpected<Error> ServerTables::unreadable(const std::string& table,
                                                const std::string& where) const {
-  return fail(
-      Code::kDisk,
-      connection_.name() + ": the row of table " + table + " where " + where +
-          " cannot be read. Bring the database back from a backup; or do without the row: " +
-          connection_.command_for("DELETE FROM " + table + " WHERE " + where));
+  return fail(Code::kDisk,
+              connection_.name() + ": the row of table " + table + " where " + where +
+                  " cannot be read. Restore the database from a backup, or delete the row: " +
+                  connection_.command_for("DELETE FROM " + table + " WHERE " + where));
 }
 
 }  // namespace muster::io

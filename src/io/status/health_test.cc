@@ -23,19 +23,19 @@ class HealthTest : public testing::Test {
 };
 
 TEST_F(HealthTest, IsReadyFromItsBeginningToItsEnd) {
-  EXPECT_THAT(health.why_not_ready(), ElementsAre("it is starting"));
+  EXPECT_THAT(health.why_not_ready(), ElementsAre("the process is starting"));
   EXPECT_THAT(health.why_not_live(), IsEmpty());
   begin();
   EXPECT_THAT(health.why_not_ready(), IsEmpty());
   health.end();
-  EXPECT_THAT(health.why_not_ready(), ElementsAre("it is stopping"));
+  EXPECT_THAT(health.why_not_ready(), ElementsAre("the process is stopping"));
   EXPECT_THAT(health.why_not_live(), IsEmpty());
 }
 
 TEST_F(HealthTest, WhoIsToldToEndBeforeItBeganDoesNotBegin) {
   health.end();
   begin();
-  EXPECT_THAT(health.why_not_ready(), ElementsAre("it is stopping"));
+  EXPECT_THAT(health.why_not_ready(), ElementsAre("the process is stopping"));
 }
 
 TEST_F(HealthTest, WhatItLacksMakesItUnreadyAndDoesNotEndIt) {
@@ -52,8 +52,8 @@ TEST_F(HealthTest, ALoopThatStandsStillIsTold) {
   still = Health::kMostStill;
   EXPECT_THAT(health.why_not_live(), IsEmpty());
   still = seconds(14);
-  EXPECT_THAT(health.why_not_live(), ElementsAre("its loop has not moved for 14 s"));
-  EXPECT_THAT(health.why_not_ready(), ElementsAre("its loop has not moved for 14 s"));
+  EXPECT_THAT(health.why_not_live(), ElementsAre("the event loop has been stalled for 14 s"));
+  EXPECT_THAT(health.why_not_ready(), ElementsAre("the event loop has been stalled for 14 s"));
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ class Page {
     families_.push_back(std::move(family));
   }
   void add_jobs() {
-    MetricFamily family{"muster_jobs", "Jobs that go on.", MetricType::Gauge, {}};
+    MetricFamily family{"muster_jobs", "Jobs that have not ended.", MetricType::Gauge, {}};
     for (const std::string state : {"assigned", "waiting"}) {
       const auto found = reading_.roles.gauges.jobs.find(state);
       const auto value = found == reading_.roles.gauges.jobs.end() ? 0 : found->second;
@@ -104,33 +104,31 @@ std::vector<std::string> task_names() {
 void add_server(Page& page, const Reading::Refused& refused) {
   page.add_machines();
   page.add_jobs();
-  page.add_counts("muster_jobs_ended_total", "Jobs that ended since this process began.",
+  page.add_counts("muster_jobs_ended_total", "Jobs that have ended since this process started.",
                   Count::What::kJobEnded, "state", wire::words_of_what_is_over());
-  page.add_counts("muster_database_commits_total",
-                  "Commits that the database was asked for, by what became of them.",
+  page.add_counts("muster_database_commits_total", "Database commits, by outcome.",
                   Count::What::kCommitOutcome, "outcome", {"done", "failed", "unknown"});
   page.add(MetricType::Counter, "muster_connections_refused_total",
-           "Connections that were closed at once, since there were too many.",
+           "Connections closed immediately because of the connection limit.",
            static_cast<double>(refused.connections));
   page.add(MetricType::Counter, "muster_messages_refused_total",
-           "Messages that their senders may not say, or not at that length.",
-           static_cast<double>(refused.messages));
+           "Messages refused as unauthorized or too long.", static_cast<double>(refused.messages));
 }
 
 void add_coordinator(Page& page) {
-  page.add_count("muster_leases_granted_total", "Leases given to machines.",
+  page.add_count("muster_leases_granted_total", "Leases granted to machines.",
                  Count::What::kLeaseGranted);
-  page.add_counts("muster_lease_expired_total", "Leases that came to nothing.",
+  page.add_counts("muster_lease_expired_total", "Leases that expired before completion, by reason.",
                   Count::What::kLeaseExpired, "reason",
                   {"no_progress", "too_slow", "machine_gone"});
-  page.add_counts("muster_items_settled_total", "Items whose value was found.",
+  page.add_counts("muster_items_settled_total", "Items settled, by task.",
                   Count::What::kItemSettled, "task", task_names());
-  page.add_count("muster_votes_disagreeing_total", "Answers that differ from the value found.",
+  page.add_count("muster_votes_disagreeing_total", "Votes that disagreed with the settled value.",
                  Count::What::kVoteDisagreed);
 }
 
 void add_mailer(Page& page) {
-  page.add_counts("muster_mails_total", "Attempts to send a mail, by what the mail server said.",
+  page.add_counts("muster_mails_total", "Email delivery attempts, by outcome.",
                   Count::What::kMailSent, "outcome", {"accepted", "refused", "not_now", "away"});
 }
 
@@ -138,18 +136,21 @@ void add_mailer(Page& page) {
 
 std::string metrics_text(const Reading& reading, int64_t started_unix_s) {
   Page page(reading);
-  page.add(MetricType::Gauge, "muster_build_info", "Which muster this is; always 1.", 1,
+  page.add(MetricType::Gauge, "muster_build_info",
+           "The muster version, as a label. The value is always 1.", 1,
            {{"version", MUSTER_VERSION}});
-  page.add(MetricType::Gauge, "process_start_time_seconds", "When this process began, Unix time.",
+  page.add(MetricType::Gauge, "process_start_time_seconds",
+           "Start time of the process, in seconds since the Unix epoch.",
            static_cast<double>(started_unix_s));
   const auto has = [&](pb::Role role) { return reading.roles.roles.contains(role); };
   if (has(pb::ROLE_SERVER)) add_server(page, reading.refused.value_or(Reading::Refused()));
   if (has(pb::ROLE_COORDINATOR)) add_coordinator(page);
   if (has(pb::ROLE_MAILER)) add_mailer(page);
   if (has(pb::ROLE_COORDINATOR) || has(pb::ROLE_WORKER)) {
-    page.add_durations("muster_ack_duration_seconds",
-                       "From a record's first sending until every storage node had it on disk.",
-                       reading.roles.acknowledged);
+    page.add_durations(
+        "muster_ack_duration_seconds",
+        "Time from first sending a record until every storage node has written it to disk.",
+        reading.roles.acknowledged);
   }
   return page.text();
 }

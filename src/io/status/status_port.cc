@@ -130,8 +130,8 @@ bool StatusPort::read(Connection& connection) const {
   connection.received.append(bytes, static_cast<size_t>(count));
   const bool is_whole = has_http_head(connection.received);
   if (!is_whole && connection.received.size() < kMostHttpHead) return true;
-  connection.reply =
-      text_of(is_whole ? answer(connection.received) : sentence(431, "more than 8 KiB"));
+  connection.reply = text_of(is_whole ? answer(connection.received)
+                                      : sentence(431, "the request headers exceed 8 KiB"));
   return write(connection);
 }
 
@@ -149,7 +149,7 @@ StatusPort::Reply StatusPort::answer(std::string_view head) const {
   if (page == pages_.end()) {
     std::string known;
     for (const auto& [name, made] : pages_) known += " " + name;
-    return sentence(404, "there are only, by GET:" + known);
+    return sentence(404, "not found; use GET with one of:" + known);
   }
   const Result<Reply> made = guarded([&]() -> Result<Reply> { return page->second(); });
   return made ? *made : sentence(503, made.error().message);

@@ -74,7 +74,8 @@ TEST_F(StatusPortTest, SaysWhetherTheDaemonLivesAndIsReady) {
   EXPECT_THAT(get("/livez"), StartsWith("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"));
   EXPECT_THAT(get("/livez"), EndsWith("\r\n\r\n{\"live\":true}\n"));
   EXPECT_THAT(get("/readyz"), StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
-  EXPECT_THAT(get("/readyz"), EndsWith("{\"ready\":false,\"why\":[\"it is starting\"]}\n"));
+  EXPECT_THAT(get("/readyz"),
+              EndsWith("{\"ready\":false,\"why\":[\"the process is starting\"]}\n"));
   health.begin({[this] { return line; }});
   EXPECT_THAT(get("/readyz"), StartsWith("HTTP/1.1 200 "));
   EXPECT_THAT(get("/healthz"),

@@ -59,8 +59,8 @@ const char* word_for(MailSent::Outcome outcome) {
 // What the operators are told of a mail that was given up, once a day.
 PostMail news_of_dead(const std::string& why, int64_t now_ms) {
   const std::string day = std::to_string(now_ms / Rush::kDayMs);
-  const Json data{{"needs", "mails that cannot be delivered"},
-                  {"text", "a mail was given up: " + why},
+  const Json data{{"needs", "undeliverable emails"},
+                  {"text", "an email could not be delivered: " + why},
                   {"link", "/operator/mail?state=dead"}};
   return {"operator_attention.dead." + day,
           "operator_attention",
@@ -126,11 +126,11 @@ void Mailer::on_taken(Instant now, const MailsTaken& taken, Effects& effects) {
   if (taken.now_ms > 0) options_.started_at_ms += taken.now_ms - unix_ms(now);
   if (!taken.mails) {
     if (!std::exchange(outbox_is_away_, true)) {
-      effects.warn("the outbox cannot be read: " + taken.mails.error().message);
+      effects.warn("cannot read the outbox: " + taken.mails.error().message);
     }
     return;
   }
-  if (std::exchange(outbox_is_away_, false)) effects.note("the outbox can be read again");
+  if (std::exchange(outbox_is_away_, false)) effects.note("the outbox is readable again");
   std::map<std::string, size_t> place;  // Of a letter, by what keeps its mails together.
   std::vector<Letter> letters;
   for (const DueMail& due : *taken.mails) {
@@ -230,12 +230,12 @@ void Mailer::on_sent(Instant now, const MailSent& sent, Effects& effects) {
   effects.count(Count::What::kMailSent, word_for(sent.outcome));
   if (sent.outcome != MailSent::Outcome::kAccepted) {
     put_off(now, letter, sent, what);
-    effects.warn("mail " + sent.id + " was not sent: " + sent.why);
+    effects.warn("email " + sent.id + " was not sent: " + sent.why);
   }
   if (sent.outcome == MailSent::Outcome::kAway) {
     pause(now);
   } else if (std::exchange(pauses_, 0) > 0) {
-    effects.note("the mail server is there again");
+    effects.note("the mail server is reachable again");
   }
   settle(std::move(what));
 }
@@ -287,7 +287,7 @@ void Mailer::on_stored(Instant now, const Stored& stored, Effects& effects) {
   found->second.is_asked = false;
   found->second.due = now + kRepeatEvery;
   if (!std::exchange(outbox_is_away_, true)) {
-    effects.warn("the outbox cannot be written: " + stored.why);
+    effects.warn("cannot write to the outbox: " + stored.why);
   }
 }
 

@@ -397,12 +397,13 @@ TEST_P(AccountActsTest, OperatorsLookAfterMails) {
   EXPECT_EQ(page["counts"]["dead"], 1);
   const Json mail = ask(olga, "GET", "/operator/mail/reset.1").json();
   ASSERT_TRUE(mail.contains("text")) << mail.dump();
-  EXPECT_THAT(mail["text"].get<std::string>(), HasSubstr("new password of the account Eve"));
+  EXPECT_THAT(mail["text"].get<std::string>(),
+              HasSubstr("reset was requested for the account Eve"));
   EXPECT_THAT(mail.dump(), Not(HasSubstr("secret"))) << "it would let him in as her";
   const auto needs = [&] { return ask(olga, "GET", "/operator/health").json()["needs"].dump(); };
   EXPECT_THAT(needs(), Not(HasSubstr("undeliverable"))) << "it was given up long ago";
   writer_->session() << "UPDATE outbox SET next_ms = 4000000000000 WHERE message_id = 'reset.1'";
-  EXPECT_THAT(needs(), HasSubstr("1 mail undeliverable in the last 7 days"));
+  EXPECT_THAT(needs(), HasSubstr("1 email could not be delivered in the last 7 days"));
   EXPECT_EQ(ask(olga, "POST", "/operator/mail/reset.1/retry").json()["state"], "due");
   EXPECT_EQ(ask(olga, "GET", "/operator/mail/reset.2").status, 404);
 }
@@ -420,7 +421,7 @@ TEST_P(AccountActsTest, OperatorsHearThatNoMailGoesOut) {
   EXPECT_THAT(needs(), Not(HasSubstr("mail-late")));
   io::write_row(writer_->session(),
                 {"verify.2", "verify", "address:eve@example.org", "{}", "", 1, 1});
-  EXPECT_THAT(needs(), HasSubstr("1 mail over an hour late"));
+  EXPECT_THAT(needs(), HasSubstr("1 email over 1 hour late"));
   // Her mail server has no room: that is no fault of ours.
   writer_->session() << "UPDATE outbox SET attempts = 1 WHERE message_id = 'verify.2'";
   EXPECT_THAT(needs(), Not(HasSubstr("mail-late")));

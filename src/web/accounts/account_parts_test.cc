@@ -81,11 +81,11 @@ TEST(RateLimits, ABurstAndThenAsManyAsTheRateHas) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().kind, ProblemKind::kTooManyRequests);
   EXPECT_EQ(refused.error().retry_after_s, 12);
-  EXPECT_EQ(refused.error().detail, "that was too often: try again in 12 s");
+  EXPECT_EQ(refused.error().detail, "Too many requests. Try again in 12 s.");
   constexpr Rate rare{"mail to", 3.0 / 3600, 1};
   EXPECT_TRUE(limits.spend(rare, "ada", kNow));
   EXPECT_EQ(limits.spend(rare, "ada", kNow + 30'000).error().detail,
-            "that was too often: try again in 20 min");
+            "Too many requests. Try again in 20 min.");
   EXPECT_TRUE(limits.spend(rate, "eve", kNow)) << "another one's bucket";
   EXPECT_TRUE(limits.spend({"other", 1, 1}, "ada", kNow)) << "another rate's";
   EXPECT_FALSE(limits.spend(rate, "ada", kNow + 11'000));

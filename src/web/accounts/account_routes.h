@@ -37,7 +37,7 @@ tl::expected<void, Problem> check_field(const char* field, const Status& fits);
 tl::expected<void, Problem> check_new_password(const char* field, const std::string& password);
 // 403, naming the field.
 tl::unexpected<Problem> wrong_password(const char* field,
-                                       const char* why = "this is not your password");
+                                       const char* why = "The password is incorrect.");
 // `wrong`, unless this is his password; 429 after some tries.
 tl::expected<void, Problem> check_password(Accounts& accounts, const io::Person& person,
                                            const std::string& password,

@@ -72,7 +72,7 @@ tl::expected<std::optional<Caller>, Problem> Accounts::who(const Request& reques
 tl::expected<Caller, Problem> Accounts::somebody(const Request& request) {
   auto caller = who(request);
   if (!caller) return to_problem(std::move(caller).error());
-  if (!*caller) return problem(ProblemKind::kSignIn, "this needs an account");
+  if (!*caller) return problem(ProblemKind::kSignIn, "Sign in to do this.");
   return std::move(**caller);
 }
 
@@ -82,18 +82,22 @@ tl::expected<Caller, Problem> Accounts::find_by_token(std::string_view field,
   const bool is_bearer =
       field.size() <= kMostWord && lower(field.substr(0, kBearer.size())) == kBearer;
   if (!is_bearer) {
-    return problem(ProblemKind::kSignIn, "say Authorization: Bearer, and a token behind it");
+    return problem(ProblemKind::kSignIn,
+                   "Send the token in the header 'Authorization: Bearer TOKEN'.");
   }
   auto row = token_archive.find_good(field.substr(kBearer.size()), now_ms());
   if (!row) return problem(row.error());
   if (!*row || (*row)->role() != pb::POOL_ROLE_RESEARCHER) {
     return problem(ProblemKind::kSignIn,
-                   "this token is none of a researcher's, has ended, or was revoked");
+                   "This token is not a researcher's token, has expired or was revoked. Create a "
+                   "new API token.");
   }
   auto person = people.find_by_name((*row)->owner(), now_ms());
   if (!person) return problem(person.error());
   const bool may_come = *person && (*person)->disabled_ms == 0 && (*person)->verified_ms != 0;
-  if (!may_come) return problem(ProblemKind::kSignIn, "whoever has this token has no account here");
+  if (!may_come)
+    return problem(ProblemKind::kSignIn,
+                   "The owner of this token has no active account on this website.");
   // Where nothing can be written, on a full disk, programs still read.
   (void)token_archive.note_use((*row)->id(), now_ms());
   return Caller{std::move(**person), std::nullopt, client.address};
@@ -102,29 +106,30 @@ tl::expected<Caller, Problem> Accounts::find_by_token(std::string_view field,
 tl::expected<void, Problem> Accounts::check_page(const Request& request) {
   if (!says_json(request)) {
     const auto kind = request.body.empty() ? ProblemKind::kForbidden : ProblemKind::kMediaType;
-    return problem(kind, "say Content-Type: application/json");
+    return problem(kind, "Send the header 'Content-Type: application/json'.");
   }
   if (is_of_own_page(request)) return {};
-  return problem(ProblemKind::kForbidden,
-                 "this request is of no page of this website: Sec-Fetch-Site or Origin says so");
+  return problem(
+      ProblemKind::kForbidden,
+      "Cross-site requests are refused. The Sec-Fetch-Site or Origin header names another site.");
 }
 
 tl::expected<void, Problem> Accounts::check_right(const Request& request, Right right,
                                                   const Caller& caller) const {
   if (!caller.session) {
     if (right == Right::kSessionOrToken) return {};
-    return problem(ProblemKind::kSignIn, "a token cannot do that: sign in with a browser");
+    return problem(ProblemKind::kSignIn, "An API token cannot do this. Sign in with a browser.");
   }
   if (changes(request)) {
     if (auto checked = check_page(request); !checked) return checked;
     if (!is_same(request.field("x-muster-csrf"), caller.session->csrf)) {
       return problem(ProblemKind::kForbidden,
-                     "X-Muster-CSRF is not that of this session: load the page again");
+                     "The X-Muster-CSRF header does not match this session. Reload the page.");
     }
   }
   const bool is_for_operators = right == Right::kOperatorsSession;
   if (!is_for_operators || caller.person.role == io::PersonRole::kOperator) return {};
-  return problem(ProblemKind::kForbidden, "that is for operators of the pool");
+  return problem(ProblemKind::kForbidden, "Only operators can do this.");
 }
 
 Answer Accounts::answer(const Request& request, Right right, const Then& then) {
@@ -150,10 +155,10 @@ Answer Accounts::counted(const Request& request, const std::function<Answer()>& 
 
 tl::expected<std::string, Problem> owner_asked_for(const std::optional<Caller>& caller,
                                                    const std::optional<std::string>& owner) {
-  if (!caller) return problem(ProblemKind::kSignIn, "this needs an account");
+  if (!caller) return problem(ProblemKind::kSignIn, "Sign in to do this.");
   if (!owner) return caller->person.name;
   if (caller->person.role == io::PersonRole::kOperator) return *owner;
-  return problem(ProblemKind::kForbidden, "what is somebody else's only operators may ask for");
+  return problem(ProblemKind::kForbidden, "Only operators can filter by owner.");
 }
 
 void make_private(Reply& reply) {

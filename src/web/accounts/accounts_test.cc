@@ -231,7 +231,7 @@ TEST_P(AccountsTest, WithAPasswordGoTheTokensOfPrograms) {
   const Json again{{"old", "another Horse 9 staple"}, {"new", kPassword}};
   const Said said = ask(sign_in("Ada", "another Horse 9 staple"), "POST", "/me/password", again);
   EXPECT_EQ(said.status, 503);
-  EXPECT_THAT(said.body, HasSubstr("the new password holds"));
+  EXPECT_THAT(said.body, HasSubstr("Your password was changed"));
   EXPECT_EQ(ask("GET", "/me", "Cookie: " + said.cookie() + "\r\n").status, 200);
   EXPECT_NE(sign_in("Ada").cookie, "");
 }
@@ -411,7 +411,7 @@ TEST_P(AccountsTest, WithoutTheRightToMakeTokensItSaysSo) {
   server_says_ = "only an operator of the pool may do that";
   const Said said = ask(sign_in("Ada"), "POST", "/me/tokens", {{"name", "ci"}, {"days", nullptr}});
   EXPECT_EQ(said.status, 503);
-  EXPECT_THAT(said.body, HasSubstr("this website is no operator of the pool"));
+  EXPECT_THAT(said.body, HasSubstr("This website cannot create or revoke tokens"));
 }
 
 // Its word is in the answer that nobody gets.

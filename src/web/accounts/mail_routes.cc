@@ -26,8 +26,8 @@ Answer stop_mails(Accounts& accounts, const Request& request, const std::string&
   const auto asked = mail::read_token(token, key);
   if (!asked || mail::find_kind(asked->kind) == nullptr) {
     return problem(ProblemKind::kNotFound,
-                   "this link is none of this pool's: the mails that you get are under your "
-                   "account, Notifications");
+                   "This unsubscribe link is not valid for this pool. Change your emails under "
+                   "Account, Notifications.");
   }
   MUSTER_ANSWER_DONE(accounts.preferences.write(asked->user, {{asked->kind, "off"}}));
   Reply reply = json_reply({{"kind", asked->kind}, {"how", "off"}});
@@ -74,7 +74,7 @@ Answer list_mails(Accounts& accounts, const Request& request) {
     const auto* state = std::find_if(std::begin(Archive::kStates), std::end(Archive::kStates),
                                      [&](Archive::State one) { return to_word(one) == word; });
     if (state == std::end(Archive::kStates)) {
-      parameters.refuse("state", "may be some of: due, sending, sent, dead");
+      parameters.refuse("state", "Use one or more of: due, sending, sent, dead.");
     } else {
       states.push_back(*state);
     }
@@ -112,7 +112,8 @@ Answer list_mails(Accounts& accounts, const Request& request) {
 tl::expected<io::MailArchive::Row, Problem> find_mail(Accounts& accounts, const std::string& id) {
   auto found = accounts.mails.find(id, accounts.now_ms());
   if (!found) return problem(found.error());
-  if (!*found) return problem(ProblemKind::kNotFound, "there is no such mail (any more)");
+  if (!*found)
+    return problem(ProblemKind::kNotFound, "This email does not exist or has been deleted.");
   return std::move(**found);
 }
 
@@ -134,8 +135,8 @@ Answer retry_mail(Accounts& accounts, const std::string& id, const Caller& calle
   MUSTER_ANSWER(const bool is_due, accounts.mails.retry(id, accounts.now_ms()));
   if (!is_due) {
     return problem(ProblemKind::kConflict, before.state == io::MailArchive::State::kSent
-                                               ? "this mail was sent already"
-                                               : "this mail is just being sent");
+                                               ? "This email has already been sent."
+                                               : "This email is being sent right now.");
   }
   MUSTER_ANSWER_DONE(accounts.note(caller, "mail.retry", id));
   MUSTER_ANSWER(const auto row, find_mail(accounts, id));

@@ -31,7 +31,7 @@ Answer patch_me(Accounts& accounts, const Request& request, const Caller& caller
   MUSTER_ANSWER_CHECK(body);
   if (!is_zone(person.zone)) {
     return to_problem(check_field("zone", fail(Code::kInvalidArgument,
-                                               "a time zone is called like Europe/Berlin"))
+                                               "Enter a time zone name such as Europe/Berlin."))
                           .error());
   }
   MUSTER_ANSWER_DONE(accounts.people.set_zone(person, person.zone));
@@ -92,7 +92,7 @@ Answer delete_me(Accounts& accounts, const Request& request, const Caller& calle
   MUSTER_ANSWER_DONE(check_password(accounts, caller.person, password, wrong_password("password")));
   const auto only = [] {
     return problem(ProblemKind::kConflict,
-                   "you are the pool's only operator: make another one first");
+                   "You are the pool's only operator. Make another user an operator first.");
   };
   MUSTER_ANSWER(const bool is_only, accounts.people.is_only_operator(caller.person));
   if (is_only) return only();
@@ -113,7 +113,8 @@ Answer delete_me(Accounts& accounts, const Request& request, const Caller& calle
 Answer list_sessions(Accounts& accounts, const Request& request, const Caller& caller) {
   Parameters parameters(request, {"limit", "cursor"});
   const auto size = static_cast<size_t>(page_size(parameters));
-  if (parameters.text("cursor", kMostCursor)) parameters.refuse("cursor", "there is one page only");
+  if (parameters.text("cursor", kMostCursor))
+    parameters.refuse("cursor", "This list has only one page. Omit the cursor.");
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto sessions, accounts.sessions.list(caller.person.id, accounts.now_ms()));
   Json page{{"items", Json::array()}, {"next", nullptr}};
@@ -132,7 +133,7 @@ Answer end_others(Accounts& accounts, const Caller& caller) {
 
 Answer end_session(Accounts& accounts, const Caller& caller, const std::string& id) {
   MUSTER_ANSWER(const bool was_there, accounts.sessions.end(caller.person.id, id));
-  if (!was_there) return problem(ProblemKind::kNotFound, "you have no such session");
+  if (!was_there) return problem(ProblemKind::kNotFound, "You have no session with this id.");
   return empty_reply(204);
 }
 
@@ -164,17 +165,17 @@ void read_notification(Body& body, const Json& item, size_t index, io::PersonRol
   const std::string at = "items/" + std::to_string(index);
   const Json &kind = get_or_null(item, "kind"), &how = get_or_null(item, "how");
   if (item.size() != 2 || !kind.is_string() || !how.is_string()) {
-    return body.refuse(at, "has kind and how");
+    return body.refuse(at, "Give exactly two string fields, kind and how.");
   }
   const mail::Kind* known = mail::find_kind(kind.get<std::string>());
   if (known == nullptr || !may_have(role, *known)) {
-    return body.refuse(at + "/kind", "there is no such mail for you");
+    return body.refuse(at + "/kind", "This kind of email is not available for your account.");
   }
   if (how != "at-once" && how != "daily" && how != "off") {
-    return body.refuse(at + "/how", "may be one of: at-once, daily, off");
+    return body.refuse(at + "/how", "Use one of: at-once, daily, off.");
   }
   if (!chosen.emplace(known->name, how.get<std::string>()).second) {
-    body.refuse(at + "/kind", "it is there twice");
+    body.refuse(at + "/kind", "This kind is listed twice.");
   }
 }
 

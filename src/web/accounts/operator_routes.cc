@@ -78,7 +78,7 @@ Answer make_token(const ApiSources& sources, const Request& request, const Calle
 
 Answer revoke_token(Accounts& accounts, const std::string& id, const Caller& caller) {
   MUSTER_ANSWER(const auto row, accounts.token_archive.find(id));
-  if (!row) return problem(ProblemKind::kNotFound, "there is no such token");
+  if (!row) return problem(ProblemKind::kNotFound, "No token has this id.");
   if (const Status revoked = accounts.acts().revoke_token(id); !revoked) {
     return server_problem(revoked.error());
   }
@@ -125,11 +125,13 @@ void add_machines(Json& health, const PoolNow& now) {
          "/operator/machines?state=quarantined");
   }
   if (coordinators == 0) {
-    need(health, "no-coordinator", "no coordinator: no run begins until 'muster coordinator' runs",
+    need(health, "no-coordinator",
+         "no coordinator is connected; start 'muster coordinator' to run jobs",
          "/operator/machines");
   }
   if (versions.size() > 1) {
-    need(health, "versions", std::to_string(versions.size()) + " versions of muster",
+    need(health, "versions",
+         std::to_string(versions.size()) + " different versions of muster are connected",
          "/operator/health");
   }
 }
@@ -148,7 +150,8 @@ void add_storage(Json& health, const PoolNow& now) {
              is_here ? "has a copy of every record" : "not connected", nullptr, member.machine());
   }
   if (copies < wanted) {
-    need(health, "copies", "copies " + std::to_string(copies) + " of " + std::to_string(wanted),
+    need(health, "copies",
+         "storage has " + std::to_string(copies) + " of " + std::to_string(wanted) + " copies",
          "/operator/health");
   }
 }
@@ -157,8 +160,8 @@ void add_disk(Json& health, const PoolNow& now) {
   if (now.disk_used == 0) return;
   const std::string percent = std::to_string(now.disk_used) + " %";
   const bool is_full = now.disk_used >= wire::kFullDisk;
-  add_part(health, "disk", !is_full, percent + " of the server's is taken", nullptr);
-  if (is_full) need(health, "disk", "disk " + percent, "/operator/health");
+  add_part(health, "disk", !is_full, percent + " of the server's disk is used", nullptr);
+  if (is_full) need(health, "disk", "disk usage is " + percent, "/operator/health");
 }
 
 Answer tell_health(const ApiSources& sources, const Request& request, const Caller&) {
@@ -171,11 +174,12 @@ Answer tell_health(const ApiSources& sources, const Request& request, const Call
               {"oldest_due_ms", nullptr}};
   const std::string silence = sources.silence();
   const auto now = sources.now();
-  add_part(health, "server", silence.empty() && now, silence.empty() ? "answers" : silence,
+  add_part(health, "server", silence.empty() && now, silence.empty() ? "responding" : silence,
            now ? Json(now->version) : Json());
   const auto dead = sources.accounts.mails.count_lately_dead(sources.accounts.now_ms());
-  add_part(health, "database", dead.has_value(), dead ? "answers" : dead.error().message, nullptr);
-  add_part(health, "website", true, "answers", MUSTER_VERSION);
+  add_part(health, "database", dead.has_value(), dead ? "responding" : dead.error().message,
+           nullptr);
+  add_part(health, "website", true, "responding", MUSTER_VERSION);
   if (!silence.empty()) need(health, "database", silence, "/operator/health");
   if (now) {
     add_disk(health, *now);
@@ -184,13 +188,14 @@ Answer tell_health(const ApiSources& sources, const Request& request, const Call
   }
   if (!dead) return json_reply(health);
   if (*dead > 0) {
-    need(health, "mail-undeliverable", counted(*dead, "mail") + " undeliverable in the last 7 days",
+    need(health, "mail-undeliverable",
+         counted(*dead, "email") + " could not be delivered in the last 7 days",
          "/operator/mail?state=dead");
   }
   MUSTER_ANSWER(const int64_t late, sources.accounts.mails.count_late(sources.accounts.now_ms()));
   if (late > 0) {
     need(health, "mail-late",
-         counted(late, "mail") + " over an hour late: does 'muster mailer' run?",
+         counted(late, "email") + " over 1 hour late; check that 'muster mailer' is running",
          "/operator/mail?state=due");
   }
   MUSTER_ANSWER(const int64_t oldest, sources.accounts.mails.oldest_due(sources.accounts.now_ms()));

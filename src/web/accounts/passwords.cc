@@ -39,7 +39,7 @@ class Passwords::Turn {
   Turn& operator=(const Turn&) = delete;
   [[nodiscard]] Status check() const {
     if (is_mine_) return {};
-    return fail(Code::kTryLater, "many people sign in at this moment: try again in a second");
+    return fail(Code::kTryLater, "Too many sign-ins are in progress. Try again in a second.");
   }
 
  private:
@@ -60,7 +60,8 @@ Result<std::string> Passwords::hash(std::string_view password) {
   char out[crypto_pwhash_STRBYTES];
   if (crypto_pwhash_str_alg(out, composed.data(), composed.size(), kPasses, kBytes,
                             crypto_pwhash_ALG_ARGON2ID13) != 0) {
-    return fail(Code::kTryLater, "there is no memory to compute a password's hash: try again");
+    return fail(Code::kTryLater,
+                "The server does not have enough memory to hash the password. Try again.");
   }
   return std::string(out);
 }
@@ -78,13 +79,12 @@ Result<bool> Passwords::fits(const std::string& hash, std::string_view password)
 Status Passwords::check(std::string_view password) {
   const auto count = static_cast<size_t>(eval::length(io::composed(password)));
   if (count < kLeast) {
-    return fail(Code::kInvalidArgument,
-                "twelve characters at least; these are " + std::to_string(count));
+    return fail(Code::kInvalidArgument, "Use at least 12 characters.");
   }
-  if (count > kMost) return fail(Code::kInvalidArgument, "1,024 characters at most");
+  if (count > kMost) return fail(Code::kInvalidArgument, "Use at most 1,024 characters.");
   if (!is_guessed_first(password)) return {};
   return fail(Code::kInvalidArgument,
-              "this one is among the first that anybody tries: take some words of your own");
+              "This password is too common. Choose another, such as several unrelated words.");
 }
 
 }  // namespace muster::web

@@ -81,9 +81,10 @@ Answer patch_user(const ApiSources& sources, const Request& request, const Captu
   Accounts& accounts = sources.accounts;
   MUSTER_ANSWER(const auto change, read_change(request));
   MUSTER_ANSWER(const auto person, accounts.people.find(captured.at("id"), accounts.now_ms()));
-  if (!person) return problem(ProblemKind::kNotFound, "there is no such account");
+  if (!person) return problem(ProblemKind::kNotFound, "No account has this id.");
   const auto only = [] {
-    return problem(ProblemKind::kConflict, "this is the pool's only operator: make another first");
+    return problem(ProblemKind::kConflict,
+                   "This user is the pool's only operator. Make another user an operator first.");
   };
   const bool goes = change.is_disabled.value_or(false) ||
                     (change.role && *change.role != io::PersonRole::kOperator);
@@ -95,7 +96,7 @@ Answer patch_user(const ApiSources& sources, const Request& request, const Captu
   if (changed == io::People::Changed::kOnlyOperator) return only();
   MUSTER_ANSWER_DONE(revoke_what_goes(accounts, *person, change));
   MUSTER_ANSWER(const auto listed, accounts.people.find_listed(person->id, accounts.now_ms()));
-  if (!listed) return problem(ProblemKind::kNotFound, "this account was deleted meanwhile");
+  if (!listed) return problem(ProblemKind::kNotFound, "This account has just been deleted.");
   auto machines = count_machines(sources);
   return json_reply(operator_user_json(*listed, machines[io::key_of(listed->person.name)]));
 }

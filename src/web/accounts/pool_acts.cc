@@ -29,7 +29,7 @@ PoolActs bounded(PoolActs acts, size_t most) {
     act = [count, its_most, act = std::move(act)](Asked... asked) -> Reply {
       const UnderWay under_way(*count);
       if (under_way.before() < its_most) return act(asked...);
-      return fail(Code::kTryLater, "the pool's server has much to do: try again in a moment");
+      return fail(Code::kTryLater, "The pool's server is busy. Try again in a moment.");
     };
   };
   bound(acts.make_token, most);

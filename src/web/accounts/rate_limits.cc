@@ -32,7 +32,7 @@ tl::expected<void, Problem> RateLimits::spend(const Rate& rate, const std::strin
   }
   const auto wait_s = static_cast<int64_t>(std::ceil((1 - bucket.tokens) / rate.per_second));
   return to_problem(Problem{.kind = ProblemKind::kTooManyRequests,
-                            .detail = "that was too often: try again in " + wait_text(wait_s),
+                            .detail = "Too many requests. Try again in " + wait_text(wait_s) + ".",
                             .retry_after_s = std::max<int64_t>(wait_s, 1)});
 }
 

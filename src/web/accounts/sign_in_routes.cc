@@ -61,7 +61,7 @@ Answer tell_name(const ApiSources& sources, const Request& request, const Captur
 }
 
 Answer taken() {
-  constexpr const char* kWhy = "this name is taken";
+  constexpr const char* kWhy = "This name is taken. Choose another.";
   return to_problem(
       Problem{.kind = ProblemKind::kConflict, .detail = kWhy, .errors = {{"/name", kWhy}}});
 }
@@ -105,7 +105,7 @@ Answer register_person(const ApiSources& sources, const Request& request) {
 
 tl::expected<void, Problem> check_enabled(const io::Person& person) {
   if (person.disabled_ms == 0) return {};
-  return problem(ProblemKind::kForbidden, "this account is disabled: ask whoever runs the pool");
+  return problem(ProblemKind::kForbidden, "This account is disabled. Contact the pool's operator.");
 }
 
 // Of somebody whose password was checked; `wrong`: what is said if he has another by now.
@@ -132,11 +132,11 @@ bool is_by_address(const std::string& login) { return login.find('@') != std::st
 // With an address it is the same, too, if somebody has yet to confirm that it is his: he may have
 // registered to find out whether it has an account.
 tl::unexpected<Problem> no_fit(const std::string& login) {
-  return problem(ProblemKind::kSignIn,
-                 is_by_address(login)
-                     ? "address and password do not fit, or the link in the mail to it was not "
-                       "used yet"
-                     : "name and password do not fit");
+  return problem(
+      ProblemKind::kSignIn,
+      is_by_address(login)
+          ? "The email address or password is incorrect, or the address has not been confirmed yet."
+          : "The name or password is incorrect.");
 }
 
 Answer find_person(Accounts& accounts, const Request& request, const std::string& login,
@@ -153,8 +153,8 @@ Answer find_person(Accounts& accounts, const Request& request, const std::string
   MUSTER_ANSWER_DONE(check_enabled(person));
   if (person.verified_ms != 0) return Reply{};
   return problem(ProblemKind::kForbidden,
-                 "the address is not confirmed yet: use the link in the mail to it, or register "
-                 "again for another");
+                 "Your email address is not confirmed yet. Use the link in the confirmation email, "
+                 "or register again to get a new link.");
 }
 
 Answer sign_in(const ApiSources& sources, const Request& request) {
@@ -183,16 +183,17 @@ Answer sign_out(const ApiSources& sources, const Request& request) {
 // ---- Confirming an address.
 
 Answer gone(const char* lifetime) {
-  return problem(ProblemKind::kGone, std::string("this link is used, or older than ") + lifetime +
-                                         ": ask for another one");
+  return problem(ProblemKind::kGone,
+                 std::string("This link has already been used or is older than ") + lifetime +
+                     ". Request a new one.");
 }
 
 // A stranger may have registered with her address: without this she would confirm an account that
 // has his password.
 tl::unexpected<Problem> another_password() {
   return wrong_password("password",
-                        "this is not the password of this account: if it was not you who "
-                        "registered, register again");
+                        "The password does not match this account. If you did not create the "
+                        "account, register again.");
 }
 
 Answer verify(const ApiSources& sources, const Request& request) {
@@ -212,7 +213,7 @@ Answer verify(const ApiSources& sources, const Request& request) {
   if (used == io::People::Link::kNotGood) return gone("24 hours");
   if (used == io::People::Link::kOtherPassword) return another_password();
   if (used == io::People::Link::kAddressTaken) {
-    return problem(ProblemKind::kConflict, "this address has got an account meanwhile");
+    return problem(ProblemKind::kConflict, "Another account now uses this email address.");
   }
   // The link opens another tab: in the one that asked for it he goes on with the session it has.
   MUSTER_ANSWER(const auto caller, accounts.who(request));
@@ -249,10 +250,10 @@ Answer reset(const ApiSources& sources, const Request& request) {
   const io::Asker asker = stranger(accounts, request);
   MUSTER_ANSWER_DONE(accounts.spend(kLinks, network_of(asker.address)));
   MUSTER_ANSWER(const auto person, accounts.people.find_by_reset_link(word, asker.now_ms));
-  if (!person) return gone("an hour");
+  if (!person) return gone("1 hour");
   MUSTER_ANSWER(const auto hash, accounts.passwords.hash(password));
   MUSTER_ANSWER(const auto used, accounts.people.use_reset_link(word, hash, asker));
-  if (used != io::People::Link::kDone) return gone("an hour");
+  if (used != io::People::Link::kDone) return gone("1 hour");
   MUSTER_ANSWER_DONE(revoke_with_password(accounts, person->name));
   Reply reply = empty_reply(204);
   const bool is_secure = accounts.client(request).is_secure;

@@ -65,7 +65,7 @@ tl::expected<pb::TokenRow, Problem> find_token(Accounts& accounts, const Caller&
   if (!row) return problem(row.error());
   const bool is_his =
       *row && io::is_same_name((*row)->owner(), caller.person.name) && (*row)->role() == kind.role;
-  if (!is_his) return problem(ProblemKind::kNotFound, "you have no such token");
+  if (!is_his) return problem(ProblemKind::kNotFound, "You have no token with this id.");
   return **row;
 }
 
@@ -89,8 +89,8 @@ tl::expected<void, Problem> check_used(Accounts& accounts, const Caller& caller)
   if (!used) return problem(used.error());
   if (*used < kMostUsed) return {};
   return problem(ProblemKind::kConflict,
-                 "a thousand of your tokens have let somebody in, and the pool remembers each: ask "
-                 "an operator for another one");
+                 "You have reached the limit of 1,000 used tokens. Ask an operator to create a "
+                 "token for you.");
 }
 
 // One person does not fill the server's table.
@@ -105,19 +105,20 @@ tl::expected<void, Problem> check_room(Accounts& accounts, const Caller& caller,
   });
   if (static_cast<size_t>(good) < kMostTokens) return {};
   return problem(ProblemKind::kConflict,
-                 "a hundred of your tokens are good yet: revoke some first");
+                 "You have 100 active tokens, which is the limit. Revoke one first.");
 }
 
 Status check_label(const std::string& label) {
   if (label.size() <= io::kMostNameBytes && printable(label) == label) return {};
-  return fail(Code::kInvalidArgument, "64 bytes of UTF-8 at most, without control characters");
+  return fail(Code::kInvalidArgument, "Use at most 64 bytes of UTF-8 and no control characters.");
 }
 
 tl::expected<void, Problem> check_role(const Caller& caller, const Kind& kind) {
   const bool only_lends = caller.person.role == io::PersonRole::kLender;
   if (kind.role != pb::POOL_ROLE_RESEARCHER || !only_lends) return {};
   return problem(ProblemKind::kForbidden,
-                 "your account lends machines; to evaluate models ask an operator");
+                 "Your account can only lend machines. Ask an operator for the researcher role to "
+                 "evaluate models.");
 }
 
 // As he is by now: if he was signed out, or his role was changed, while the server made this token,
@@ -206,8 +207,8 @@ void add_kind(Routes& routes, Accounts& accounts, const Kind& kind, Right right)
 tl::unexpected<Problem> server_problem(const Error& error) {
   if (error.code != Code::kPermission) return refusal(error);
   return problem(ProblemKind::kUnavailable,
-                 "this website is no operator of the pool, so it can neither make nor end tokens: "
-                 "whoever runs it starts it with an operator's token (--token_file)");
+                 "This website cannot create or revoke tokens. Ask the operator to start it with "
+                 "an operator token (--token_file).");
 }
 
 tl::unexpected<Problem> take_back(Accounts& accounts, const MadeToken& made, const Error& why) {
@@ -226,8 +227,8 @@ Status revoke_tokens(Accounts& accounts, const std::string& owner, pb::PoolRole 
 tl::expected<void, Problem> revoke_with_password(Accounts& accounts, const std::string& owner) {
   if (revoke_tokens(accounts, owner, pb::POOL_ROLE_RESEARCHER)) return {};
   return problem(ProblemKind::kUnavailable,
-                 "the new password holds, but the pool's server did not end your API tokens: "
-                 "revoke them later, or ask an operator");
+                 "Your password was changed, but the pool's server did not revoke your API tokens. "
+                 "Revoke them later, or ask an operator.");
 }
 
 void add_token_routes(Routes& routes, const ApiSources& sources) {

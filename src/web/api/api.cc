@@ -30,8 +30,9 @@ tl::expected<std::shared_ptr<const PoolNow>, Problem> pool_now(const ApiSources&
   auto now = sources.now();
   if (now) return now;
   const std::string why = sources.silence();
-  return problem(ProblemKind::kUnavailable,
-                 why.empty() ? "the pool's server has not answered yet" : why);
+  return problem(
+      ProblemKind::kUnavailable,
+      why.empty() ? "The pool's server has not responded yet. Try again in a moment." : why);
 }
 
 }  // namespace muster::web

@@ -40,10 +40,10 @@ Asked read_asked(Parameters& parameters) {
               .text = parameters.text("q", kMostText).value_or(""),
               .with_partial = parameters.word("show", {"full", "all"}) == "all"};
   const std::set<std::string> tasks(asked.tasks.begin(), asked.tasks.end());
-  if (tasks.size() < asked.tasks.size()) parameters.refuse("task", "names one twice");
+  if (tasks.size() < asked.tasks.size()) parameters.refuse("task", "List each task only once.");
   asked.pin = parameters.text("pin", kMostText).value_or("");
   if (!asked.pin.empty() && !read_run_name(asked.pin)) {
-    parameters.refuse("pin", "names no run: JOB.RUN");
+    parameters.refuse("pin", "Name a run as JOB.RUN.");
   }
   return asked;
 }
@@ -53,7 +53,7 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
   for (const std::string& task :
        asked.tasks.empty() ? usual_tasks(board, kUsualColumns) : asked.tasks) {
     if (!is_task(board, task)) {
-      return problem(ProblemKind::kNotFound, "no task is called '" + task + "' here");
+      return problem(ProblemKind::kNotFound, "This pool has no task named '" + task + "'.");
     }
     query.columns.push_back(main_column(board, task));
   }
@@ -61,7 +61,7 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
   if (asked.metric) first.metric = *asked.metric;
   if (asked.shots) first.shots = static_cast<int32_t>(*asked.shots);
   if (asked.filter && *asked.filter != "none") {
-    return problem(ProblemKind::kNotFound, "no result has the filter '" + *asked.filter + "'");
+    return problem(ProblemKind::kNotFound, "No result has the filter '" + *asked.filter + "'.");
   }
   return query;
 }
@@ -231,9 +231,8 @@ Answer export_board(const ApiSources& sources, const Request& request, bool is_c
   MUSTER_ANSWER_CHECK(parameters);
   const auto turn = take_turn(exporting);
   if (!turn) {
-    return problem(
-        ProblemKind::kUnavailable,
-        "the leaderboard is just being written for somebody else: try again in a moment");
+    return problem(ProblemKind::kUnavailable,
+                   "Another leaderboard export is in progress. Try again in a moment.");
   }
   // Else whoever asks for one after the other leaves nobody a turn.
   const std::string network = network_of(sources.accounts.client(request).address);

@@ -19,14 +19,14 @@ bool is_one_of(std::string_view word, std::initializer_list<std::string_view> wo
 }
 
 std::string says(Length length) {
-  if (length.least == 0) return "may have " + std::to_string(length.most) + " characters";
-  return "has " + std::to_string(length.least) + " to " + std::to_string(length.most) +
-         " characters";
+  if (length.least == 0) return "Use at most " + std::to_string(length.most) + " characters.";
+  return "Use " + std::to_string(length.least) + " to " + std::to_string(length.most) +
+         " characters.";
 }
 
 // Empty: it may be so. PostgreSQL takes a text to end at a zero, and would find somebody else.
 std::string why_not(const std::string& text, Length length) {
-  if (text.find('\0') != std::string::npos) return "has a zero character";
+  if (text.find('\0') != std::string::npos) return "Remove the NUL character.";
   return is_of_length(text, length) ? "" : says(length);
 }
 
@@ -45,18 +45,20 @@ bool is_of_length(const std::string& text, Length length) {
 tl::expected<Body, Problem> Body::read(const Request& request,
                                        std::initializer_list<std::string_view> known) {
   if (!says_json(request)) {
-    return problem(ProblemKind::kMediaType, "the body is to be sent as application/json");
+    return problem(ProblemKind::kMediaType, "Send the body with 'Content-Type: application/json'.");
   }
   auto json = parse_json(request.body, HttpServer::kMostBodyBytes);
-  if (!json) return problem(ProblemKind::kBadRequest, "the body: " + json.error().message);
+  if (!json)
+    return problem(ProblemKind::kBadRequest,
+                   "The request body is not valid JSON: " + json.error().message);
   if (!json->is_object()) {
-    return problem(ProblemKind::kBadRequest, "the body is to be an object of JSON");
+    return problem(ProblemKind::kBadRequest, "The request body must be a JSON object.");
   }
   Body body(std::move(*json));
   for (const auto& [name, value] : body.json_.items()) {
     if (is_one_of(name, known)) continue;
-    body.refuse(name, known.size() == 0 ? "there are no fields here"
-                                        : "unknown; there are: " + listed(known));
+    body.refuse(name, known.size() == 0 ? "This request takes no fields."
+                                        : "Unknown field. Use one of: " + listed(known) + ".");
   }
   return body;
 }
@@ -66,7 +68,7 @@ bool Body::is_null(const char* name) const { return json_.contains(name) && json
 std::string Body::text(const char* name, Length length) {
   const Json& value = get_or_null(json_, name);
   if (!value.is_string()) {
-    refuse(name, json_.contains(name) ? "is to be a text" : "is missing");
+    refuse(name, json_.contains(name) ? "This field must be a string." : "This field is required.");
     return "";
   }
   auto text = value.get<std::string>();
@@ -87,7 +89,7 @@ std::string Body::word(const char* name, std::initializer_list<std::string_view>
   if (value.is_string() && is_one_of(value.get_ref<const std::string&>(), words)) {
     return value.get<std::string>();
   }
-  refuse(name, "may be one of: " + listed(words));
+  refuse(name, "Use one of: " + listed(words) + ".");
   return "";
 }
 
@@ -100,14 +102,15 @@ int64_t Body::number(const char* name, int64_t least, int64_t most) {
     const auto number = value.get<int64_t>();
     if (number >= least && number <= most) return number;
   }
-  refuse(name, "is to be a whole number, " + std::to_string(least) + " to " + std::to_string(most));
+  refuse(name, "Enter a whole number from " + std::to_string(least) + " to " +
+                   std::to_string(most) + ".");
   return 0;
 }
 
 bool Body::flag(const char* name) {
   const Json& value = get_or_null(json_, name);
   if (value.is_boolean()) return value.get<bool>();
-  refuse(name, "is to be true or false");
+  refuse(name, "Use true or false.");
   return false;
 }
 
@@ -130,7 +133,8 @@ std::optional<double> Body::positive_if_any(const char* name, double most) {
   const Json& value = json_.at(name);
   const double number = value.is_number() ? value.get<double>() : 0;
   if (number > 0 && number <= most) return number;
-  refuse(name, "is to be a number above 0");
+  refuse(name,
+         "Enter a number above 0 and at most " + std::to_string(static_cast<int64_t>(most)) + ".");
   return std::nullopt;
 }
 
@@ -138,8 +142,8 @@ std::vector<std::string> Body::texts(const char* name, Length count, Length leng
   const Json& value = get_or_null(json_, name);
   std::vector<std::string> texts;
   if (!value.is_array() || value.size() < count.least || value.size() > count.most) {
-    refuse(name, "is to be a list of " + std::to_string(count.least) + " to " +
-                     std::to_string(count.most) + " texts");
+    refuse(name, "Give a list of " + std::to_string(count.least) + " to " +
+                     std::to_string(count.most) + " strings.");
     return texts;
   }
   for (size_t i = 0; i < value.size(); ++i) {
@@ -149,7 +153,7 @@ std::vector<std::string> Body::texts(const char* name, Length count, Length leng
     if (!why.empty()) {
       refuse(pointer, std::move(why));
     } else if (std::find(texts.begin(), texts.end(), text) != texts.end()) {
-      refuse(pointer, "it is there twice");
+      refuse(pointer, "This value is listed twice.");
     } else {
       texts.push_back(std::move(text));
     }
@@ -164,7 +168,7 @@ const Json& Body::objects(const char* name, size_t most) {
       value.is_array() && value.size() <= most &&
       std::all_of(value.begin(), value.end(), [](const Json& each) { return each.is_object(); });
   if (fits) return value;
-  refuse(name, "is to be a list of objects, " + std::to_string(most) + " at most");
+  refuse(name, "Give a list of at most " + std::to_string(most) + " objects.");
   return none;
 }
 

@@ -28,14 +28,14 @@ CompareQuery read_compare_query(Parameters& parameters) {
   CompareQuery query;
   for (const char* name : {"a", "b"}) {
     const auto run = parameters.text(name, kMostText);
-    if (!run) parameters.refuse(name, "say which run: JOB.RUN");
+    if (!run) parameters.refuse(name, "This parameter is required. Name a run as JOB.RUN.");
     (*name == 'a' ? query.a : query.b) = run.value_or("");
   }
   query.task = parameters.text("task", kMostTask).value_or("");
   query.only = parameters.text("only", kMostText).value_or("");
   constexpr const char* kWords[] = {"", "both_right", "only_a", "only_b", "both_wrong"};
   if (std::find(std::begin(kWords), std::end(kWords), query.only) == std::end(kWords)) {
-    parameters.refuse("only", "may be both_right, only_a, only_b or both_wrong");
+    parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong.");
   }
   query.cursor = parameters.text("cursor", kMostCursor);
   query.size = static_cast<size_t>(page_size(parameters));

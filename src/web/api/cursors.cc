@@ -28,7 +28,8 @@ Result<std::string> from_base64(const std::string& text) {
   const bool read =
       sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text.data(),
                         text.size(), nullptr, &size, &end, kVariant) == 0;
-  if (!read || end != text.data() + text.size()) return fail(Code::kInvalidArgument, "no base64");
+  if (!read || end != text.data() + text.size())
+    return fail(Code::kInvalidArgument, "invalid base64");
   bytes.resize(size);
   return bytes;
 }
@@ -42,7 +43,8 @@ bool is_like(const Json& place, const Json& like) {
 
 tl::unexpected<Error> no_cursor() {
   return fail(Code::kInvalidArgument,
-              "cursor: it is of another list, or was altered; begin at the first page");
+              "cursor: This cursor belongs to another list or was altered. Start again from the "
+              "first page.");
 }
 
 }  // namespace

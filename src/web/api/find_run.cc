@@ -14,19 +14,22 @@ tl::expected<uint32_t, Problem> run_number(const std::string& text) {
   const bool is_number = !text.empty() && text.size() <= 9 && text.front() != '0' &&
                          std::all_of(text.begin(), text.end(),
                                      [](char digit) { return digit >= '0' && digit <= '9'; });
-  if (!is_number) return problem(ProblemKind::kNotFound, "'" + text + "' is no run: 1, 2, ...");
+  if (!is_number)
+    return problem(ProblemKind::kNotFound,
+                   "'" + text + "' is not a run number. Runs are numbered from 1.");
   return static_cast<uint32_t>(std::stoul(text));
 }
 
 tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& job,
                                        std::optional<uint32_t> number) {
   if (!is_id(job)) {
-    return problem(ProblemKind::kNotFound, "'" + job + "' is no job: an id has 16 hex digits");
+    return problem(ProblemKind::kNotFound,
+                   "'" + job + "' is not a job id. A job id has 16 hex digits.");
   }
   MUSTER_ANSWER(auto row, sources.archive.run(job, number));
   if (row) return as_now(sources, std::move(*row));
   const std::string which = number ? "run " + std::to_string(*number) + " of job '" : "job '";
-  return problem(ProblemKind::kNotFound, "no " + which + job + "' is in this pool");
+  return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
 }
 
 }  // namespace
@@ -74,11 +77,11 @@ void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
                                          const std::string& task) {
   MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task));
-  if (!found) return problem(ProblemKind::kNotFound, "that run has no task '" + task + "'");
+  if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
   if (!found->is_kept && run.state() == pb::JOB_STATE_DONE) {
     return problem(
         ProblemKind::kGone,
-        "what became of its items was not kept: a release of muster before this one ran it");
+        "This run has no per-item results, because an earlier release of muster ran it.");
   }
   return std::move(*found);
 }
@@ -88,13 +91,13 @@ tl::expected<results::RunItems, Problem> find_run_items(const ApiSources& source
   MUSTER_ANSWER(JobNow job, find_run(sources, name));
   if (job.row.state() != pb::JOB_STATE_DONE) {
     return problem(ProblemKind::kConflict,
-                   "run " + name + " is not done: it is " + job_state(job.row));
+                   "Run " + name + " has no results. Its state is " + job_state(job.row) + ".");
   }
   MUSTER_ANSWER(auto marks, sources.archive.marks(job.row.job(), job.row.run()));
   if (marks.empty()) {
-    return problem(ProblemKind::kGone, "what became of the items of run " + name +
-                                           " was not kept: a release of muster before this one "
-                                           "ran it");
+    return problem(
+        ProblemKind::kGone,
+        "Run " + name + " has no per-item results, because an earlier release of muster ran it.");
   }
   return results::RunItems{std::move(job.row), std::move(marks)};
 }

@@ -25,7 +25,7 @@ constexpr int64_t kItemsOfAPage = 100, kMostItems = 4'294'967'295;
 Answer tell_marks(const ApiSources& sources, const Request& request, const Captured& captured) {
   Parameters parameters(request, {"task"});
   const auto name = parameters.text("task", kMostTask);
-  if (!name) parameters.refuse("task", "say which task");
+  if (!name) parameters.refuse("task", "This parameter is required. Name a task.");
   MUSTER_ANSWER_CHECK(parameters);
   const std::string event = sources.events.last();
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
@@ -58,7 +58,7 @@ ItemQuery read_item_query(Parameters& parameters) {
   const auto from = parameters.number("from", 0, kMostItems);
   query.only = parameters.text("only", kMostText).value_or("");
   if (!query.only.empty() && !is_filter(query.only)) {
-    parameters.refuse("only", "may be right, wrong, disagreed, below, ties or open");
+    parameters.refuse("only", "Use one of: right, wrong, disagreed, below, ties, open.");
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
   query.cursor = parameters.text("cursor", kMostCursor);
@@ -66,7 +66,7 @@ ItemQuery read_item_query(Parameters& parameters) {
   query.size =
       static_cast<size_t>(parameters.number("limit", 1, kMostOfAPage).value_or(kItemsOfAPage));
   if (from && (query.is_filtered() || query.cursor)) {
-    parameters.refuse("from", "goes by number; it is not for only, q or cursor");
+    parameters.refuse("from", "This parameter cannot be combined with only, q or cursor.");
   }
   return query;
 }
@@ -145,11 +145,11 @@ tl::expected<int64_t, Problem> item_number(const RunTask& task, const std::strin
   const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0;
   if (is_number && number < static_cast<int64_t>(task.marks.size())) return number;
   if (task.marks.empty()) {
-    return problem(ProblemKind::kNotFound, "of " + task.task + " no item is known in this run yet");
+    return problem(ProblemKind::kNotFound, "This run has no items of " + task.task + " yet.");
   }
   return problem(ProblemKind::kNotFound, task.task + " has no item '" + text +
-                                             "' in this run: 0 to " +
-                                             std::to_string(task.marks.size() - 1));
+                                             "' in this run. Use a number from 0 to " +
+                                             std::to_string(task.marks.size() - 1) + ".");
 }
 
 Answer tell_item(const ApiSources& sources, const Request& request, const Captured& captured) {
@@ -172,7 +172,8 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
 tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Captured& captured) {
   MUSTER_ANSWER(JobNow job, find_run(sources, captured));
   if (job.row.state() == pb::JOB_STATE_DONE) return job;
-  return problem(ProblemKind::kConflict, "that run has no results: it is " + job_state(job.row));
+  return problem(ProblemKind::kConflict,
+                 "This run has no results. Its state is " + job_state(job.row) + ".");
 }
 
 // As `muster run --output_path` writes it, to the last byte, but for the path of a model in
@@ -201,8 +202,9 @@ Answer tell_samples(const ApiSources& sources, const Request& request, const Cap
   const std::string& name = captured.at("task");
   MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, name));
   if (!task.questions) {
-    return problem(ProblemKind::kGone,
-                   "another release of muster asked these items, whose text is not here");
+    return problem(
+        ProblemKind::kGone,
+        "The text of these items is not available, because another release of muster built them.");
   }
   MUSTER_ANSWER(const auto lines, sample_lines(sources.archive, job.row, task));
   Reply reply{.type = "application/jsonl", .body = std::make_shared<const std::string>(lines)};

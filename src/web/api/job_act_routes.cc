@@ -46,7 +46,8 @@ pb::JobRequest read_request(Body& body, size_t least) {
 
 tl::unexpected<Problem> only_lends() {
   return problem(ProblemKind::kForbidden,
-                 "your account lends machines; to evaluate models ask an operator");
+                 "Your account can only lend machines. Ask an operator for the researcher role to "
+                 "evaluate models.");
 }
 
 // Of each person his own, of whatever length the server takes; empty: the client draws one.
@@ -61,12 +62,14 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
   const std::string_view key = request.field("idempotency-key");
-  if (key.size() > wire::kMostKeyBytes) body.refuse("", "an Idempotency-Key has 64 bytes at most");
+  if (key.size() > wire::kMostKeyBytes)
+    body.refuse("", "The Idempotency-Key header is limited to 64 bytes.");
   MUSTER_ANSWER_CHECK(body);
   // A path would be one on the machines of others.
   if (asked.request().model().front() == '/') {
     return problem(ProblemKind::kUnprocessable,
-                   "here a model is a name on the Hub; one in a directory is run by 'muster run'");
+                   "Enter the name of a model on the Hugging Face Hub. To evaluate a local "
+                   "directory, use 'muster run'.");
   }
   if (caller.person.role == io::PersonRole::kLender) return only_lends();
   MUSTER_ANSWER_DONE(sources.accounts.spend(kSubmits, caller.person.id));
@@ -87,7 +90,7 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
 Answer cancel(const ApiSources& sources, const Captured& captured, const Caller& caller) {
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
   if (wire::is_over(job.row.state())) {
-    return problem(ProblemKind::kConflict, "this run is over already");
+    return problem(ProblemKind::kConflict, "This run has already ended.");
   }
   pb::CancelJob asked;
   asked.set_job(job.row.job());
@@ -119,7 +122,7 @@ void check_shots(const pb::JobRequest& request, const std::string& name, Body& b
   if (!request.has_num_fewshot()) return;
   const auto task = eval::find_task(name);
   if (task && eval::resolve_fewshot(**task, request.num_fewshot())) return;
-  body.refuse("num_fewshot", name + " has examples of its own alone: leave this out");
+  body.refuse("num_fewshot", name + " has a fixed number of few-shot examples. Omit this field.");
 }
 
 Work work_of(const pb::JobRequest& request, Body& body) {
@@ -127,7 +130,8 @@ Work work_of(const pb::JobRequest& request, Body& body) {
   for (int i = 0; i < request.tasks_size(); ++i) {
     const TaskFacts* facts = task_facts(request.tasks(i));
     if (facts == nullptr || facts->requests.empty()) {
-      body.refuse("tasks/" + std::to_string(i), "no task is called '" + request.tasks(i) + "'");
+      body.refuse("tasks/" + std::to_string(i),
+                  "This pool has no task named '" + request.tasks(i) + "'.");
       work.is_known = false;
       continue;
     }

@@ -70,7 +70,7 @@ void read_job_states(Parameters& parameters, JobQuery& query) {
     } else if (std::find(over.begin(), over.end(), state) != over.end()) {
       query.filter.states.push_back(state);
     } else {
-      parameters.refuse("state", "no job is called that: " + state);
+      parameters.refuse("state", "Unknown job state: " + state);
     }
   }
 }
@@ -80,13 +80,13 @@ void read_shares(Parameters& parameters, JobQuery& query) {
   const auto text = parameters.text("shares", kMostText);
   if (!text) return;
   query.filter.shares = read_run_name(*text);
-  if (!query.filter.shares) parameters.refuse("shares", "names no run: JOB.RUN");
+  if (!query.filter.shares) parameters.refuse("shares", "Name a run as JOB.RUN.");
 }
 
 void read_machine(Parameters& parameters, JobQuery& query) {
   query.filter.machine = parameters.text("machine", kMostText).value_or("");
   if (query.filter.machine.empty() || is_id(query.filter.machine)) return;
-  parameters.refuse("machine", "is no machine's id: 16 hex digits");
+  parameters.refuse("machine", "Enter a machine id of 16 hex digits.");
 }
 
 JobQuery read_job_query(Parameters& parameters) {

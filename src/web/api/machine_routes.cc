@@ -113,7 +113,8 @@ Answer list_days(const ApiSources& sources, const Request& request, const Captur
   const int64_t count = parameters.number("days", 1, kMostDays).value_or(kMyDays);
   MUSTER_ANSWER_CHECK(parameters);
   if (!is_id(captured.at("machine"))) {
-    return problem(ProblemKind::kNotFound, "no machine is called '" + captured.at("machine") + "'");
+    return problem(ProblemKind::kNotFound,
+                   "This pool has no machine '" + captured.at("machine") + "'.");
   }
   const int64_t today = sources.accounts.now_ms() / kDayMs, first = today - count + 1;
   MUSTER_ANSWER(const auto days,
@@ -195,7 +196,7 @@ tl::expected<MachineNow, Problem> find_machine(const ApiSources& sources, const 
   const auto known = sources.accounts.machines.find(id);
   if (!known) return problem(known.error());
   if (*known) return absent(**known);
-  return problem(ProblemKind::kNotFound, "no machine is called '" + id + "' here");
+  return problem(ProblemKind::kNotFound, "This pool has no machine '" + id + "'.");
 }
 
 // His machines: by id those that are not removed, and all as the database is asked for them.
@@ -327,9 +328,9 @@ constexpr Act kActs[] = {
 tl::expected<void, Problem> check_may(const MachineNow& machine, const Caller& caller,
                                       bool is_for_owners) {
   if (is_operator(caller) || (is_for_owners && is_his(machine, caller))) return {};
-  return problem(ProblemKind::kForbidden, is_for_owners
-                                              ? "only its owner and operators may do that"
-                                              : "only an operator of the pool may do that");
+  return problem(ProblemKind::kForbidden,
+                 is_for_owners ? "Only the machine's owner or an operator can do this."
+                               : "Only operators can do this.");
 }
 
 Answer act_on(const ApiSources& sources, const Act& act, const std::string& id,
@@ -348,7 +349,7 @@ Answer set_label(const ApiSources& sources, const Request& request, const std::s
                  const Caller& caller) {
   MUSTER_ANSWER(Body body, Body::read(request, {"label"}));
   const std::string label = body.text("label", kLabelText);
-  if (printable(label) != label) body.refuse("label", "has no control characters");
+  if (printable(label) != label) body.refuse("label", "Remove the control characters.");
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));
   MUSTER_ANSWER(const MachineNow machine, find_machine(sources, *now, id));

@@ -188,14 +188,16 @@ tl::expected<std::vector<pb::JobRow>, Problem> find_model_runs(const ApiSources&
   MUSTER_ANSWER(auto rows, sources.archive.runs(filter, {}, kMostModelRuns));
   const std::string asked = "'" + filter.model + filter.commit + "'";
   if (rows.empty()) {
-    Problem unknown{.kind = ProblemKind::kNotFound, .detail = asked + " was never run here"};
+    Problem unknown{.kind = ProblemKind::kNotFound,
+                    .detail = asked + " has never been evaluated in this pool."};
     unknown.near =
         sources.board.with([&](Board& board) { return near(board, filter.model + filter.commit); });
     return tl::make_unexpected(std::move(unknown));
   }
   if (filter.commit.empty() && !rows.front().model().path().empty()) {
-    return problem(ProblemKind::kNotFound,
-                   asked + " is a directory's name, and others may have it: its runs lead to it");
+    return problem(ProblemKind::kNotFound, asked +
+                                               " is a local directory, and its name may not be "
+                                               "unique. Open the model from one of its runs.");
   }
   return rows;
 }
@@ -208,7 +210,7 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   const std::string& name = rows.front().model().name();
   const auto latest = latest_run(rows, wanted);
   if (latest == rows.end()) {
-    return problem(ProblemKind::kNotFound, "no run of '" + name + "' had commit " + wanted);
+    return problem(ProblemKind::kNotFound, "No run of '" + name + "' used commit " + wanted + ".");
   }
   const pb::ModelPin& pin = latest->model();
   Json json = model_entry(pin, static_cast<int64_t>(rows.size()), rows.front().accepted_at_ms());

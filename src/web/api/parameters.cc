@@ -19,12 +19,13 @@ Parameters::Parameters(const Request& request, std::initializer_list<std::string
   const auto& query = request.target.query;
   for (auto field = query.begin(); field != query.end(); ++field) {
     if (std::find(known.begin(), known.end(), field->first) == known.end()) {
-      refuse(field->first, known.size() == 0 ? "there are no parameters here"
-                                             : "unknown; there are: " + one_of(known));
+      refuse(field->first, known.size() == 0
+                               ? "This endpoint takes no parameters."
+                               : "Unknown parameter. Use one of: " + one_of(known) + ".");
     }
     if (std::any_of(query.begin(), field,
                     [&](const auto& earlier) { return earlier.first == field->first; })) {
-      refuse(field->first, "it is there twice");
+      refuse(field->first, "Give this parameter only once.");
     }
   }
 }
@@ -40,8 +41,8 @@ std::optional<std::string> Parameters::text(std::string_view name, size_t most_b
   const std::string* const value = find(name);
   if (value == nullptr) return std::nullopt;
   if (!value->empty() && value->size() <= most_bytes) return *value;
-  refuse(name, value->empty() ? "it is empty; leave it out"
-                              : "may have " + std::to_string(most_bytes) + " bytes");
+  refuse(name, value->empty() ? "Give a value or omit the parameter."
+                              : "Use at most " + std::to_string(most_bytes) + " bytes.");
   return std::nullopt;
 }
 
@@ -52,7 +53,8 @@ std::optional<int64_t> Parameters::number(std::string_view name, int64_t least, 
   const char* const last = value->data() + value->size();
   const auto [end, error] = std::from_chars(value->data(), last, number);
   if (error == std::errc() && end == last && number >= least && number <= most) return number;
-  refuse(name, "may be " + std::to_string(least) + " to " + std::to_string(most));
+  refuse(name, "Enter a whole number from " + std::to_string(least) + " to " +
+                   std::to_string(most) + ".");
   return std::nullopt;
 }
 
@@ -62,7 +64,7 @@ std::string Parameters::word(std::string_view name, std::initializer_list<std::s
   const std::string* const value = find(name);
   const bool is_known =
       value == nullptr || std::find(words.begin(), words.end(), *value) != words.end();
-  if (!is_known) refuse(name, "may be one of: " + one_of(words));
+  if (!is_known) refuse(name, "Use one of: " + one_of(words) + ".");
   return value == nullptr || !is_known ? std::string(*words.begin()) : *value;
 }
 
@@ -76,7 +78,7 @@ std::vector<std::string> Parameters::list(std::string_view name, size_t most) {
     from = comma + 1;
   }
   if (pieces.size() <= most) return pieces;
-  refuse(name, "may name " + std::to_string(most) + " at most");
+  refuse(name, "List at most " + std::to_string(most) + " values.");
   return {};
 }
 

@@ -106,7 +106,7 @@ std::set<std::string, std::less<>> read_machine_states(Parameters& parameters) {
                                            "quarantined", "away",    "removed"};
   std::set<std::string, std::less<>> states;
   for (const std::string& word : parameters.list("state", known.size())) {
-    if (!known.contains(word)) parameters.refuse("state", "no machine is called that: " + word);
+    if (!known.contains(word)) parameters.refuse("state", "Unknown machine state: " + word);
     states.insert(word);
   }
   return states;
@@ -176,7 +176,7 @@ Answer list_machine_reasons(const ApiSources& sources, const Request& request,
   const std::string& machine = captured.at("machine");
   if (!is_id(machine)) {
     return problem(ProblemKind::kNotFound,
-                   "'" + machine + "' is no machine: an id has 16 hex digits");
+                   "'" + machine + "' is not a machine id. A machine id has 16 hex digits.");
   }
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
@@ -228,9 +228,9 @@ Answer follow_events(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"topics", "after"});
   const auto topics = parameters.list("topics", kMostTopics);
   for (const std::string& topic : topics) {
-    if (!is_topic(topic)) parameters.refuse("topics", "there is no such topic: " + topic);
+    if (!is_topic(topic)) parameters.refuse("topics", "Unknown topic: " + topic);
   }
-  if (topics.empty()) parameters.refuse("topics", "say what to hear of, for example pool");
+  if (topics.empty()) parameters.refuse("topics", "List at least one topic, such as pool.");
   const std::string_view again = request.field("last-event-id");
   const std::string after =
       again.empty() ? parameters.text("after", kMostText).value_or("") : std::string(again);
@@ -239,7 +239,7 @@ Answer follow_events(const ApiSources& sources, const Request& request) {
   if (!events) {
     return to_problem(
         Problem{.kind = ProblemKind::kTooManyRequests,
-                .detail = "as many pages as an address may have are told what changes; close one",
+                .detail = "Too many event streams are open from this address. Close a tab.",
                 .retry_after_s = kWaitForStream_s});
   }
   return Reply{.type = "text/event-stream",

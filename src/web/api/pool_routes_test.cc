@@ -69,7 +69,8 @@ TEST_P(PoolRoutesTest, WithoutTheDatabaseWhoIsSignedInSeesWhatEverybodyDoes) {
   EXPECT_EQ(ask(ada, "GET", "/machines").json()["items"].size(), 2u);
   const Said said = ask(ada, "GET", "/machines?mine=true");
   EXPECT_EQ(said.status, 503);
-  EXPECT_EQ(said.json()["detail"], "the database cannot be asked now") << "nor where it is";
+  EXPECT_EQ(said.json()["detail"], "The database is unavailable. Try again later.")
+      << "nor where it is";
 }
 
 TEST_P(PoolRoutesTest, AnAddressHasSoManyStreamsAndMoreWithASession) {

@@ -18,36 +18,40 @@ struct About {
   const char *slug, *title, *what_to_do;
 };
 constexpr About kAll[] = {
-    {ProblemKind::kBadRequest, 400, "bad-request", "Not understood",
-     "A parameter or the body is not what the API describes, or there is one that it does not "
-     "know; the fields that are wrong are named."},
-    {ProblemKind::kSignIn, 401, "sign-in", "Sign in first",
-     "Sign in, or send a token with Authorization: Bearer. A token may have run out, or been "
-     "revoked."},
-    {ProblemKind::kForbidden, 403, "forbidden", "Not permitted",
-     "It is somebody else's, or an operator's to do. Ask whoever runs the pool."},
+    {ProblemKind::kBadRequest, 400, "bad-request", "Bad request",
+     "A parameter or the body is invalid or unknown. Correct the fields that the response lists."},
+    {ProblemKind::kSignIn, 401, "sign-in", "Sign-in required",
+     "Sign in, or send an API token with Authorization: Bearer. If you sent a token, it may have "
+     "expired or been revoked."},
+    {ProblemKind::kForbidden, 403, "forbidden", "Forbidden",
+     "The resource belongs to another user, or only operators can do this. Contact the pool's "
+     "operator."},
     {ProblemKind::kNotFound, 404, "not-found", "Not found",
-     "Nothing of this name is here. A job's id has 16 hex digits; it may be on another pool."},
-    {ProblemKind::kMethod, 405, "method", "Not that way",
-     "The address is right, and cannot be asked for by this method; Allow says by which."},
-    {ProblemKind::kConflict, 409, "conflict", "Not as it is now",
-     "It is in a state in which this makes no sense, or a name is taken. Read it again."},
+     "The resource does not exist in this pool. Check its name or id. A job id has 16 hex digits."},
+    {ProblemKind::kMethod, 405, "method", "Method not allowed",
+     "The path does not support this method. Use a method from the Allow header."},
+    {ProblemKind::kConflict, 409, "conflict", "Conflict",
+     "The resource's current state does not allow this, or the name is taken. Reload the "
+     "resource."},
     {ProblemKind::kGone, 410, "gone", "Gone",
-     "A mail's link is good once, and not for long: ask for another. Of a run that another release "
-     "of muster made, answers or questions may not be here; its scores are."},
-    {ProblemKind::kTooLarge, 413, "too-large", "Too large", "A body may have 64 KiB. Send less."},
-    {ProblemKind::kMediaType, 415, "media-type", "Not JSON",
+     "A link in an email works once and then expires, so request a new one. A run from another "
+     "release of muster may lack its questions or answers, but its scores remain."},
+    {ProblemKind::kTooLarge, 413, "too-large", "Body too large",
+     "The request body is limited to 64 KiB. Send a smaller one."},
+    {ProblemKind::kMediaType, 415, "media-type", "Unsupported media type",
      "Send the body with Content-Type: application/json."},
-    {ProblemKind::kUnprocessable, 422, "unprocessable", "Cannot work",
-     "It is understood, and cannot work: the sentence says what there is instead."},
-    {ProblemKind::kTooManyRequests, 429, "too-many-requests", "Too often",
-     "Wait for as long as Retry-After says."},
-    {ProblemKind::kHeadTooLarge, 431, "head-too-large", "Too large",
-     "The fields of a request may have 16 KiB. Delete this site's cookies, or send less."},
-    {ProblemKind::kInternal, 500, "internal", "A fault of ours",
-     "Tell whoever runs the pool the id of the request: its log has more."},
-    {ProblemKind::kUnavailable, 503, "unavailable", "Try later",
-     "The pool's server or its database cannot be reached now. The website asks again by itself."},
+    {ProblemKind::kUnprocessable, 422, "unprocessable", "Cannot be processed",
+     "The request is well-formed but cannot be carried out. The error's detail explains what to "
+     "change."},
+    {ProblemKind::kTooManyRequests, 429, "too-many-requests", "Too many requests",
+     "Wait for the number of seconds in the Retry-After header, then try again."},
+    {ProblemKind::kHeadTooLarge, 431, "head-too-large", "Headers too large",
+     "Request headers are limited to 16 KiB. Delete this site's cookies, or send fewer headers."},
+    {ProblemKind::kInternal, 500, "internal", "Internal error",
+     "Give the request id to the pool's operator, who can find the cause in the website's log."},
+    {ProblemKind::kUnavailable, 503, "unavailable", "Service unavailable",
+     "The pool's server or its database is unavailable. Try again later. The website retries "
+     "automatically."},
 };
 
 const About& about(ProblemKind kind) {

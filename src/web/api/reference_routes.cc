@@ -31,8 +31,8 @@ Json metrics_json(const eval::Task& task) {
 // What a task is, in words; one of which nothing is said goes by its name.
 const std::string& title_of(const eval::Task& task) {
   static const std::map<std::string, std::string> titles{
-      {"tinyMMLU", "A hundred questions of MMLU, picked so that they tell as much as all"},
-      {"tinyHellaswag", "A hundred beginnings of HellaSwag: which ending is sensible?"}};
+      {"tinyMMLU", "100 MMLU questions, selected to represent the full benchmark"},
+      {"tinyHellaswag", "100 HellaSwag items: choose the most plausible ending"}};
   const auto title = titles.find(task.name);
   return title != titles.end() ? title->second : task.name;
 }

@@ -70,8 +70,9 @@ Answer Routes::answer(const Request& request, size_t from_segment) const {
     others.allowed.push_back(route.method);
     if (route.method == "GET") others.allowed.emplace_back("HEAD");
   }
-  if (others.allowed.empty()) return problem(ProblemKind::kNotFound, "there is no such address");
-  others.detail = request.method + " is not for this address";
+  if (others.allowed.empty())
+    return problem(ProblemKind::kNotFound, "The API has no such path. See /api/v1/openapi.json.");
+  others.detail = request.method + " is not allowed for this path.";
   return tl::make_unexpected(std::move(others));
 }
 
@@ -81,7 +82,8 @@ Answer Routes::answer_by(const Route& route, const Request& request, const Captu
     if (!checked) return to_problem(checked.error());
   }
   if (route.is_bare && !says_nothing(request.body)) {
-    return problem(ProblemKind::kBadRequest, "there are no fields here: send no body, or {}");
+    return problem(ProblemKind::kBadRequest,
+                   "This request takes no fields. Send an empty body or {}.");
   }
   return route.handler(request, captured);
 }

@@ -131,11 +131,12 @@ int status_for(const error_code& error) {
 
 std::string why_refused(int status) {
   const auto kib = [](size_t bytes) { return std::to_string(bytes >> 10) + " KiB"; };
-  if (status == kTooLarge) return "a body may have " + kib(HttpServer::kMostBodyBytes);
+  if (status == kTooLarge)
+    return "The request body is limited to " + kib(HttpServer::kMostBodyBytes) + ".";
   if (status == kHeadTooLarge) {
-    return "the fields of a request may have " + kib(HttpServer::kMostHeadBytes);
+    return "Request headers are limited to " + kib(HttpServer::kMostHeadBytes) + ".";
   }
-  return "this is no request that can be read";
+  return "The request is not valid HTTP.";
 }
 
 }  // namespace
@@ -349,7 +350,8 @@ class HttpServer::Running {
   asio::awaitable<void> turn_away(tcp::socket socket) {
     const Counted one(turned_away_);
     Plain stream(std::move(socket));
-    const Reply refusal = refused(kBusy, "too many connections are open, here or from there");
+    const Reply refusal = refused(
+        kBusy, "Too many connections are open, in total or from your address. Try again later.");
     co_await write(stream, refusal, {.closes = true});
     co_await take_leave(stream);
   }
@@ -453,7 +455,7 @@ class HttpServer::Running {
     }
     if (reply.events && streams_.size() >= kMostStreams) {
       reply.events->close();
-      reply = refused(kBusy, "too many pages are open; ask again instead of waiting for events");
+      reply = refused(kBusy, "Too many event streams are open. Poll the API instead.");
     }
     if (reply.events && !ending.is_head) {
       co_await stream_events(stream, reply);
@@ -465,7 +467,8 @@ class HttpServer::Running {
 
   asio::awaitable<Reply> answer(const Request& request, const std::string& client,
                                 bool takes_pieces) {
-    if (waiting_ >= kMostWaiting) co_return refused(kBusy, "too many requests wait", request.id);
+    if (waiting_ >= kMostWaiting)
+      co_return refused(kBusy, "Too many requests are queued. Try again in a moment.", request.id);
     ++waiting_;
     auto work = [this, &request, takes_pieces]() -> asio::awaitable<Reply> {
       co_return on_worker(request, takes_pieces);
@@ -473,7 +476,9 @@ class HttpServer::Running {
     Reply reply = co_await asio::co_spawn(workers_.get_executor(), work, asio::use_awaitable);
     --waiting_;
     if (may_be_large(reply) && !unsent_.has_room_for(client)) {
-      co_return refused(kBusy, "too many large answers wait to be read", request.id);
+      co_return refused(kBusy,
+                        "Too many large responses are waiting to be read. Try again in a moment.",
+                        request.id);
     }
     co_return reply;
   }
@@ -485,7 +490,7 @@ class HttpServer::Running {
       return reply;
     } catch (const std::exception& error) {
       handlers_.on_fault("request " + request.id + ": " + error.what());
-      return refused(kFault, "something is wrong here; the log of the website has more",
+      return refused(kFault, "An internal error occurred. The website's log has the details.",
                      request.id);
     }
   }
@@ -577,7 +582,7 @@ class HttpServer::Running {
       });
       return true;
     } catch (const std::exception& error) {
-      handlers_.on_fault(std::string("an answer was cut off: ") + error.what());
+      handlers_.on_fault(std::string("a response was interrupted: ") + error.what());
       return false;
     }
   }

@@ -210,9 +210,10 @@ TEST_F(HttpServerTest, WaitsForALargeBodyOnlyIfItTakesIt) {
 // A socket that is closed over what it has not read takes its answer back.
 TEST_F(HttpServerTest, WhoSendsTooMuchIsToldSo) {
   const size_t bytes = 16 * HttpServer::kMostBodyBytes;
-  EXPECT_THAT(ask("POST /body HTTP/1.1\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n" +
-                  std::string(bytes, 'x')),
-              AllOf(StartsWith("HTTP/1.1 413"), EndsWith("a body may have 64 KiB 16")));
+  EXPECT_THAT(
+      ask("POST /body HTTP/1.1\r\nContent-Length: " + std::to_string(bytes) + "\r\n\r\n" +
+          std::string(bytes, 'x')),
+      AllOf(StartsWith("HTTP/1.1 413"), EndsWith("The request body is limited to 64 KiB. 16")));
 }
 
 TEST_F(HttpServerTest, WhatIsSentInPiecesArrivesWhole) {

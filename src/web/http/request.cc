@@ -30,12 +30,13 @@ Result<std::string> decoded(std::string_view text, char plus) {
     }
     const int high = at + 2 < text.size() ? hex_value(text[at + 1]) : -1;
     const int low = high < 0 ? -1 : hex_value(text[at + 2]);
-    if (low < 0) return fail(Code::kInvalidArgument, "a '%' in the address needs two hex digits");
+    if (low < 0)
+      return fail(Code::kInvalidArgument, "A '%' in the URL must be followed by 2 hex digits.");
     bytes += static_cast<char>(high * 16 + low);
     at += 2;
   }
   if (!is_utf8(bytes) || has_control(bytes)) {
-    return fail(Code::kInvalidArgument, "the address must be UTF-8 without control characters");
+    return fail(Code::kInvalidArgument, "The URL must be UTF-8 without control characters.");
   }
   return bytes;
 }
@@ -54,7 +55,7 @@ Status split(std::string_view text, char separator, Take&& take) {
 Status add_field(std::string_view piece, Target& target) {
   if (piece.empty()) return {};
   if (target.query.size() >= kMostQueryFields) {
-    return fail(Code::kInvalidArgument, "the address has too many fields behind its '?'");
+    return fail(Code::kInvalidArgument, "The URL is limited to 32 query parameters.");
   }
   const size_t equals = std::min(piece.find('='), piece.size());
   MUSTER_TRY(auto name, decoded(piece.substr(0, equals), ' '));
@@ -67,10 +68,10 @@ Status add_field(std::string_view piece, Target& target) {
 
 Result<Target> parse_target(std::string_view text) {
   if (text.size() > kMostTargetBytes) {
-    return fail(Code::kInvalidArgument, "the address is longer than 4 KiB");
+    return fail(Code::kInvalidArgument, "The URL is limited to 4 KiB.");
   }
   if (text.empty() || text.front() != '/') {
-    return fail(Code::kInvalidArgument, "the address must begin with '/'");
+    return fail(Code::kInvalidArgument, "The URL's path must begin with '/'.");
   }
   const size_t question = std::min(text.find('?'), text.size());
   Target target;

@@ -31,14 +31,15 @@ std::shared_ptr<TlsFiles::Context> TlsFiles::context(Time now) {
   if (auto context = read()) {
     context_ = *std::move(context);
   } else {
-    on_news_("the certificate is the one before: " + context.error().message);
+    on_news_("cannot reload the TLS certificate, so the previous one stays in use: " +
+             context.error().message);
   }
   return context_;
 }
 
 Result<std::shared_ptr<TlsFiles::Context>> TlsFiles::read() const {
   for (const std::string* file : {&certificate_, &key_}) {
-    if (!is_there(*file)) return fail(Code::kNotFound, *file + ": there is no such file");
+    if (!is_there(*file)) return fail(Code::kNotFound, *file + ": no such file");
   }
   auto context = std::make_shared<Context>(Context::tls_server);
   error_code error;
@@ -48,7 +49,7 @@ Result<std::shared_ptr<TlsFiles::Context>> TlsFiles::read() const {
     return fail(Code::kInvalidArgument, certificate_ + ": " + error.message());
   }
   if (context->use_private_key_file(key_, Context::pem, error)) {
-    return fail(Code::kInvalidArgument, key_ + ": that is not the key of the certificate in " +
+    return fail(Code::kInvalidArgument, key_ + ": this key does not match the certificate in " +
                                             certificate_ + ": " + error.message());
   }
   return context;

@@ -48,7 +48,7 @@ TEST_F(TlsFilesTest, NewOnesThatCannotBeUsedAreToldOnceAndTheOldOnesStay) {
   for (const int time : {2, 4}) {
     EXPECT_EQ(tls.context(now + time * TlsFiles::kLookedAtEvery), first);
   }
-  EXPECT_THAT(news_, ElementsAre(HasSubstr("website.key: there is no such file")));
+  EXPECT_THAT(news_, ElementsAre(HasSubstr("website.key: no such file")));
   files_.renew("website");
   EXPECT_NE(tls.context(now + 6 * TlsFiles::kLookedAtEvery), first);
 }
@@ -57,7 +57,7 @@ TEST_F(TlsFilesTest, WhatIsWrongIsSaid) {
   const CertificateForTest other;
   std::filesystem::copy_file(other.key(), files_.key(),
                              std::filesystem::copy_options::overwrite_existing);
-  EXPECT_THAT(open().error().message, HasSubstr("that is not the key of the certificate in"));
+  EXPECT_THAT(open().error().message, HasSubstr("this key does not match the certificate in"));
   std::ofstream(files_.certificate()) << "no certificate";
   EXPECT_EQ(open().error().code, Code::kInvalidArgument);
   std::filesystem::remove(files_.certificate());

@@ -57,7 +57,7 @@ std::string tasks_of(const pb::JobRow& run, const std::vector<pb::TaskMarks>& ma
 std::string votes_of(const pb::JobRow& run) {
   if (run.request().adaptive()) return "trusted machines answer alone";
   const uint32_t votes = run.request().redundancy();
-  return std::to_string(votes) + (votes == 1 ? " vote" : " votes") + " an item";
+  return std::to_string(votes) + (votes == 1 ? " vote" : " votes") + " per item";
 }
 
 std::string model_of(const pb::JobRow& run) {

@@ -92,7 +92,7 @@ void PoolWatch::note_silence(const std::string& why) {
     const std::lock_guard lock(mutex_);
     if (std::exchange(silence_, why) == why) return;
   }
-  sources_.on_news(why.empty() ? "the pool is heard again" : why);
+  sources_.on_news(why.empty() ? "the connection to the pool is restored" : why);
 }
 
 void PoolWatch::note_unheard(int64_t now_ms, const std::string& why) {

@@ -92,14 +92,14 @@ TEST_P(PoolWatchTest, SaysOnceWhatItDoesNotHear) {
   watch_->look(3000);
   EXPECT_EQ(watch_->silence(), "");
   EXPECT_EQ(watch_->now()->at_ms, 3000);
-  EXPECT_THAT(news_, ElementsAre("no server", "the pool is heard again"));
+  EXPECT_THAT(news_, ElementsAre("no server", "the connection to the pool is restored"));
 }
 
 TEST_P(PoolWatchTest, LooksAtThePoolThoughTheDatabaseIsAway) {
   watch_->look(1000);
   watch_->look(2000);
   EXPECT_EQ(watch_->now()->at_ms, 2000);
-  EXPECT_THAT(watch_->silence(), HasSubstr("no server of this version has begun a pool there"));
+  EXPECT_THAT(watch_->silence(), HasSubstr("no server of this version has created a pool"));
   EXPECT_EQ(news_.size(), 1);
 }
 

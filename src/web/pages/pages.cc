@@ -23,8 +23,9 @@ using Files = std::map<std::string, std::string_view, std::less<>>;
 
 constexpr std::string_view kFolder = "pages/";
 constexpr std::string_view kNoPages =
-    "<!doctype html><html lang=\"en\"><title>muster</title><p>This program was built without its "
-    "pages (./dev site makes them). The API is at <a href=\"/api/v1/pool\">/api/v1</a>.";
+    "<!doctype html><html lang=\"en\"><title>muster</title><p>This program was built without the "
+    "website. Run ./dev site and build it again. The API is at <a "
+    "href=\"/api/v1/pool\">/api/v1</a>.";
 
 const Files& files() {
   static const Files all =
