@@ -143,6 +143,61 @@ TEST_P(SmallMachinesTest, AnEstimateSaysWhatTheServerWouldWaitFor) {
   EXPECT_EQ(fits(500'000'000), true);
 }
 
+class TransformersMachinesTest : public SmallMachinesTest {
+ protected:
+  void SetUp() override {
+    for (pb::Machine& machine : *pool_.mutable_machines()) {
+      machine.mutable_abilities()->add_engines("transformers");
+      machine.mutable_abilities()->set_memory_bytes(20'000'000'000);
+    }
+    SmallMachinesTest::SetUp();
+  }
+
+  // Stores a run of a bfloat16 model that the tests can estimate.
+  pb::JobRow store_run(uint64_t parameters) {
+    pb::JobRow row;
+    row.set_job("0123456789abcdef");
+    row.set_run(1);
+    row.mutable_request()->set_model("org/large");
+    row.mutable_request()->add_tasks("tinyMMLU");
+    row.mutable_model()->set_name("org/large");
+    row.mutable_model()->set_dtype("bfloat16");
+    row.mutable_model()->set_parameters(parameters);
+    io::write_row(writer_->session(), row);
+    return row;
+  }
+
+  Json estimate(const Browser& user) {
+    return ask(user, "POST", "/estimates", {{"model", "org/large"}, {"tasks", {"tinyMMLU"}}})
+        .json();
+  }
+};
+
+TEST_P(TransformersMachinesTest, EstimateUsesTheMachinesAbilities) {
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  store_run(7'000'000'000);
+  EXPECT_EQ(estimate(ada)["fits"], true);
+  store_run(13'000'000'000);
+  EXPECT_EQ(estimate(ada)["fits"], false);
+}
+
+TEST_P(TransformersMachinesTest, RunWithAdapterIsAnotherJobAndHidesItsPath) {
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  pb::JobRow row = store_run(7'000'000'000);
+  EXPECT_NE(estimate(ada)["same"], nullptr);
+
+  pb::ModelPart& adapter = *row.mutable_model()->mutable_options()->mutable_adapter();
+  adapter.set_name("lora");
+  adapter.set_path("/home/bob/lora");
+  io::write_row(writer_->session(), row);
+  EXPECT_EQ(estimate(ada)["same"], nullptr);
+  const std::string job = ask("GET", "/jobs/" + row.job(), "").body;
+  EXPECT_THAT(job, HasSubstr("peft=lora"));
+  EXPECT_THAT(job, testing::Not(HasSubstr("/home/bob")));
+}
+
 TEST_P(AccountActsTest, OnlyItsOwnerAndOperatorsTouchAMachine) {
   add("Ada");
   add("Olga", io::PersonRole::kOperator);
@@ -465,6 +520,8 @@ TEST_P(AccountActsTest, MailsComeAsHeChose) {
 INSTANTIATE_TEST_SUITE_P(Databases, AccountActsTest,
                          testing::Values(io::Kind::kSqlite, io::Kind::kPostgres), io::name_of_kind);
 INSTANTIATE_TEST_SUITE_P(Databases, SmallMachinesTest,
+                         testing::Values(io::Kind::kSqlite, io::Kind::kPostgres), io::name_of_kind);
+INSTANTIATE_TEST_SUITE_P(Databases, TransformersMachinesTest,
                          testing::Values(io::Kind::kSqlite, io::Kind::kPostgres), io::name_of_kind);
 INSTANTIATE_TEST_SUITE_P(Databases, SpelledOtherwiseTest,
                          testing::Values(io::Kind::kSqlite, io::Kind::kPostgres), io::name_of_kind);

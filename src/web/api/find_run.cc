@@ -32,6 +32,16 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
   return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
 }
 
+// Replaces the path of a local adapter or tokenizer with its last component.
+void hide_option_paths(pb::ModelOptions& options) {
+  if (!options.adapter().path().empty()) {
+    options.mutable_adapter()->set_path(options.adapter().name());
+  }
+  if (!options.tokenizer().path().empty()) {
+    options.mutable_tokenizer()->set_path(options.tokenizer().name());
+  }
+}
+
 }  // namespace
 
 // A run as it is now: of one that goes on the last look says more than its row.
@@ -69,7 +79,12 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
   const bool may_know = caller && (caller->person.role == io::PersonRole::kOperator ||
                                    io::is_same_name(run.researcher(), caller->person.name));
-  if (may_know || run.model().path().empty()) return;
+  if (may_know) return;
+  if (run.model().has_options()) hide_option_paths(*run.mutable_model()->mutable_options());
+  if (run.request().has_options()) hide_option_paths(*run.mutable_request()->mutable_options());
+  if (run.model().path().empty()) return;
+  run.mutable_request()->clear_typed_name();
+  run.mutable_model()->clear_typed_name();
   run.mutable_request()->set_model(run.model().name());
   run.mutable_model()->set_path(run.model().name());  // It stays one in a directory.
 }

@@ -14,6 +14,7 @@
 #include "web/json/job_json.h"
 #include "web/json/task_facts.h"
 #include "wire/job_state.h"
+#include "wire/model_needs.h"
 #include "wire/most_asked.h"
 
 namespace muster::web {
@@ -154,6 +155,10 @@ tl::expected<std::vector<pb::JobRow>, Problem> runs_of_model(const ApiSources& s
   auto rows = sources.archive.runs(filter, {}, kMostSeen);
   if (!rows) return problem(rows.error());
   std::erase_if(*rows, [&](const pb::JobRow& row) {
+    // The website submits only plain Hub models in their default dtype.
+    if (!row.model().path().empty() || wire::has_options(row.model().options()) ||
+        !row.request().options().dtype().empty())
+      return true;
     return row.request().model() != model &&
            row.model().name() + "@" + row.model().commit() != model;
   });
@@ -202,6 +207,8 @@ Json seconds_of(const PoolNow& now, const Work& work, const pb::JobRequest& requ
 
 // As the server judges it: what a machine does not say it may have.
 bool has_memory_for(const pb::ModelPin& model, const pb::Machine& machine) {
+  if (machine.has_abilities()) return wire::can_run(machine.abilities(), model).has_value();
+  if (wire::needs_release_2(model)) return false;
   const uint64_t has = machine.hardware().memory_bytes();
   return has == 0 || has >= eval::memory_for(model.parameters());
 }

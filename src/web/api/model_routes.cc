@@ -10,6 +10,7 @@
 #include "web/json/board_json.h"
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
+#include "wire/model_needs.h"
 
 namespace muster::web {
 namespace {
@@ -19,7 +20,11 @@ constexpr size_t kMostHistories = 8, kMostPoints = 50;
 constexpr size_t kMostModelRuns = 1000;  // The latest, of a model: others count for nothing here.
 
 Json model_entry(const pb::ModelPin& pin, int64_t runs, int64_t latest_ms) {
-  return {{"model", model_json(pin)},
+  Json model = model_json(pin);
+  // These describe the run that the pin came from, not the model.
+  model.erase("revision");
+  model.erase("options");
+  return {{"model", std::move(model)},
           {"bytes", pin.bytes() > 0 ? Json(pin.bytes()) : Json(nullptr)},
           {"runs", runs},
           {"latest_ms", latest_ms > 0 ? Json(latest_ms) : Json(nullptr)}};
@@ -173,6 +178,7 @@ std::vector<pb::JobRow>::const_iterator latest_run(const std::vector<pb::JobRow>
     return row.model().commit().starts_with(commit);
   };
   const auto latest = std::find_if(rows.begin(), rows.end(), [&](const pb::JobRow& row) {
+    if (wire::has_options(row.model().options())) return false;  // It is not on the board.
     const auto& tasks = row.result().tasks();
     return is_its(row) && std::any_of(tasks.begin(), tasks.end(), [](const pb::TaskResult& task) {
              return task.items() >= task.documents();

@@ -5,6 +5,7 @@
 #include "eval/statistics/coverage.h"
 #include "eval/statistics/normal_interval.h"
 #include "eval/statistics/wilson_interval.h"
+#include "wire/model_needs.h"
 
 namespace muster::web {
 namespace {
@@ -56,6 +57,8 @@ std::optional<ScoreInterval> interval_of(const std::string& metric, const pb::Me
 
 void Board::add(const pb::JobRow& job) {
   const pb::ModelPin& pin = job.model();
+  // An adapter, another tokenizer or any other option changes the score, so it is not this model's.
+  if (wire::has_options(pin.options())) return;
   Row& row = rows_[{pin.name(), pin.commit(), pin.dtype()}];
   row.model = {pin.name(), pin.commit(), pin.dtype()};
   row.parameters = pin.parameters();

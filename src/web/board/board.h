@@ -72,7 +72,8 @@ class Board {
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
   };
 
-  // A done run; one that was added before changes nothing.
+  // A done run; one that was added before changes nothing. A run with model options
+  // (wire::has_options) is ignored.
   void add(const pb::JobRow& row);
   [[nodiscard]] uint64_t revision() const { return revision_; }
   [[nodiscard]] const std::map<ModelKey, Row>& rows() const { return rows_; }

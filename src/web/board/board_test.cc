@@ -242,5 +242,31 @@ TEST(BoardTest, ShowsTheTasksThatMostHaveRun) {
   EXPECT_FALSE(is_task(board, "else"));
 }
 
+TEST(BoardTest, RunWithModelOptionsIsNotTheModelsScore) {
+  Board board;
+  pb::JobRow adapted = row_of({.model = "m", .acc = 0.9, .ended_ms = 9});
+  adapted.mutable_model()->mutable_options()->mutable_adapter()->set_name("org/adapter");
+  board.add(adapted);
+  EXPECT_THAT(board.rows(), IsEmpty());
+
+  board.add(row_of({.model = "m", .acc = 0.4, .ended_ms = 5}));
+  pb::JobRow truncated = row_of({.model = "m", .acc = 0.2, .ended_ms = 10});
+  truncated.mutable_model()->mutable_options()->set_max_length(64);
+  board.add(truncated);
+  EXPECT_EQ(board.rows().at({"m", "c1", "float32"}).full.at(kAcc).value, 0.4);
+  EXPECT_FALSE(board.rank(kAcc, adapted));
+  EXPECT_FALSE(board.rank(kAcc, truncated));
+}
+
+TEST(BoardTest, EachDtypeHasItsOwnRow) {
+  Board board;
+  board.add(row_of({.model = "m", .acc = 0.4}));
+  pb::JobRow half = row_of({.model = "m", .acc = 0.3, .ended_ms = 2});
+  half.mutable_model()->set_dtype("bfloat16");
+  board.add(half);
+  EXPECT_EQ(board.rows().at({"m", "c1", "float32"}).full.at(kAcc).value, 0.4);
+  EXPECT_EQ(board.rows().at({"m", "c1", "bfloat16"}).full.at(kAcc).value, 0.3);
+}
+
 }  // namespace
 }  // namespace muster::web

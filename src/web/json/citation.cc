@@ -4,6 +4,7 @@
 #include <ctime>
 
 #include "base/digest.h"
+#include "web/json/model_options.h"
 
 namespace muster::web {
 namespace {
@@ -62,8 +63,9 @@ std::string votes_of(const pb::JobRow& run) {
 
 std::string model_of(const pb::JobRow& run) {
   const pb::ModelPin& model = run.model();
+  const std::string options = describe_options(model.options());
   return model.name().substr(0, kLongestName) + " (commit " + model.commit() + ", " +
-         model.dtype() + ")";
+         model.dtype() + (options.empty() ? "" : ", " + options) + ")";
 }
 
 std::string classes_of(const pb::JobRow& run) {

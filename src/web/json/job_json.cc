@@ -1,9 +1,11 @@
 #include "web/json/job_json.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 
 #include "eval/task.h"
+#include "web/json/model_options.h"
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
 #include "wire/item_marks.h"
@@ -116,18 +118,22 @@ Json job_task_json(const pb::JobRow& row, const std::string& name, const TaskIte
   const pb::JobRequest& request = row.request();
   const int64_t items = result != nullptr ? result->items() : items_asked(request, name);
   const int64_t own = known ? (*known)->default_fewshot : 0;
-  return {{"task", name},
-          {"version", known ? (*known)->version : ""},
-          {"shots", request.has_num_fewshot() ? request.num_fewshot() : own},
-          {"items", items},
-          {"documents", known ? (*known)->documents : items},
-          {"requests", requests_for(name, items).value_or(0)},
-          {"digest", kept.digest.empty() ? Json(nullptr) : Json(kept.digest)},
-          {"is_public", true},
-          {"output_type", "multiple_choice"},
-          {"counts", counts_json(row, result, kept)},
-          {"subjects", subjects_json(kept)},
-          {"scores", result != nullptr ? scores_json(*result) : Json::array()}};
+  Json json{{"task", name},
+            {"version", known ? (*known)->version : ""},
+            {"shots", request.has_num_fewshot() ? request.num_fewshot() : own},
+            {"items", items},
+            {"documents", known ? (*known)->documents : items},
+            {"requests", requests_for(name, items).value_or(0)},
+            {"digest", kept.digest.empty() ? Json(nullptr) : Json(kept.digest)},
+            {"is_public", true},
+            {"output_type", "multiple_choice"},
+            {"counts", counts_json(row, result, kept)},
+            {"subjects", subjects_json(kept)},
+            {"scores", result != nullptr ? scores_json(*result) : Json::array()}};
+  if (result != nullptr && std::isfinite(result->tolerance()) && result->tolerance() > 0) {
+    json["tolerance"] = result->tolerance();
+  }
+  return json;
 }
 
 // 10 and not 10.0.
@@ -150,14 +156,37 @@ std::string shell_word(const std::string& word) {
   return text + "'";
 }
 
+// The flags of `muster run` that select the run's model, dtype and options.
+std::string model_flags(const pb::JobRow& row) {
+  const pb::ModelPin& pin = row.model();
+  const bool is_directory = !pin.path().empty();  // Its full path works from any folder.
+  const std::string& model = is_directory ? pin.path() : row.request().model();
+  const std::string options = options_as_arguments(pin.options());
+  std::string dtype = row.request().options().dtype();
+  if (dtype.empty() && pin.dtype() != "float32") dtype = pin.dtype();
+  if (options.empty() && dtype.empty()) return "--llm_name " + shell_word(model);
+
+  const size_t at = is_directory ? std::string::npos : model.find('@');
+  std::string arguments = "pretrained=" + model.substr(0, at);
+  if (at != std::string::npos) arguments += ",revision=" + model.substr(at + 1);
+  if (!dtype.empty()) arguments += ",dtype=" + dtype;
+  if (!options.empty()) arguments += "," + options;
+  return "--model hf --model_args " + shell_word(arguments);
+}
+
 }  // namespace
 
 Json model_json(const pb::ModelPin& model) {
-  return {{"name", model.name()},
-          {"commit", model.commit()},
-          {"dtype", model.dtype()},
-          {"parameters", model.parameters() > 0 ? Json(model.parameters()) : Json(nullptr)},
-          {"is_directory", !model.path().empty()}};
+  Json json{{"name", model.name()},
+            {"commit", model.commit()},
+            {"dtype", model.dtype()},
+            {"parameters", model.parameters() > 0 ? Json(model.parameters()) : Json(nullptr)},
+            {"is_directory", !model.path().empty()}};
+  if (!model.revision().empty()) json["revision"] = model.revision();
+  if (const std::string options = describe_options(model.options()); !options.empty()) {
+    json["options"] = options;
+  }
+  return json;
 }
 
 Json job_ref_json(const pb::JobRow& row) {
@@ -238,10 +267,7 @@ std::string command_of(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
   std::string tasks;
   for (const std::string& task : request.tasks()) tasks += (tasks.empty() ? "" : ",") + task;
-  const std::string& path = row.model().path();  // Of a directory: found from any folder.
-  std::string command = "muster run --llm_name " +
-                        shell_word(path.empty() ? request.model() : path) + " --tasks " +
-                        shell_word(tasks);
+  std::string command = "muster run " + model_flags(row) + " --tasks " + shell_word(tasks);
   if (request.has_limit()) command += " --limit " + limit_text(request.limit());
   if (request.has_num_fewshot()) {
     command += " --num_fewshot " + std::to_string(request.num_fewshot());

@@ -13,5 +13,47 @@ TEST(JobJsonTest, TheCommandNamesADirectoryByItsWholePath) {
   EXPECT_EQ(command_of(row), "muster run --llm_name /models/m --tasks tinyMMLU");
 }
 
+pb::JobRow run_with_adapter() {
+  pb::JobRow row;
+  row.mutable_request()->set_model("gpt2@step1000");
+  row.mutable_request()->add_tasks("tinyMMLU");
+  pb::ModelPin& pin = *row.mutable_model();
+  pin.set_name("gpt2");
+  pin.set_revision("step1000");
+  pin.set_dtype("bfloat16");
+  pin.mutable_options()->set_max_length(512);
+  pb::ModelPart& adapter = *pin.mutable_options()->mutable_adapter();
+  adapter.set_name("lora");
+  adapter.set_path("/home/ada/lora");
+  adapter.set_commit("0123456789abcdef");
+  return row;
+}
+
+TEST(JobJsonTest, CommandRepeatsDtypeAndOptions) {
+  EXPECT_EQ(command_of(run_with_adapter()),
+            "muster run --model hf --model_args pretrained=gpt2,revision=step1000,dtype=bfloat16,"
+            "peft=/home/ada/lora,max_length=512 --tasks tinyMMLU");
+}
+
+TEST(JobJsonTest, ModelHasRevisionAndOptionsButNoPaths) {
+  const Json model = model_json(run_with_adapter().model());
+  EXPECT_EQ(model.at("revision"), "step1000");
+  EXPECT_EQ(model.at("options"), "peft=lora@0123456789ab,max_length=512");
+  const Json plain = model_json(pb::ModelPin());
+  EXPECT_FALSE(plain.contains("revision"));
+  EXPECT_FALSE(plain.contains("options"));
+}
+
+TEST(JobJsonTest, TaskHasToleranceOnlyIfMeasured) {
+  JobNow job;
+  job.row = run_with_adapter();
+  pb::TaskResult& result = *job.row.mutable_result()->add_tasks();
+  result.set_task("tinyMMLU");
+  const auto task = [&] { return Json(job_detail_json(job, {}, {}, 0, "")["task_details"][0]); };
+  EXPECT_FALSE(task().contains("tolerance"));
+  result.set_tolerance(0.25);
+  EXPECT_EQ(task().at("tolerance"), 0.25);
+}
+
 }  // namespace
 }  // namespace muster::web

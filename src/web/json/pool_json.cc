@@ -182,28 +182,30 @@ Json pool_map_json(const PoolNow& now, const std::string& event) {
 
 Json machine_json(const PoolNow& now, const MachineNow& known) {
   const pb::Machine& machine = known.machine;
-  return {{"machine", machine.machine()},
-          {"number", known.number},
-          {"state", to_word(known.state)},
-          {"leaving", machine.leaving()},
-          {"says", machine.state()},
-          {"reason", machine.reason()},
-          {"since_ms", or_null(known.since_ms)},
-          {"job", job_of(now, machine)},
-          {"role", or_null(machine.role_flag())},
-          {"stores", stores(now, machine.machine())},
-          {"cores", or_null(machine.hardware().cores())},
-          {"cpu", or_null(machine.hardware().cpu())},
-          {"memory_bytes", or_null(static_cast<int64_t>(machine.hardware().memory_bytes()))},
-          {"class", or_null(machine.numeric_class())},
-          {"version", machine.version()},
-          {"agreed", machine.agreed()},
-          {"strikes", machine.strikes()},
-          {"refused", machine.refused()},
-          {"items_per_s", nullptr},  // The database knows.
-          {"first_seen_ms", or_null(machine.first_seen_ms())},
-          {"last_seen_ms", is_here(known) ? Json(now.at_ms) : or_null(machine.last_seen_ms())},
-          {"mine", false}};
+  Json json{{"machine", machine.machine()},
+            {"number", known.number},
+            {"state", to_word(known.state)},
+            {"leaving", machine.leaving()},
+            {"says", machine.state()},
+            {"reason", machine.reason()},
+            {"since_ms", or_null(known.since_ms)},
+            {"job", job_of(now, machine)},
+            {"role", or_null(machine.role_flag())},
+            {"stores", stores(now, machine.machine())},
+            {"cores", or_null(machine.hardware().cores())},
+            {"cpu", or_null(machine.hardware().cpu())},
+            {"memory_bytes", or_null(static_cast<int64_t>(machine.hardware().memory_bytes()))},
+            {"class", or_null(machine.numeric_class())},
+            {"version", machine.version()},
+            {"agreed", machine.agreed()},
+            {"strikes", machine.strikes()},
+            {"refused", machine.refused()},
+            {"items_per_s", nullptr},  // The database knows.
+            {"first_seen_ms", or_null(machine.first_seen_ms())},
+            {"last_seen_ms", is_here(known) ? Json(now.at_ms) : or_null(machine.last_seen_ms())},
+            {"mine", false}};
+  if (machine.has_abilities()) json["engines"] = machine.abilities().engines();
+  return json;
 }
 
 // since_ms: in this state.

@@ -65,5 +65,12 @@ TEST(PoolJsonTest, OfAVeryLargePoolTheDatabaseKnowsHowManyJobsRun) {
   EXPECT_EQ(pool_event(now)["left_out"], 4999);
 }
 
+TEST(PoolJsonTest, MachineHasEnginesOnlyIfItReportsThem) {
+  MachineNow machine;
+  EXPECT_FALSE(machine_json(PoolNow(), machine).contains("engines"));
+  machine.machine.mutable_abilities()->add_engines("native");
+  EXPECT_EQ(machine_json(PoolNow(), machine).at("engines"), Json::array({"native"}));
+}
+
 }  // namespace
 }  // namespace muster::web
