@@ -11,7 +11,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The pool at a moment */
+        /** Get the pool's current status */
         get: operations["getPool"];
         put?: never;
         post?: never;
@@ -29,8 +29,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Every machine as one character
-         * @description What a page draws a map from; `machine` events change it afterwards.
+         * Get the state of every machine, one character each
+         * @description The data for the machine map. Apply later `machine` events to keep it current.
          */
         get: operations["getPoolMap"];
         put?: never;
@@ -49,8 +49,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Machines, in joining order
-         * @description Absent `state`: all but away and removed ones. `q` is looked for in ids, and in those labels that the asker may see.
+         * List machines in the order they joined
+         * @description Without `state`, the list omits offline (`away`) and removed machines. `q` searches ids and the labels that the caller may see.
          */
         get: operations["listMachines"];
         put?: never;
@@ -68,7 +68,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** One machine */
+        /** Get a machine */
         get: operations["getMachine"];
         put?: never;
         post?: never;
@@ -76,8 +76,8 @@ export interface paths {
         options?: never;
         head?: never;
         /**
-         * Change its label
-         * @description Its owner, or an operator.
+         * Change a machine's label
+         * @description Allowed for the machine's owner and for operators.
          */
         patch: operations["patchMachine"];
         trace?: never;
@@ -89,7 +89,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What was recorded about a machine, the latest first */
+        /** List a machine's event log, newest first */
         get: operations["listMachineReasons"];
         put?: never;
         post?: never;
@@ -106,7 +106,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** What a machine gave, day by day */
+        /** Get a machine's daily contributions */
         get: operations["listMachineDays"];
         put?: never;
         post?: never;
@@ -123,12 +123,12 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Runs of jobs, the latest accepted first */
+        /** List runs, most recently accepted first */
         get: operations["listJobs"];
         put?: never;
         /**
-         * Run an evaluation
-         * @description 403: not allowed to run this model. 422: no such model, task or size for this pool. 503: the Hub or every coordinator is away, or as many of his jobs run as the pool allows. 30 a minute.
+         * Submit an evaluation job
+         * @description Returns 403 if the caller may not run this model, and 422 if the model or a task does not exist or is not supported. Returns 503 if the Hub or every coordinator is unavailable, or the caller has reached the pool's limit of running jobs. Limited to 30 requests per minute.
          */
         post: operations["submitJob"];
         delete?: never;
@@ -144,7 +144,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The newest run of a job */
+        /** Get the latest run of a job */
         get: operations["getJob"];
         put?: never;
         post?: never;
@@ -161,7 +161,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** A run of a job */
+        /** Get a run */
         get: operations["getRun"];
         put?: never;
         post?: never;
@@ -178,7 +178,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Why it waited, what was refused or did not count, the latest first */
+        /** List a run's event log, newest first */
         get: operations["listRunReasons"];
         put?: never;
         post?: never;
@@ -195,7 +195,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Machines that answered its items, or are lent to it */
+        /** List the machines that answered a run's items or are lent to it */
         get: operations["listRunMachines"];
         put?: never;
         post?: never;
@@ -213,8 +213,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * What became of each item of a task, one character each
-         * @description Of a run that is over it changes no more. Another pool at this address may have another run of this name, so its ETag is to be asked with.
+         * Get the outcome of every item of a task, one character each
+         * @description The marks do not change after the run has ended. Revalidate with the ETag anyway, because another pool at this address may have a run with the same name.
          */
         get: operations["getMarks"];
         put?: never;
@@ -232,7 +232,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Items of a task, by number */
+        /** List a task's items by number */
         get: operations["listItems"];
         put?: never;
         post?: never;
@@ -250,8 +250,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * What was asked and answered
-         * @description Of an item that is not settled: its prompt. Votes are told with the settled answer. A task whose items are not public: its researcher and operators alone, 403 for others.
+         * Get an item's prompt, answers and votes
+         * @description An unsettled item has only its prompt. Votes appear once it is settled. If the task's items are not public, only the job's researcher and operators may read them, and other callers get 403.
          */
         get: operations["getItem"];
         put?: never;
@@ -270,8 +270,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * lm-eval's results file, as `muster run --output_path` writes it
-         * @description Where a model in a directory lies its owner and operators are told; to others it is called as the directory is.
+         * Download lm-eval's results file, as written by `muster run --output_path`
+         * @description Only the job's owner and operators see the path of a local model. Other callers see the directory's name.
          */
         get: operations["getResultsFile"];
         put?: never;
@@ -289,7 +289,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** lm-eval's samples file: a JSON object a line, an item each */
+        /** Download lm-eval's samples file, with one JSON object per item */
         get: operations["getSamplesFile"];
         put?: never;
         post?: never;
@@ -306,7 +306,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** How to cite a run */
+        /** Get a citation for a run */
         get: operations["citeRun"];
         put?: never;
         post?: never;
@@ -324,8 +324,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Models by a score
-         * @description A row is the newest done, full run of (model, commit, dtype). Ranks are over the whole column, whatever the filters. An unknown task is 404, as is an unknown run that is pinned; one that is not done is 409, one whose items were not kept 410. With a pinned run without items of the column every row is incomparable.
+         * Get the leaderboard
+         * @description Each row is the latest completed full run of a (model, commit, dtype). Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. If the pinned run has no items of the column, every row is incomparable.
          */
         get: operations["getLeaderboard"];
         put?: never;
@@ -344,8 +344,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * The view's rows as CSV, all columns, full digits, 100,000 at most
-         * @description With a pinned run the last five columns are what a row comes to against it; the first 200 rows are tested. One such file is written at a time: meanwhile others are answered with 503.
+         * Export up to 100,000 leaderboard rows as CSV, with all columns at full precision
+         * @description With a pinned run, the first 200 rows are tested against it and the last 5 columns hold the results. Only one export runs at a time. Concurrent requests get 503.
          */
         get: operations["getLeaderboardCsv"];
         put?: never;
@@ -364,8 +364,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * The view's rows as JSON, 100,000 at most
-         * @description With a pinned run the first 200 rows are tested against it. One such file is written at a time: meanwhile others are answered with 503.
+         * Export up to 100,000 leaderboard rows as JSON
+         * @description With a pinned run, the first 200 rows are tested against it. Only one export runs at a time. Concurrent requests get 503.
          */
         get: operations["getLeaderboardJson"];
         put?: never;
@@ -383,7 +383,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Models by name */
+        /** List models by name */
         get: operations["listModels"];
         put?: never;
         post?: never;
@@ -401,8 +401,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * What is known of a model
-         * @description A name that the pool never ran is 404 with `near`. A directory is found by its digest alone: others may be called alike.
+         * Get a model with its scores and runs
+         * @description A model that the pool has never run returns 404, with similar names in `near`. A local directory is looked up by its digest, because directory names are not unique.
          */
         get: operations["getModel"];
         put?: never;
@@ -420,7 +420,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Tasks that the pool runs */
+        /** List the available tasks */
         get: operations["listTasks"];
         put?: never;
         post?: never;
@@ -438,8 +438,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Two runs on the same items
-         * @description A run that is not done is 409.
+         * Compare two runs on their common items
+         * @description Returns 409 if either run is not done.
          */
         get: operations["compare"];
         put?: never;
@@ -458,8 +458,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * What changes, as it changes
-         * @description Server-sent events. `event:` is one of the names under x-events, `data:` is one line of JSON of the schema named there, `id:` is an EventId. The last 1,000 events are kept, fewer of them where they are more than 4 MiB; an unknown boot or an older id is answered with `resync`, and so is who missed more than a client may leave unread. Behind what was missed comes `alive` with the id of the last event there was, whatever its topic: `after` for the next time; and `silence`, while that lasts. Where nothing else is to be told, `alive` comes every 5 s, without an id: after 8 s of silence the line is cut. A client that does not read is closed after 256 events or 256 KiB. 32 streams an address (of IPv6: a network of 64 bits) without a session, 64 with one, then 429; past 600 in all 503.
+         * Stream live updates
+         * @description Server-sent events. `event:` is a name listed under x-events, `data:` is one line of JSON in the schema named there, and `id:` is an EventId.
+         *
+         *     Resuming: The server keeps the last 1,000 events, up to 4 MiB. It sends `resync` if the client's id is older, is from an unknown boot, or is followed by more events than a client may leave unread. After the missed events it sends `alive` with the id of the latest event of any topic, which the client can use as `after` next time. It then sends `silence` if the pool's server is unreachable.
+         *
+         *     Keep-alive: An idle stream gets `alive` without an id every 5 s. Treat 8 s without data as a lost connection.
+         *
+         *     Limits: A client is disconnected when 256 events or 256 KiB are unread. Each IP address (for IPv6, each /64 network) may open 32 streams without a session and 64 with one; more return 429. Beyond 600 streams in total, the server returns 503.
          */
         get: operations["streamEvents"];
         put?: never;
@@ -477,7 +483,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Every kind of problem */
+        /** List the error types */
         get: operations["listProblems"];
         put?: never;
         post?: never;
@@ -494,7 +500,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** This description */
+        /** Get this OpenAPI document */
         get: operations["getDescription"];
         put?: never;
         post?: never;
@@ -512,8 +518,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Programs and images for machines that are lent
-         * @description Each is at /downloads/NAME, outside this API: with its checksum as ETag, and in part for `Range: bytes=N-`.
+         * List the programs and images for lending a machine
+         * @description Each file is served at /downloads/NAME, outside this API. Its ETag is its checksum, and `Range: bytes=N-` resumes a download.
          */
         get: operations["listDownloads"];
         put?: never;
@@ -532,8 +538,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Who is signed in
-         * @description 200 for nobody, too: what a page asks first.
+         * Get the current session
+         * @description Returns 200 even if no user is signed in.
          */
         get: operations["getSession"];
         put?: never;
@@ -554,8 +560,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Make an account
-         * @description 409: the name is taken. An address that has an account is answered like any other. Five an hour an address.
+         * Create an account
+         * @description Returns 409 if the name is taken. The response does not reveal whether the email address has an account. Limited to 5 requests per hour per IP address.
          */
         post: operations["register"];
         delete?: never;
@@ -571,7 +577,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Whether a name is free */
+        /** Check whether a name is available */
         get: operations["checkName"];
         put?: never;
         post?: never;
@@ -591,8 +597,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Verify an address
-         * @description Signs in, too; a browser that is signed in to this account keeps its session. 403: this is not the password of the account, or that is disabled. 410: the link is used or older than 24 h.
+         * Confirm an email address
+         * @description Also signs the user in. A browser that is already signed in to this account keeps its session. Returns 403 if the password is incorrect or the account is disabled, and 410 if the link was used or is older than 24 hours.
          */
         post: operations["verify"];
         delete?: never;
@@ -612,7 +618,7 @@ export interface paths {
         put?: never;
         /**
          * Sign in
-         * @description 401: name and password do not fit, one sentence and one time for either. 403: the account is disabled, or its address not yet verified; who signs in by an address that is not hears 401. Five a minute an account, 20 an address; beyond them by another of its names, 401.
+         * @description Returns 401 if the name or the password is incorrect, with the same message and timing for both. Returns 403 if the account is disabled or unconfirmed, but signing in with an unconfirmed email address returns 401. Limited to 5 attempts per minute per account and 20 per IP address. Over the account's limit, an attempt under its other identifier returns 401.
          */
         post: operations["signIn"];
         delete?: never;
@@ -648,8 +654,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Ask for a new password's link
-         * @description Three an hour an account.
+         * Request a password reset link
+         * @description Limited to 3 requests per hour per account.
          */
         post: operations["forgot"];
         delete?: never;
@@ -669,7 +675,7 @@ export interface paths {
         put?: never;
         /**
          * Set a new password
-         * @description Ends every session and API token. 410: the link is used or older than an hour.
+         * @description Ends all sessions and revokes all API tokens. Returns 410 if the link was used or is older than 1 hour.
          */
         post: operations["reset"];
         delete?: never;
@@ -685,14 +691,14 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The account */
+        /** Get your account */
         get: operations["getMe"];
         put?: never;
         post?: never;
         delete?: never;
         options?: never;
         head?: never;
-        /** Change the time zone */
+        /** Change your time zone */
         patch: operations["patchMe"];
         trace?: never;
     };
@@ -706,8 +712,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Change the password
-         * @description 403: the old one is wrong. Ends the other sessions, and every API token; this session goes on with a new cookie.
+         * Change your password
+         * @description Ends your other sessions and revokes all API tokens. This session continues with a new cookie. Returns 403 if the current password is incorrect.
          */
         post: operations["changePassword"];
         delete?: never;
@@ -726,8 +732,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Change the address
-         * @description Three an hour.
+         * Change your email address
+         * @description Limited to 3 requests per hour.
          */
         post: operations["changeEmail"];
         delete?: never;
@@ -746,8 +752,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Delete the account
-         * @description 409: he is the only operator.
+         * Delete your account
+         * @description Returns 409 if you are the only operator.
          */
         post: operations["deleteMe"];
         delete?: never;
@@ -763,10 +769,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** His tokens, the newest first */
+        /** List your API tokens, newest first */
         get: operations["listTokens"];
         put?: never;
-        /** Make a token */
+        /** Create a token */
         post: operations["createToken"];
         delete?: never;
         options?: never;
@@ -798,11 +804,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Where he is signed in */
+        /** List your sessions */
         get: operations["listSessions"];
         put?: never;
         post?: never;
-        /** Sign out everywhere else */
+        /** End all your other sessions */
         delete: operations["endOtherSessions"];
         options?: never;
         head?: never;
@@ -819,7 +825,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** End one session */
+        /** End a session */
         delete: operations["endSession"];
         options?: never;
         head?: never;
@@ -833,9 +839,9 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** How mails come */
+        /** Get your notification settings */
         get: operations["getNotifications"];
-        /** Say how mails come */
+        /** Change your notification settings */
         put: operations["putNotifications"];
         post?: never;
         delete?: never;
@@ -854,8 +860,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Stop a kind of mail without signing in
-         * @description What the page of a mail's link asks. The mail programs' own one-click POST goes to /unsubscribe, beside this API.
+         * Unsubscribe from a kind of email without signing in
+         * @description Called by the page that an email's unsubscribe link opens. Email clients send their one-click POST to /unsubscribe, outside this API.
          */
         post: operations["unsubscribe"];
         delete?: never;
@@ -871,7 +877,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** His machines, and what they gave in 30 days */
+        /** List your machines and their contributions over 30 days */
         get: operations["listMyMachines"];
         put?: never;
         post?: never;
@@ -888,10 +894,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** His tokens for machines */
+        /** List your join tokens */
         get: operations["listJoinTokens"];
         put?: never;
-        /** Make a token that lends a machine */
+        /** Create a join token for lending a machine */
         post: operations["createJoinToken"];
         delete?: never;
         options?: never;
@@ -906,11 +912,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** One of them: whether a machine has used it */
+        /** Get a join token and the machines that used it */
         get: operations["getJoinToken"];
         put?: never;
         post?: never;
-        /** Revoke one: whom it let in is sent away */
+        /** Revoke a join token and disconnect its machines */
         delete: operations["revokeJoinToken"];
         options?: never;
         head?: never;
@@ -927,8 +933,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Given nothing new; removed once nothing would be lost with it
-         * @description Its owner, or an operator.
+         * Drain a machine: assign it no new work, and remove it once no data would be lost
+         * @description Allowed for the machine's owner and for operators.
          */
         post: operations["drainMachine"];
         delete?: never;
@@ -947,8 +953,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Sent away and let in no more, until pardoned
-         * @description Its owner, or an operator.
+         * Remove a machine: disconnect it and refuse it until it is pardoned
+         * @description Allowed for the machine's owner and for operators.
          */
         post: operations["removeMachine"];
         delete?: never;
@@ -967,8 +973,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Lent to nobody, until pardoned
-         * @description An operator.
+         * Quarantine a machine: assign it no work until it is pardoned
+         * @description For operators only.
          */
         post: operations["quarantineMachine"];
         delete?: never;
@@ -987,8 +993,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Lent again: quarantine, strikes and removal are forgotten
-         * @description An operator.
+         * Pardon a machine: clear its quarantine, strikes and removal
+         * @description For operators only.
          */
         post: operations["pardonMachine"];
         delete?: never;
@@ -1007,8 +1013,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * End the newest run of a job
-         * @description Its researcher, or an operator. What was settled stays as items, without a score.
+         * Cancel the latest run of a job
+         * @description Allowed for the job's researcher and for operators. Settled items are kept, but the run gets no score.
          */
         post: operations["cancelJob"];
         delete?: never;
@@ -1027,8 +1033,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * End a run
-         * @description Its researcher, or an operator. What was settled stays as items, without a score. 409: it is over, whether or not another run of the job goes on.
+         * Cancel a run
+         * @description Allowed for the job's researcher and for operators. Settled items are kept, but the run gets no score. Returns 409 if this run has ended, even if another run of the job is active.
          */
         post: operations["cancelRun"];
         delete?: never;
@@ -1047,8 +1053,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * What a job would take
-         * @description Changes nothing.
+         * Estimate a job's size and duration
+         * @description Does not submit the job.
          */
         post: operations["estimate"];
         delete?: never;
@@ -1064,7 +1070,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Accounts */
+        /** List accounts */
         get: operations["listUsers"];
         put?: never;
         post?: never;
@@ -1088,8 +1094,8 @@ export interface paths {
         options?: never;
         head?: never;
         /**
-         * Change role, or disable
-         * @description 409: he is the only operator.
+         * Change an account's role, or disable it
+         * @description Returns 409 if you are the only operator.
          */
         patch: operations["patchUser"];
         trace?: never;
@@ -1101,10 +1107,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Tokens that let machines and people in */
+        /** List the pool's tokens */
         get: operations["listAllTokens"];
         put?: never;
-        /** Make a token */
+        /** Create a token */
         post: operations["createPoolToken"];
         delete?: never;
         options?: never;
@@ -1122,7 +1128,7 @@ export interface paths {
         get?: never;
         put?: never;
         post?: never;
-        /** Revoke a token: whom it let in is sent away */
+        /** Revoke a token and disconnect its holders */
         delete: operations["revokePoolToken"];
         options?: never;
         head?: never;
@@ -1136,7 +1142,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** The mail queue */
+        /** List the email queue */
         get: operations["listMail"];
         put?: never;
         post?: never;
@@ -1153,7 +1159,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** A mail with its text */
+        /** Get an email with its text */
         get: operations["getMail"];
         put?: never;
         post?: never;
@@ -1172,7 +1178,7 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Try again now */
+        /** Retry an email now */
         post: operations["retryMail"];
         delete?: never;
         options?: never;
@@ -1187,7 +1193,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Who did what to whom */
+        /** List the audit log */
         get: operations["listAudit"];
         put?: never;
         post?: never;
@@ -1204,7 +1210,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Whether the pool is well, and what needs a person */
+        /** Get the pool's health and the problems that need attention */
         get: operations["getHealth"];
         put?: never;
         post?: never;
@@ -1219,205 +1225,215 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         /**
-         * @description A machine's id: hex of the first 8 bytes of SHA-256 of its public key.
+         * @description A machine id: the first 8 bytes of the SHA-256 of its public key, in hex.
          * @example 4be09a1752c3d8f0
          */
         MachineId: string;
         /**
-         * @description A job's id: a digest of everything that determines its scores, so the same request has the same id.
+         * @description A job id: a digest of everything that determines the scores. Identical requests have the same id.
          * @example 3f9c21ab04d17e55
          */
         JobId: string;
-        /** @description 1, 2, ...: repeats of the same job. */
+        /** @description The number of a run, from 1. Repeating a job creates a new run. */
         RunNumber: number;
         /**
-         * @description A task's name, as --tasks has it.
+         * @description A task name, as in --tasks.
          * @example tinyMMLU
          */
         TaskName: string;
         /**
          * Format: date
-         * @description A day of UTC.
+         * @description A date in UTC.
          * @example 2026-11-25
          */
         Day: string;
-        /** @description The cursor of the next page; null: this is the last one. Opaque; good for the same filters and the same order only. */
+        /** @description An opaque cursor for the next page, or null on the last page. Valid only with the same filters and order. */
         Next: string | null;
         /**
          * Format: int64
-         * @description Rises with every commit of results; two answers of one revision are about the same results.
+         * @description Increases whenever results are committed. Responses with the same revision reflect the same results.
          */
         Revision: number;
-        /** @description A share, from 0 to 1. */
+        /** @description A fraction from 0 to 1. */
         Share: number;
-        /** @description What went wrong (RFC 9457). */
+        /** @description An error (RFC 9457). */
         Problem: {
             /**
              * Format: uri-reference
-             * @description Which kind of problem: /docs/problems/SLUG, a page that says what to do. The slugs are those of /problems.
+             * @description The error type, as the path of a help page: /docs/problems/SLUG. GET /problems lists the slugs.
              * @example /docs/problems/not-found
              */
             type: string;
-            /** @description The kind in a few words; the same for all of its kind. */
+            /** @description A short name of the error type. */
             title: string;
             /** @description The HTTP status. */
             status: number;
-            /** @description What is wrong here, in a sentence, as the command line would say it. */
+            /** @description A description of this error. */
             detail?: string;
-            /** @description One for each field that is wrong. */
+            /** @description One entry for each invalid field. */
             errors?: components["schemas"]["FieldError"][];
-            /** @description Names that are like the one that is unknown, the nearest first. */
+            /** @description Names similar to the unknown one, closest first. */
             near?: string[];
-            /** @description The id of the request, which is in the server's log too. */
+            /** @description The request id, which also appears in the website's log. */
             request: string;
         };
-        /** @description What is wrong with one field. */
+        /** @description An error in one field. */
         FieldError: {
             /**
-             * @description JSON pointer into the body, or the parameter's name behind '?'.
+             * @description A JSON pointer into the body, or '?' followed by a parameter's name.
              * @example /tasks/0
              * @example ?limit
              */
             pointer: string;
-            /** @description What is wrong with it, in a sentence. */
+            /** @description A description of the error. */
             detail: string;
         };
-        /** @description A person, as everybody may see him. */
+        /** @description A user's public profile. */
         UserRef: {
-            /** @description The name he chose. It may be in any script. */
+            /** @description The user's name, in any script. */
             name: string;
         };
-        /** @description Which weights exactly. */
+        /** @description Identifies a model's exact weights. */
         ModelRef: {
             /**
-             * @description ORG/NAME on the Hugging Face Hub, or the directory's name.
+             * @description The model's name on the Hugging Face Hub (ORG/NAME, or one word such as gpt2), or the directory's name.
              * @example EleutherAI/pythia-14m
              */
             name: string;
-            /** @description The Hub's commit; of a directory the digest of its files. Hex. */
+            /** @description The Hub commit, or the digest of a directory's files, in hex. */
             commit: string;
             /**
-             * @description In which numbers it was computed.
+             * @description The floating-point type that the model was computed in.
              * @example float32
              */
             dtype: string;
             /**
+             * @description The branch or tag that the run requested. Absent for a directory, for older runs, and where the object describes a model instead of a run.
+             * @example step1000
+             */
+            revision?: string;
+            /**
+             * @description The run's model options in the syntax of lm-eval's --model_args. Absent for a plain model. A run with options is not on the leaderboard.
+             * @example peft=org/adapter@0e1111260779,max_length=512
+             */
+            options?: string;
+            /**
              * Format: int64
-             * @description How many weights it has; null: not known.
+             * @description The number of parameters, or null if unknown.
              */
             parameters: number | null;
-            /** @description It is a directory of the researcher's and not on the Hub. */
+            /** @description Whether the model is a local directory instead of a Hub repository. */
             is_directory: boolean;
         };
-        /** @description A run of a job, in short. */
+        /** @description A short reference to a run. */
         JobRef: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             /** @description The model's name. */
             model: string;
-            /** @description The tasks' names. */
+            /** @description The task names. */
             tasks: components["schemas"]["TaskName"][];
         };
         /**
-         * @description What a machine does. computing: it is lent to a job, whose model it may still be fetching. storing: it keeps records and computes nothing now. idle: nothing. coordinating: it runs jobs. quarantined: others outvoted it, or it misbehaved; it is lent to nobody. away: it is not connected. removed: it is let in no more. The first of removed, away, quarantined, coordinating, computing, storing, idle that holds.
+         * @description A machine's state: the first of these that applies. removed: it may no longer connect. away: it is offline. quarantined: it was outvoted or misbehaved, and gets no work. coordinating: it runs jobs. computing: it is lent to a job, and may still be downloading the model. storing: it stores records and is not computing. idle: none of these.
          * @enum {string}
          */
         MachineState: "computing" | "storing" | "idle" | "coordinating" | "quarantined" | "away" | "removed";
-        /** @description Machines by state. Those connected are all but away; each is counted once. */
+        /** @description Machine counts by state. Each machine is counted in one state. */
         MachineCounts: {
             /**
              * Format: int64
-             * @description computing + storing + idle + coordinating + quarantined ones that are connected.
+             * @description The sum of computing, storing, idle, coordinating and quarantined.
              */
             connected: number;
             /**
              * Format: int64
-             * @description Computing.
+             * @description Machines that are lent to a job.
              */
             computing: number;
             /**
              * Format: int64
-             * @description Storing.
+             * @description Machines that only store records.
              */
             storing: number;
             /**
              * Format: int64
-             * @description Idle.
+             * @description Idle machines.
              */
             idle: number;
             /**
              * Format: int64
-             * @description Coordinating.
+             * @description Connected coordinators.
              */
             coordinating: number;
             /**
              * Format: int64
-             * @description Quarantined ones that are connected.
+             * @description Connected machines in quarantine.
              */
             quarantined: number;
             /**
              * Format: int64
-             * @description Known, not removed, not connected.
+             * @description Known machines that are offline and not removed.
              */
             away: number;
             /**
              * Format: int64
-             * @description Connected and told to end: given nothing new. They are counted under what they do, too.
+             * @description Connected machines that are shutting down and get no new work. They are also counted under their state.
              */
             leaving: number;
         };
-        /** @description Runs of jobs by state; together they are all. */
+        /** @description Run counts by state. Each run is counted once. */
         JobCounts: {
             /**
              * Format: int64
-             * @description Waiting.
+             * @description Waiting runs.
              */
             waiting: number;
             /**
              * Format: int64
-             * @description Running.
+             * @description Active runs.
              */
             running: number;
             /**
              * Format: int64
-             * @description Done.
+             * @description Completed runs.
              */
             done: number;
             /**
              * Format: int64
-             * @description Failed.
+             * @description Failed runs.
              */
             failed: number;
             /**
              * Format: int64
-             * @description Cancelled.
+             * @description Cancelled runs.
              */
             cancelled: number;
         };
-        /** @description Who keeps the records of running jobs. */
+        /** @description The storage nodes that hold the records of running jobs. */
         Storage: {
             /**
              * Format: int64
-             * @description The view's number.
+             * @description The number of the current storage view.
              */
             view: number;
             /**
              * Format: int64
-             * @description Members of the view: machines that have a copy of every record.
+             * @description The number of view members. Each has a copy of every record.
              */
             copies: number;
             /**
              * Format: int64
-             * @description How many there should be.
+             * @description The target number of copies.
              */
             copies_wanted: number;
             /**
              * Format: int64
-             * @description Machines that are copying what the members hold.
+             * @description Machines that are still copying records from the members.
              */
             joining: number;
         };
-        /** @description Settled items a second, over the last ten minutes. */
+        /** @description Items settled per second over the last 10 minutes. */
         Rates: {
             /**
              * Format: int64
@@ -1429,12 +1445,12 @@ export interface components {
              * @description The length of an interval, in milliseconds.
              */
             every_ms: number;
-            /** @description The oldest first; the mean of each interval, items a second. */
+            /** @description The mean items per second in each interval, oldest first. */
             items_per_s: number[];
         };
-        /** @description How many machines have a version. */
+        /** @description The number of machines that run a version. */
         VersionCount: {
-            /** @description As the machine said it. */
+            /** @description The version that the machines report. */
             version: string;
             /**
              * Format: int64
@@ -1442,77 +1458,77 @@ export interface components {
              */
             machines: number;
         };
-        /** @description The pool at a moment. */
+        /** @description A snapshot of the pool. */
         Pool: {
-            /** @description Drawn when the pool's database was made. Hex. */
+            /** @description A random id in hex, generated when the pool's database was created. */
             id: string;
             /**
-             * @description Of the server.
+             * @description The server's version.
              * @example 0.1.0
              */
             version: string;
             /**
              * Format: int64
-             * @description When this was so. Milliseconds since 1970, UTC.
+             * @description When the snapshot was taken. Milliseconds since 1970, UTC.
              */
             at_ms: number;
             machines: components["schemas"]["MachineCounts"];
             jobs: components["schemas"]["JobCounts"];
             storage: components["schemas"]["Storage"];
-            /** @description Items settled a second, all jobs together, mean of the last 60 s. */
+            /** @description Items settled per second across all jobs, averaged over the last 60 s. */
             items_per_s: number;
             rates: components["schemas"]["Rates"];
-            /** @description Of connected machines, the most frequent first. */
+            /** @description The versions of connected machines, most common first. */
             versions: components["schemas"]["VersionCount"][];
-            /** @description The settled item that was told last, as event `settled`; null: none since the website began. */
+            /** @description The latest `settled` event, or null if there has been none since the website started. */
             settled: components["schemas"]["SettledItem"] | null;
             left_out: components["schemas"]["LeftOut"];
-            /** @description The pool's server is not heard any more: all is as it was then. null: it is heard. */
+            /** @description Set while the pool's server is unreachable. The other fields then show the last known state. Otherwise null. */
             silence: components["schemas"]["SilenceEvent"] | null;
         };
         /**
          * Format: int64
-         * @description Jobs that the pool's server had no room to name: where there are very many. Those that were known are counted as they were.
+         * @description The number of jobs that the pool's server omitted because there are too many. Jobs that were already known are counted in their last known state.
          */
         LeftOut: number;
-        /** @description Something that needs a person. */
+        /** @description A problem that needs an operator's attention. */
         Need: {
             /**
-             * @description Which kind of thing. mail-undeliverable: given up in the last seven days; the list has all.
+             * @description The kind of problem. mail-undeliverable covers the last 7 days; the email queue lists older ones too.
              * @enum {string}
              */
             kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk";
             /**
-             * @description In a few words, with its number.
+             * @description A short description, with the relevant count.
              * @example copies 1 of 2
              */
             text: string;
             /**
              * Format: uri-reference
-             * @description The page of this site that shows it.
+             * @description The path of the page that shows the problem.
              */
             link: string;
         };
-        /** @description Every machine as one character, for a drawing. The list is /machines. */
+        /** @description The state of every machine as one character, for drawing a map. Use /machines for details. */
         PoolMap: {
             /**
              * Format: int64
-             * @description The joining number of the first character's machine.
+             * @description The join number of the machine in the first character.
              */
             first: number;
-            /** @description A character for each joining number from `first` on: c computing, s storing, i idle, o coordinating, q quarantined, - not here (away, removed). At most 100,000; a machine's place never changes. */
+            /** @description One character per join number, starting at `first`: c computing, s storing, i idle, o coordinating, q quarantined, - offline or removed. At most 100,000 characters. A machine's position never changes. */
             states: string;
-            /** @description The ids of those that are here, in the order of the characters; empty when there are more than 400. */
+            /** @description The ids of the connected machines, in the order of the characters. Empty if there are more than 400. */
             ids: components["schemas"]["MachineId"][];
-            /** @description The events after this one change it. */
+            /** @description The last event that this map reflects. Apply later events to update it. */
             event: components["schemas"]["EventId"];
         };
         /**
-         * @description <boot>.<number>: which event of which life of the server.
+         * @description <boot>.<number>, where boot identifies one start of the website.
          * @example 7f3a.4711
          */
         EventId: string;
-        /** @description An item that was settled, with what was said to it: small enough for a start page. */
+        /** @description A short summary of a settled item and its answers. */
         SettledItem: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
@@ -1521,28 +1537,28 @@ export interface components {
             number: components["schemas"]["ItemNumber"];
             /**
              * Format: int64
-             * @description Items of the task in this run.
+             * @description The number of items of the task in this run.
              */
             items: number;
-            /** @description How the item's question begins, in a line. */
+            /** @description The beginning of the question, on one line. */
             question: string;
-            /** @description What could be answered, in order. */
+            /** @description The choices, in order. */
             choices: {
-                /** @description A, B, ... or the number from 1. */
+                /** @description A letter from A, or a number from 1. */
                 label: string;
-                /** @description How its text begins. */
+                /** @description The beginning of the choice's text. */
                 text: string;
-                /** @description Natural logarithm, summed over its tokens. Nats. */
+                /** @description The log-likelihood in nats, summed over the choice's tokens. */
                 loglikelihood: number;
             }[];
             /**
              * Format: int64
-             * @description Index of the best choice, by the task's main metric; null: a tie that was not broken.
+             * @description The index of the best choice by the task's main metric, or null for an unbroken tie.
              */
             chosen: number | null;
             /**
              * Format: int64
-             * @description Index of the right choice; null: not known.
+             * @description The index of the correct choice, or null if unknown.
              */
             gold: number | null;
             votes: components["schemas"]["VoteCount"];
@@ -1552,16 +1568,16 @@ export interface components {
              */
             at_ms: number;
         };
-        /** @description How many machines said the same about an item. */
+        /** @description The votes on an item. */
         VoteCount: {
             /**
              * Format: int64
-             * @description Machines whose answers agree with the settled value, but for those that came too late to count.
+             * @description Machines that agree with the settled value, excluding late votes.
              */
             agree: number;
             /**
              * Format: int64
-             * @description How many should.
+             * @description The number of votes required.
              */
             wanted: number;
             /**
@@ -1569,126 +1585,128 @@ export interface components {
              * @description Machines whose answers were outvoted.
              */
             disagree: number;
-            /** @description All that agree said the same bits; false: they differ within what is allowed. */
+            /** @description Whether all agreeing votes are bit-identical. If false, they differ within the tolerance. */
             same_bits: boolean;
-            /** @description One machine answered alone since it had long agreed with others (--redundancy auto). */
+            /** @description Whether one trusted machine answered alone (--redundancy auto). */
             trusted_alone: boolean;
         };
-        /** @description A machine of the pool. */
+        /** @description A machine in the pool. */
         Machine: {
             machine: components["schemas"]["MachineId"];
             /**
              * Format: int64
-             * @description Its place on the map: in which order the website saw it, from 1. The same as long as that runs. 0: it has not seen it.
+             * @description The machine's position on the map, from 1, in the order in which the website first saw machines. Stable until the website restarts. 0 if the website has not seen it.
              */
             number: number;
             state: components["schemas"]["MachineState"];
-            /** @description It was told to end, or is drained: given nothing new. */
+            /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
             /**
-             * @description Its state as `muster status` prints it.
+             * @description The state as `muster status` prints it.
              * @example storage, lent to 3f9c21ab
              */
             says: string;
-            /** @description Why it is idle, waits or is quarantined, as `muster why` says it; empty: for no reason. */
+            /** @description Why the machine is idle, waiting or quarantined, as `muster why` prints it. May be empty. */
             reason: string;
             /**
              * Format: int64
-             * @description Since when it is in this state; null: not known. Milliseconds since 1970, UTC.
+             * @description When the machine entered this state, or null if unknown. Milliseconds since 1970, UTC.
              */
             since_ms: number | null;
-            /** @description What it is lent to; null: nothing. */
+            /** @description The run that the machine is lent to, or null. */
             job: components["schemas"]["JobRef"] | null;
             /**
              * Format: int64
-             * @description Items that it answered in the last 24 hours; left out while the database is away.
+             * @description Items answered in the last 24 hours. Absent while the database is unavailable.
              */
             items_day?: number;
             /**
-             * @description What it may be used for: its --role; null: it has not been here since the website began.
+             * @description The machine's --role, or null if it has not connected since the website started.
              * @enum {string|null}
              */
             role: "auto" | "compute" | "storage" | "coordinator" | null;
             /**
-             * @description Its place in the storage view.
+             * @description Whether the machine is in the storage view.
              * @enum {string}
              */
             stores: "no" | "joining" | "yes";
             /**
              * Format: int64
-             * @description Processor cores it may use.
+             * @description The number of CPU cores that it may use.
              */
             cores?: number | null;
-            /** @description The processor's name. */
+            /** @description The CPU model. */
             cpu?: string | null;
             /**
              * Format: int64
-             * @description Memory it may use. Bytes.
+             * @description Usable memory in bytes.
              */
             memory_bytes?: number | null;
-            /** @description The numeric class in which it gave its last answer that was kept: machines of one class compute the same bits. null: none is known. */
+            /** @description The engines that the worker has. Absent if the machine does not report them. */
+            engines?: string[];
+            /** @description The numeric class of its last stored answer, or null if unknown. Machines of one class compute identical bits, unless the class is marked approximate. */
             class?: string | null;
-            /** @description Of its muster. */
+            /** @description The machine's muster version. */
             version: string;
             /**
              * Format: int64
-             * @description Items in a row in which it agreed with others, since it was last outvoted.
+             * @description Consecutive items on which it agreed with other machines since it was last outvoted.
              */
             agreed: number;
             /**
              * Format: int64
-             * @description Times it was outvoted without 200 agreeing items between them.
+             * @description How often it was outvoted without 200 agreeing items in between.
              */
             strikes: number;
             /**
              * Format: int64
-             * @description Messages of it that were refused, ever.
+             * @description The total number of its messages that were refused.
              */
             refused: number;
-            /** @description Items that it answers a second, mean of the last 60 s; they count once what became of them is kept. null: the database is away. */
+            /** @description Items answered per second, averaged over the last 60 s. An item counts once its result is stored. Null while the database is unavailable. */
             items_per_s?: number | null;
             /**
              * Format: int64
-             * @description When it was in the pool first; null: not known. Milliseconds since 1970, UTC.
+             * @description When it first joined, or null if unknown. Milliseconds since 1970, UTC.
              */
             first_seen_ms?: number | null;
             /**
              * Format: int64
-             * @description When it left; of a connected one: just now; null: not known. Milliseconds since 1970, UTC.
+             * @description When it disconnected, the current time if it is connected, or null if unknown. Milliseconds since 1970, UTC.
              */
             last_seen_ms: number | null;
-            /** @description It is the asker's own. */
+            /** @description Whether the caller owns the machine. */
             mine: boolean;
-            /** @description What its owner calls it. To its owner and operators only. */
+            /** @description The label set by its owner. Visible only to the owner and operators. */
             label?: string;
-            /** @description Whose it is. To its owner and operators only. */
+            /** @description The owner. Visible only to the owner and operators. */
             owner?: components["schemas"]["UserRef"] | null;
-            /** @description The id of the token that let it in. To its owner and operators only. */
+            /** @description The id of the token that it joined with. Visible only to the owner and operators. */
             join_token?: string;
         };
-        /** @description A machine with its history in short. */
+        /** @description A machine with a summary of its history. */
         MachineDetail: components["schemas"]["Machine"] & {
             totals?: components["schemas"]["MachineTotals"];
-            /** @description Answers of it that others outvoted, the latest first: those to items of which it is kept what became of them. */
+            /** @description Its outvoted answers, newest first. Covers only items whose results are stored. */
             charges: components["schemas"]["Charge"][];
-            /** @description Runs whose items it answered, the latest first. */
+            /** @description Runs in which it answered items, newest first. */
             helped_with: components["schemas"]["MachineShare"][];
         };
-        /** @description What a machine gave since it joined. An item agreed when the machine's vote was part of the settled answer. */
+        /** @description A machine's contributions since it joined. An item counts as agreed if the machine's vote was part of the settled answer. */
         MachineTotals: {
             /**
              * Format: int64
-             * @description Items it answered.
+             * @description Items answered.
              */
             items: number;
             /**
              * Format: int64
-             * @description Of these, those where its vote is part of the settled answer.
+             * @description Answered items on which its vote is part of the settled answer.
              */
             items_agreed: number;
             /**
              * Format: int64
-             * @description Of these, those where others outvoted it.
+             * @description Answered items on which it was outvoted.
              */
             items_charged: number;
         };
@@ -1699,11 +1717,11 @@ export interface components {
             task: components["schemas"]["TaskName"];
             number: components["schemas"]["ItemNumber"];
             machine: components["schemas"]["MachineId"];
-            /** @description Which request, what this machine said and what the others said, as `muster why` has it. */
+            /** @description The request, this machine's answer and the other machines' answer, as `muster why` prints them. */
             difference: string;
             /**
              * Format: int64
-             * @description Items in a row in which it had agreed with others before.
+             * @description Consecutive items on which it had agreed before this one.
              */
             agreed: number;
             /**
@@ -1712,117 +1730,117 @@ export interface components {
              */
             at_ms: number;
         };
-        /** @description What a machine did in a run, or a run for a machine. */
+        /** @description One machine's contribution to one run. */
         MachineShare: {
             machine: components["schemas"]["MachineId"];
             job: components["schemas"]["JobRef"];
             /**
              * Format: int64
-             * @description Items it answered.
+             * @description Items answered.
              */
             items: number;
             /**
              * Format: int64
-             * @description Of these, in agreement with what was settled.
+             * @description Answered items that agree with the settled answer.
              */
             items_agreed: number;
             /**
              * Format: int64
-             * @description Of these, outvoted.
+             * @description Answered items on which it was outvoted.
              */
             items_charged: number;
-            /** @description It is lent to this run now. */
+            /** @description Whether the machine is currently lent to this run. */
             is_lent: boolean;
             /**
              * Format: int64
-             * @description When its last answer came; null: none has. Milliseconds since 1970, UTC.
+             * @description When its last answer arrived, or null if there is none. Milliseconds since 1970, UTC.
              */
             last_ms: number | null;
         };
-        /** @description A machine's day, of UTC. */
+        /** @description A machine's contribution on one UTC day. */
         MachineDay: {
             day: components["schemas"]["Day"];
             /**
              * Format: int64
-             * @description Items it answered.
+             * @description Items answered.
              */
             items: number;
             /**
              * Format: int64
-             * @description Of these, in agreement.
+             * @description Answered items that agree with the settled answer.
              */
             items_agreed: number;
             /**
              * Format: int64
-             * @description Of these, outvoted.
+             * @description Answered items on which it was outvoted.
              */
             items_charged: number;
         };
-        /** @description The latest days, without gaps, the oldest first; a day without anything is there with zeros. */
+        /** @description The most recent days, oldest first. A day without work has zeros. */
         MachineDays: {
-            /** @description Days. */
+            /** @description One entry per day. */
             days: components["schemas"]["MachineDay"][];
         };
-        /** @description Why something waited, was refused or did not count. */
+        /** @description An event log entry that explains why something waited, was refused or was not counted. */
         Reason: {
             /**
              * Format: int64
-             * @description Within the run, rising.
+             * @description An increasing number within the run.
              */
             number: number;
-            /** @description null: of no job. */
+            /** @description The run, or null if the entry concerns no job. */
             job: components["schemas"]["JobId"] | null;
-            /** @description null: of no job. */
+            /** @description The run, or null if the entry concerns no job. */
             run: components["schemas"]["RunNumber"] | null;
-            /** @description Whom it is about; null: the run as a whole. */
+            /** @description The machine, or null if the entry concerns the whole run. */
             machine: components["schemas"]["MachineId"] | null;
-            /** @description As `muster why` prints it. */
+            /** @description The text as `muster why` prints it. */
             text: string;
             /**
              * Format: int64
-             * @description Of the last time. Milliseconds since 1970, UTC.
+             * @description When it last occurred. Milliseconds since 1970, UTC.
              */
             at_ms: number;
             /**
              * Format: int64
-             * @description How often in a row.
+             * @description How many times it occurred in a row.
              */
             times: number;
         };
-        /** @description Machines, in joining order. */
+        /** @description A page of machines, in the order they joined. */
         MachinePage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["Machine"][];
             next: components["schemas"]["Next"];
         };
-        /** @description Reasons. */
+        /** @description A page of event log entries. */
         ReasonPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["Reason"][];
             next: components["schemas"]["Next"];
         };
-        /** @description Machines of a run, those with most items first. */
+        /** @description A page of a run's machines, ordered by items answered, most first. */
         SharePage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["MachineShare"][];
             next: components["schemas"]["Next"];
         };
         /**
-         * @description waiting: accepted, and nothing moves for the reason that is said. running: accepted and moving. done, failed, cancelled: over. `muster jobs` says running for the first two.
+         * @description waiting: accepted but not progressing, as `reason` explains. running: accepted and progressing. done, failed, cancelled: ended. `muster jobs` shows both waiting and running as running.
          * @enum {string}
          */
         JobState: "waiting" | "running" | "done" | "failed" | "cancelled";
-        /** @description A run of a job, as a list shows it. */
+        /** @description A summary of a run. */
         Job: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             state: components["schemas"]["JobState"];
-            /** @description Why it waits, failed or was cancelled, as `muster why` says it; empty: for no reason. */
+            /** @description Why the run is waiting, failed or was cancelled, as `muster why` prints it. May be empty. */
             reason: string;
             model: components["schemas"]["ModelRef"];
-            /** @description The tasks' names, in the order that was asked for. */
+            /** @description The task names, in the requested order. */
             tasks: components["schemas"]["TaskName"][];
-            /** @description --limit: items a task; below 1 a share of them; null: all. */
+            /** @description The --limit value: items per task, or a fraction if below 1. Null means all items. */
             limit: number | null;
             /**
              * Format: int64
@@ -1831,63 +1849,63 @@ export interface components {
             settled: number;
             /**
              * Format: int64
-             * @description Items in all; null: the requests are not built yet.
+             * @description The total number of items, or null until the requests are built.
              */
             total: number | null;
             /**
              * Format: int64
-             * @description Requests to the model in all; null: not built yet.
+             * @description The total number of model requests, or null until they are built.
              */
             requests: number | null;
             /**
              * Format: int64
-             * @description Votes an item wants.
+             * @description Votes required per item.
              */
             votes_wanted: number;
-            /** @description --redundancy auto: machines that are trusted may answer alone. */
+            /** @description Whether trusted machines may answer alone (--redundancy auto). */
             adaptive: boolean;
-            /** @description Items settled a second, mean of the last 60 s; null: it is over. */
+            /** @description Items settled per second, averaged over the last 60 s. Null after the run has ended. */
             items_per_s: number | null;
-            /** @description About how long it still takes, from items_per_s. Seconds; null: not running, or before 5 % are settled. */
+            /** @description The estimated seconds remaining, based on items_per_s. Null unless the run is active and at least 5 % of its items are settled. */
             seconds_left: number | null;
             /**
              * Format: int64
-             * @description When it was accepted. Milliseconds since 1970, UTC.
+             * @description When the run was accepted. Milliseconds since 1970, UTC.
              */
             accepted_at_ms: number;
             /**
              * Format: int64
-             * @description When it was over; null: it goes on. Milliseconds since 1970, UTC.
+             * @description When the run ended, or null if it has not. Milliseconds since 1970, UTC.
              */
             ended_at_ms: number | null;
-            /** @description Who asked for it, to whoever is signed in. Null: the asker is not; or it was somebody without an account (any more), which operators see all the same. */
+            /** @description The user who submitted the run. Null if the caller is not signed in. If the submitter has no account, only operators see the name. */
             by: components["schemas"]["UserRef"] | null;
-            /** @description The asker's own. */
+            /** @description Whether the caller submitted the run. */
             mine: boolean;
-            /** @description The main metric of each task, when done; else empty. */
+            /** @description The main metric of each task. Empty until the run is done. */
             scores: components["schemas"]["Score"][];
         };
-        /** @description Two-sided interval of a value. */
+        /** @description A two-sided confidence interval. */
         Interval: {
-            /** @description Lower end, 95 %. */
+            /** @description The lower bound of the 95 % interval. */
             low: number;
-            /** @description Upper end, 95 %. */
+            /** @description The upper bound of the 95 % interval. */
             high: number;
-            /** @description Lower end, 50 %; null: not computed. */
+            /** @description The lower bound of the 50 % interval, or null if not computed. */
             low_50: number | null;
-            /** @description Upper end, 50 %; null: not computed. */
+            /** @description The upper bound of the 50 % interval, or null if not computed. */
             high_50: number | null;
             /**
-             * @description wilson: Wilson's score interval, of a proportion. normal: value +- 1.96 stderr. bootstrap: percentiles of resampled items.
+             * @description wilson: the Wilson score interval for a proportion. normal: value +- 1.96 stderr. bootstrap: percentiles over resampled items.
              * @enum {string}
              */
             method: "wilson" | "normal" | "bootstrap";
         };
-        /** @description A metric of a task in a run. */
+        /** @description One metric of one task in a run. */
         Score: {
             task: components["schemas"]["TaskName"];
             /**
-             * @description As lm-eval names it.
+             * @description The metric's name in lm-eval.
              * @example acc
              */
             metric: string;
@@ -1898,124 +1916,124 @@ export interface components {
             filter: string;
             /**
              * Format: int64
-             * @description Examples in the prompt.
+             * @description The number of few-shot examples.
              */
             shots: number;
-            /** @description The task's main metric. */
+            /** @description Whether this is the task's main metric. */
             main: boolean;
-            /** @description More is better. */
+            /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description From 0 to 1; else any number, like perplexity. */
+            /** @description Whether the value lies from 0 to 1, unlike perplexity for example. */
             is_proportion: boolean;
-            /** @description Full digits; null: the metric came to no number (NaN, infinity), see note. */
+            /** @description The value at full precision, or null if it is NaN or infinite (see note). */
             value: number | null;
-            /** @description lm-eval's standard error; null: it has none. */
+            /** @description lm-eval's standard error, or null if there is none. */
             stderr: number | null;
-            /** @description null: none is known. */
+            /** @description The confidence interval, or null if unknown. */
             interval: components["schemas"]["Interval"] | null;
-            /** @description What guessing gives; null: there is no such thing. */
+            /** @description The expected value of random guessing, or null if not applicable. */
             chance: number | null;
             /**
              * Format: int64
-             * @description Items it is over.
+             * @description The number of items evaluated.
              */
             n: number;
             /**
              * Format: int64
-             * @description Items of the whole split.
+             * @description The number of items in the full split.
              */
             documents: number;
             /**
              * Format: int64
-             * @description Fewest agreeing votes any item was settled with.
+             * @description The smallest number of agreeing votes on any item.
              */
             votes: number;
             /**
              * Format: int64
-             * @description How many were wanted.
+             * @description Votes required per item.
              */
             votes_wanted: number;
             /**
              * Format: int64
-             * @description Items settled with fewer than wanted.
+             * @description Items settled with fewer votes than required.
              */
             items_below: number;
-            /** @description Numeric classes whose answers are the items' values. */
+            /** @description The numeric classes of the answers that supplied the values. */
             classes: string[];
-            /** @description Among the newest full run of every model, same task, filter, metric and shots; null: not among them. */
+            /** @description The rank among the latest full runs of all models with the same task, filter, metric and shots. Null if this run is not one of them. */
             rank: components["schemas"]["Rank"] | null;
-            /** @description Something to know about it; empty: nothing. */
+            /** @description A remark on the score. May be empty. */
             note: string;
         };
-        /** @description Which ranks are possible. best = 1 + how many have their lower end above this upper end; worst = how many have their upper end at or above this lower end. */
+        /** @description The range of ranks that the intervals allow. best is 1 plus the number of intervals entirely above this one. worst is the number of intervals whose upper bound is at or above this lower bound. */
         Rank: {
             /**
              * Format: int64
-             * @description The best.
+             * @description The best possible rank.
              */
             best: number;
             /**
              * Format: int64
-             * @description The worst.
+             * @description The worst possible rank.
              */
             worst: number;
             /**
              * Format: int64
-             * @description How many are ranked.
+             * @description The number of ranked models.
              */
             of: number;
         };
         /**
          * Format: int64
-         * @description An item's number within its task, from 0, as lm-eval's doc_id and `muster why` count.
+         * @description An item's number within its task, from 0. It equals lm-eval's doc_id and the number in `muster why`.
          */
         ItemNumber: number;
-        /** @description Items that belong together and follow one another. */
+        /** @description A group of consecutive items on one subject. */
         Subject: {
-            /** @description Empty: the task has no subjects. */
+            /** @description The subject's name. Empty if the task has no subjects. */
             name: string;
             first: components["schemas"]["ItemNumber"];
             /**
              * Format: int64
-             * @description Items.
+             * @description The number of items.
              */
             count: number;
         };
-        /** @description Items of a task by what became of them; the filters of the item list. */
+        /** @description A task's item counts by outcome. They match the filters of the item list. */
         ItemCounts: {
             /**
              * Format: int64
-             * @description Settled; null: not known.
+             * @description Settled items, or null if unknown.
              */
             settled: number | null;
             /**
              * Format: int64
-             * @description Settled, and the choice is the gold one; null: not known before the run is over.
+             * @description Correctly answered items, or null until the run has ended.
              */
             right: number | null;
             /**
              * Format: int64
-             * @description Settled, and it is not; null: as right.
+             * @description Incorrectly answered items, or null until the run has ended.
              */
             wrong: number | null;
             /**
              * Format: int64
-             * @description Settled, and some vote disagreed; null: not known.
+             * @description Settled items on which a vote disagreed, or null if unknown.
              */
             disagreed: number | null;
             /**
              * Format: int64
-             * @description Settled with fewer votes than wanted; null: not known.
+             * @description Items settled with fewer votes than required, or null if unknown.
              */
             below: number | null;
             /**
              * Format: int64
-             * @description Settled, and two choices are equal within what is allowed; null: not known.
+             * @description Settled items in which two choices are equal within the tolerance, or null if unknown.
              */
             ties: number | null;
             /**
              * Format: int64
-             * @description Settled by one trusted machine; null: not known.
+             * @description Items settled by one trusted machine, or null if unknown.
              */
             trusted: number | null;
         };
@@ -2026,37 +2044,39 @@ export interface components {
             version: string;
             /**
              * Format: int64
-             * @description Examples in the prompt.
+             * @description The number of few-shot examples.
              */
             shots: number;
             /**
              * Format: int64
-             * @description Items in this run.
+             * @description The number of items in this run.
              */
             items: number;
             /**
              * Format: int64
-             * @description Items of the whole split.
+             * @description The number of items in the full split.
              */
             documents: number;
             /**
              * Format: int64
-             * @description Requests to the model.
+             * @description The number of model requests.
              */
             requests: number;
-            /** @description SHA-256 of all its requests, hex: runs with one digest answered the same. null: not built yet. */
+            /** @description The SHA-256 of all the task's requests in hex, or null until they are built. Runs with the same digest answered the same requests. */
             digest: string | null;
-            /** @description Everybody may see its items; else the job's researcher and operators alone (task files of their own). */
+            /** @description Whether the items are public. Otherwise only the job's researcher and operators can see them. */
             is_public: boolean;
             /**
              * @description lm-eval's output type.
              * @example multiple_choice
              */
             output_type: string;
+            /** @description The median tolerance with which the votes on the task's items were compared, in nats per (1 + tokens). Absent until the run is done, if no item had 2 votes, and for older runs. */
+            tolerance?: number;
             counts: components["schemas"]["ItemCounts"];
-            /** @description In the order of the items; empty: not built yet. */
+            /** @description The subjects in item order. Empty until the requests are built. */
             subjects: components["schemas"]["Subject"][];
-            /** @description When the run is done; else empty. */
+            /** @description The scores. Empty until the run is done. */
             scores: components["schemas"]["Score"][];
         };
         /** @description Another run of the same job. */
@@ -2065,150 +2085,150 @@ export interface components {
             state: components["schemas"]["JobState"];
             /**
              * Format: int64
-             * @description When it was accepted. Milliseconds since 1970, UTC.
+             * @description When the run was accepted. Milliseconds since 1970, UTC.
              */
             accepted_at_ms: number;
         };
-        /** @description A run of a job. */
+        /** @description A run with its details. */
         JobDetail: components["schemas"]["Job"] & {
-            /** @description One for each of `tasks`, in order. */
+            /** @description One entry for each of `tasks`, in the same order. */
             task_details: components["schemas"]["JobTask"][];
             /**
              * Format: int64
-             * @description --num_fewshot; null: the tasks' own.
+             * @description The --num_fewshot value, or null for each task's default.
              */
             num_fewshot: number | null;
-            /** @description Who coordinates it now; null: nobody. */
+            /** @description The current coordinator, or null. */
             coordinator: components["schemas"]["MachineId"] | null;
             /**
              * Format: int64
-             * @description Machines lent to it now.
+             * @description The number of machines currently lent to the run.
              */
             machines_at_work: number;
-            /** @description From acceptance to its end. Seconds; null: not done. */
+            /** @description Seconds from acceptance to completion, or null if the run is not done. */
             seconds: number | null;
             /**
              * Format: int64
-             * @description Settled items on which some vote disagreed; null: it is not over, or nothing is kept of its items.
+             * @description Settled items on which a vote disagreed. Null if the run has not ended or has no per-item results.
              */
             disagreed: number | null;
-            /** @description The `muster run` line that asks for the same. */
+            /** @description The `muster run` command that submits the same job. */
             command: string;
-            /** @description All runs of this job, the newest first, this one among them. */
+            /** @description All runs of this job, including this one, newest first. */
             runs: components["schemas"]["RunRef"][];
             /**
              * Format: int64
-             * @description How many reasons are recorded.
+             * @description The number of event log entries.
              */
             reasons: number;
-            /** @description The asker may cancel it, and it is not over. */
+            /** @description Whether the run is active and the caller may cancel it. */
             can_cancel: boolean;
-            /** @description The events after this one change it. */
+            /** @description The last event that this map reflects. Apply later events to update it. */
             event?: components["schemas"]["EventId"];
         };
-        /** @description Runs of jobs, the latest accepted first. */
+        /** @description A page of runs, most recently accepted first. */
         JobPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["Job"][];
             next: components["schemas"]["Next"];
         };
-        /** @description One character an item, for a drawing. */
+        /** @description The outcome of every item as one character, for drawing a map. */
         Marks: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             task: components["schemas"]["TaskName"];
-            /** @description Characters '0' + a sum: 32 settled, and of a settled one 1 right, 2 disagreed, 4 fewer votes than wanted, 8 tie, 16 one trusted machine. The first is item 0. */
+            /** @description One character per item, starting at item 0. Its code is '0' plus the sum of these flags: 32 settled, 1 correct, 2 a vote disagreed, 4 fewer votes than required, 8 tie, 16 answered by one trusted machine. */
             marks: string;
-            /** @description The marks events after this one change it. */
+            /** @description The last event that these marks reflect. Apply later marks events to update them. */
             event?: components["schemas"]["EventId"];
         };
-        /** @description How to cite a run. */
+        /** @description A citation for a run. */
         Cite: {
-            /** @description URL, model commit, task versions, shots, n, classes, date, digest of the requests. */
+            /** @description Plain text with the URL, model commit and options, task versions, shots, item counts, numeric classes, date and request digest. */
             text: string;
-            /** @description The same for BibTeX. */
+            /** @description The same citation in BibTeX. */
             bibtex: string;
         };
-        /** @description An item, as a list shows it. */
+        /** @description A summary of an item. */
         ItemRow: {
             number: components["schemas"]["ItemNumber"];
-            /** @description Empty: none. */
+            /** @description The subject. May be empty. */
             subject: string;
-            /** @description How its question begins, in a line. */
+            /** @description The beginning of the question, on one line. */
             question: string;
-            /** @description It is. */
+            /** @description Whether the item is settled. */
             settled: boolean;
-            /** @description The right choice's label; null: not known. */
+            /** @description The label of the correct choice, or null if unknown. */
             gold: string | null;
-            /** @description The chosen one's label; null: not settled, or not known. */
+            /** @description The label of the model's choice, or null if unsettled or unknown. */
             chosen: string | null;
-            /** @description null: not settled. */
+            /** @description Whether the model's choice is correct, or null if unsettled. */
             right: boolean | null;
-            /** @description How far the chosen one is above the next. Nats, per character by acc_norm_raw; null: none. */
+            /** @description The lead of the chosen answer over the runner-up, in nats (per character for acc_norm_raw). Null if there is none. */
             margin: number | null;
-            /** @description Two choices are equal within what is allowed. */
+            /** @description Whether two choices are equal within the tolerance. */
             tie: boolean;
             votes: components["schemas"]["VoteCount"];
         };
-        /** @description Items of a task. */
+        /** @description A page of a task's items. */
         ItemPage: {
-            /** @description By number. */
+            /** @description The items, ordered by number. */
             items: components["schemas"]["ItemRow"][];
             next: components["schemas"]["Next"];
             /**
              * Format: int64
-             * @description How many items the filter lets through; null: not counted (q).
+             * @description The number of items that match the filter. Null when searching with q.
              */
             matching: number | null;
         };
-        /** @description A choice of an item, and the settled answer to it. */
+        /** @description One choice of an item, with its settled result. */
         Choice: {
-            /** @description A, B, ... or the number from 1. */
+            /** @description A letter from A, or a number from 1. */
             label: string;
-            /** @description What the model was asked to go on with, exactly. */
+            /** @description The exact continuation that the model scored. */
             text: string;
-            /** @description Natural logarithm, summed over its tokens. Nats; null: not settled. */
+            /** @description The log-likelihood in nats, summed over the tokens. Null if unsettled. */
             loglikelihood: number | null;
             /**
              * Format: int64
-             * @description Tokens of the continuation; null: not settled.
+             * @description The number of tokens in the continuation. Null if unsettled.
              */
             tokens: number | null;
-            /** @description Each token is the likeliest at its place; null: not settled. */
+            /** @description Whether every token is the most likely one at its position. Null if unsettled. */
             is_greedy: boolean | null;
-            /** @description How far the logits are from changing is_greedy; null: not settled. */
+            /** @description The distance in logits from changing is_greedy. Null if unsettled. */
             margin: number | null;
-            /** @description The right one. */
+            /** @description Whether this is the correct choice. */
             gold: boolean;
-            /** @description Its log-likelihood by its length, where the main metric compares that; null: not known. */
+            /** @description The log-likelihood divided by the length, if the main metric uses it. Null if unknown. */
             per_character?: number | null;
-            /** @description Of a choice that is its letter alone: how what it stands for begins. */
+            /** @description If the continuation is only a letter, the beginning of the answer that it stands for. */
             stands_for?: string;
-            /** @description The best one, by the task's main metric. */
+            /** @description Whether this is the best choice by the task's main metric. */
             chosen: boolean;
         };
         /** @description A machine's answer to an item. */
         Vote: {
             machine: components["schemas"]["MachineId"];
-            /** @description Its numeric class. */
+            /** @description The machine's numeric class. */
             class: string;
             /**
-             * @description value: agrees, and the settled value is its answer. agrees: within what is allowed. disagrees: outvoted. late: agrees, and came when the machine's turn was over: it did not count.
+             * @description value: the vote supplied the settled value. agrees: it is within the tolerance. disagrees: it was outvoted. late: it agrees, but arrived after its lease had ended and was not counted.
              * @enum {string}
              */
             verdict: "value" | "agrees" | "disagrees" | "late";
-            /** @description It is held against the machine. */
+            /** @description Whether the vote counts against the machine. */
             charged: boolean;
-            /** @description Every number of it has the same bits as the settled one. */
+            /** @description Whether the vote is bit-identical to the settled value. */
             same_bits: boolean;
-            /** @description The largest difference from the settled value. Nats. */
+            /** @description The largest difference from the settled value, in nats. */
             difference: number;
-            /** @description How large it may be. Nats; null: equal bits are wanted. */
+            /** @description The largest allowed difference in nats, or null if identical bits are required. */
             allowed: number | null;
-            /** @description Its answers, in the order of the choices. Nats. */
+            /** @description The machine's log-likelihoods in nats, in the order of the choices. */
             loglikelihoods: number[];
         };
-        /** @description What was asked and answered. */
+        /** @description The prompts and answers of a run. */
         Item: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
@@ -2217,328 +2237,328 @@ export interface components {
             number: components["schemas"]["ItemNumber"];
             /**
              * Format: int64
-             * @description Items of the task in this run.
+             * @description The number of items of the task in this run.
              */
             items: number;
-            /** @description Empty: none. */
+            /** @description The subject. May be empty. */
             subject: string;
             /** @description lm-eval's output type. */
             output_type: string;
-            /** @description It is. */
+            /** @description Whether the item is settled. */
             settled: boolean;
             /**
              * Format: int64
-             * @description When the server had it; null: it is not. Milliseconds since 1970, UTC.
+             * @description When the server received the settled result, or null if unsettled. Milliseconds since 1970, UTC.
              */
             settled_at_ms: number | null;
-            /** @description Exactly as asked; its first 20,000 characters unless ?whole=true. */
+            /** @description The exact prompt. Truncated to 20,000 characters unless whole=true. */
             prompt: string;
             /**
              * Format: int64
-             * @description Of the whole prompt; Unicode code points.
+             * @description The length of the full prompt in Unicode code points.
              */
             prompt_characters: number;
             /**
              * Format: int64
-             * @description How many of these, at the beginning, are examples; 0: none.
+             * @description The number of leading characters that are few-shot examples.
              */
             fewshot_characters: number;
-            /** @description Another release of muster asked, and its text is not here: prompt, choices' texts and gold are not known. Prompts are stored nowhere; they are built anew, and told where the digest of the task's requests is the run's. */
+            /** @description Whether another release of muster built different requests, so that the prompt, the choices' texts and the correct answer are unknown. Prompts are not stored. They are rebuilt, and shown only if their digest matches the run's. */
             asked_elsewhere?: boolean;
-            /** @description SHA-256 of the item's requests, hex; null: not built yet. */
+            /** @description The SHA-256 of the item's requests in hex, or null until they are built. */
             digest: string | null;
-            /** @description In order. */
+            /** @description The choices, in order. */
             choices: components["schemas"]["Choice"][];
-            /** @description null: not settled. */
+            /** @description Whether the model's choice is correct, or null if unsettled. */
             right: boolean | null;
-            /** @description Of the chosen one above the next. Nats, per character by acc_norm_raw; null: none. */
+            /** @description The lead of the chosen answer over the runner-up, in nats (per character for acc_norm_raw). Null if there is none. */
             margin: number | null;
-            /** @description Two choices are equal within what is allowed. */
+            /** @description Whether two choices are equal within the tolerance. */
             tie: boolean;
-            /** @description This item's part of each metric, when settled. */
+            /** @description The item's value for each metric, once settled. */
             metrics: {
-                /** @description Its name. */
+                /** @description The metric's name. */
                 metric: string;
-                /** @description null: no number. */
+                /** @description The value, or null if it is not finite. */
                 value: number | null;
             }[];
             vote_count: components["schemas"]["VoteCount"];
-            /** @description The one that gave the value first; none before it is settled. */
+            /** @description The votes, starting with the one that supplied the value. Empty until the item is settled. */
             votes: components["schemas"]["Vote"][];
         };
-        /** @description A column of scores: what is comparable. */
+        /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
             task: components["schemas"]["TaskName"];
-            /** @description Its name. */
+            /** @description The metric's name. */
             metric: string;
             /** @description lm-eval's filter. */
             filter: string;
             /**
              * Format: int64
-             * @description Examples in the prompt.
+             * @description The number of few-shot examples.
              */
             shots: number;
-            /** @description More is better. */
+            /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description From 0 to 1. */
+            /** @description Whether values lie from 0 to 1. */
             is_proportion: boolean;
             /**
              * Format: int64
-             * @description Items of the whole split.
+             * @description The number of items in the full split.
              */
             documents: number;
-            /** @description What guessing gives; null: there is no such thing. */
+            /** @description The expected value of random guessing, or null if not applicable. */
             chance: number | null;
-            /** @description The common axis of the rows shown: all their intervals and chance, plus 5 % at either end. */
+            /** @description A common axis for the rows shown. It spans their intervals and the chance level, plus 5 % at each end. */
             axis: {
-                /** @description Its left end. */
+                /** @description The lower end. */
                 low: number;
-                /** @description Its right end. */
+                /** @description The upper end. */
                 high: number;
             } | null;
-            /** @description Of the best row of the whole column; null: nothing has an interval. */
+            /** @description The interval of the best row in the whole column, or null if no row has one. */
             best: components["schemas"]["Interval"] | null;
             /**
              * Format: int64
-             * @description How many rows of the whole column have a rank.
+             * @description The number of ranked rows in the whole column.
              */
             ranked: number;
         };
-        /** @description A value of the leaderboard. */
+        /** @description A leaderboard score. */
         Cell: {
-            /** @description Full digits; null: no number, see note. */
+            /** @description The value at full precision, or null if it is not finite (see note). */
             value: number | null;
-            /** @description lm-eval's; null: none. */
+            /** @description lm-eval's standard error, or null if there is none. */
             stderr: number | null;
-            /** @description null: none is known. */
+            /** @description The confidence interval, or null if unknown. */
             interval: components["schemas"]["Interval"] | null;
             /**
              * Format: int64
-             * @description Items it is over.
+             * @description The number of items evaluated.
              */
             n: number;
-            /** @description Of a part of the benchmark only (--limit): hollow, and without a rank. */
+            /** @description Whether the run covered only part of the benchmark (--limit). Partial scores have no rank. */
             partial: boolean;
             /**
              * Format: int64
-             * @description Fewest agreeing votes.
+             * @description The smallest number of agreeing votes on any item.
              */
             votes: number;
             /**
              * Format: int64
-             * @description Wanted ones.
+             * @description Votes required per item.
              */
             votes_wanted: number;
             /**
              * Format: int64
-             * @description Items with fewer than wanted.
+             * @description Items settled with fewer votes than required.
              */
             items_below: number;
-            /** @description Numeric classes of the values. */
+            /** @description The numeric classes of the answers that supplied the values. */
             classes: string[];
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             /**
              * Format: int64
-             * @description When the run was done. Milliseconds since 1970, UTC.
+             * @description When the run completed. Milliseconds since 1970, UTC.
              */
             ended_at_ms: number;
-            /** @description Empty: nothing. */
+            /** @description A remark on the score. May be empty. */
             note: string;
         };
-        /** @description A row against the pinned one, on the same items. */
+        /** @description A row's comparison with the pinned run on their common items. */
         Versus: {
             /**
-             * @description pinned: it is the pinned one. unclear: no difference seen. incomparable: no items in common. other_metric: rows are tested by the task's main metric alone, and the column is of another.
+             * @description pinned: this is the pinned run. higher, lower: the difference is significant. unclear: it is not significant. incomparable: there are no common items. other_metric: the column does not show the task's main metric, which is the only one tested.
              * @enum {string}
              */
             verdict: "pinned" | "higher" | "lower" | "unclear" | "incomparable" | "other_metric";
-            /** @description Mean of this row minus mean of the pinned one; null: incomparable. */
+            /** @description This row's mean minus the pinned run's mean, or null if incomparable. */
             difference: number | null;
             /**
              * Format: int64
-             * @description Common items.
+             * @description The number of common items.
              */
             items: number;
-            /** @description Two-sided, Holm over the rows shown; null: incomparable. */
+            /** @description The two-sided p-value, Holm-adjusted over the rows shown, or null if incomparable. */
             p: number | null;
             /**
-             * @description Which test; null: incomparable.
+             * @description The statistical test, or null if incomparable.
              * @enum {string|null}
              */
             test: "mcnemar" | "bootstrap" | null;
         };
-        /** @description A model, commit and dtype. */
+        /** @description The scores of one model, commit and dtype. */
         BoardRow: {
             model: components["schemas"]["ModelRef"];
-            /** @description In the column that is sorted by; null: it has none there. */
+            /** @description The rank in the first column, or null if unranked. */
             rank: components["schemas"]["Rank"] | null;
-            /** @description One for each column, in order; null: never run. */
+            /** @description One cell per column, in order. A cell is null if the model has no such run. */
             cells: (components["schemas"]["Cell"] | null)[];
-            /** @description null: nothing is pinned, or it is not tested. */
+            /** @description Null if no run is pinned or this row was not tested. */
             versus: components["schemas"]["Versus"] | null;
         };
         /** @description A page of the leaderboard. */
         Leaderboard: {
             revision: components["schemas"]["Revision"];
-            /** @description The first is sorted by. */
+            /** @description The columns. Rows are sorted by the first. */
             columns: components["schemas"]["Column"][];
-            /** @description Sorted by the lower end of the first column's interval, the best first (the upper end, ascending, where lower is better). */
+            /** @description The rows, best first, sorted by the lower bound of the first column's interval (by the upper bound if lower is better). */
             items: components["schemas"]["BoardRow"][];
             next: components["schemas"]["Next"];
             /**
              * Format: int64
-             * @description The place of the first row under these filters, from 1.
+             * @description The position of this page's first row among the filtered rows, from 1.
              */
             first: number;
             /**
              * Format: int64
-             * @description Rows under these filters.
+             * @description The number of rows that match the filters.
              */
             matching: number;
             /**
              * Format: int64
-             * @description Rows without filters.
+             * @description The number of rows without filters.
              */
             models: number;
-            /** @description What rows are tested against; null: nothing. */
+            /** @description The run that rows are tested against, or null. */
             pinned: components["schemas"]["JobRef"] | null;
         };
-        /** @description A model, as a list shows it. */
+        /** @description A summary of a model. */
         ModelEntry: {
             model: components["schemas"]["ModelRef"];
             /**
              * Format: int64
-             * @description Of all weight files.
+             * @description The total size of the weight files in bytes.
              */
             bytes: number | null;
             /**
              * Format: int64
-             * @description Runs of it, all commits.
+             * @description The number of runs across all commits.
              */
             runs: number;
             /**
              * Format: int64
-             * @description When the latest run was accepted; null: never run. Milliseconds since 1970, UTC.
+             * @description When the latest run was accepted, or null if there is none. Milliseconds since 1970, UTC.
              */
             latest_ms: number | null;
         };
-        /** @description Models by name. Directories that are called alike are an entry each. */
+        /** @description A page of models, ordered by name. Directories with the same name are separate entries. */
         ModelPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["ModelEntry"][];
             next: components["schemas"]["Next"];
         };
-        /** @description A commit of a model that was run here. */
+        /** @description A model commit that this pool has run. */
         CommitEntry: {
-            /** @description Hex. */
+            /** @description The commit in hex. */
             commit: string;
             /**
              * Format: int64
-             * @description When it was first run here. Milliseconds since 1970, UTC.
+             * @description When it was first run. Milliseconds since 1970, UTC.
              */
             first_run_ms: number;
             /**
              * Format: int64
-             * @description Runs of it.
+             * @description The number of runs.
              */
             runs: number;
         };
-        /** @description The newest full run's value of a column. */
+        /** @description The score of the latest full run in one column. */
         ModelScore: {
             column: components["schemas"]["Column"];
             cell: components["schemas"]["Cell"];
-            /** @description null: not ranked. */
+            /** @description The rank, or null if unranked. */
             rank: components["schemas"]["Rank"] | null;
-            /** @description Who is next above in this column. */
+            /** @description The model directly above in this column. */
             neighbour?: {
                 model: components["schemas"]["ModelRef"];
                 job: components["schemas"]["JobId"];
                 run: components["schemas"]["RunNumber"];
             } | null;
         };
-        /** @description A column over the commits. */
+        /** @description One column's scores across commits. */
         ModelHistory: {
             column: components["schemas"]["Column"];
-            /** @description The oldest first. */
+            /** @description The scores, oldest first. */
             points: {
-                /** @description Hex. */
+                /** @description The commit in hex. */
                 commit: string;
                 cell: components["schemas"]["Cell"];
             }[];
         };
-        /** @description What is known of a model. */
+        /** @description A model with its scores and runs. */
         ModelDetail: components["schemas"]["ModelEntry"] & {
             /**
              * Format: uri
-             * @description Its page on the Hub; null: it is a directory.
+             * @description The model's page on the Hub, or null for a directory.
              */
             hub_url: string | null;
-            /** @description Those run here, the newest first. */
+            /** @description The commits that this pool has run, newest first. */
             commits: components["schemas"]["CommitEntry"][];
-            /** @description Of `model`, in full runs. */
+            /** @description The scores of `model` from full runs without model options. */
             scores: components["schemas"]["ModelScore"][];
-            /** @description Columns that two commits or more have. */
+            /** @description Columns that have scores for at least 2 commits. */
             histories: components["schemas"]["ModelHistory"][];
             /** @description The latest runs. */
             jobs: components["schemas"]["Job"][];
         };
         /** @description A metric of a task. */
         TaskMetric: {
-            /** @description Its name. */
+            /** @description The metric's name. */
             metric: string;
             /** @description lm-eval's filter. */
             filter: string;
-            /** @description More is better. */
+            /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description From 0 to 1. */
+            /** @description Whether values lie from 0 to 1. */
             is_proportion: boolean;
-            /** @description The one that stands for the task. */
+            /** @description Whether this is the task's main metric. */
             main: boolean;
         };
         /** @description A task that can be run. */
         Task: {
             task: components["schemas"]["TaskName"];
-            /** @description In words. */
+            /** @description A short description. */
             title: string;
-            /** @description lm-eval's version. */
+            /** @description lm-eval's version of the task. */
             version: string;
             /**
              * Format: int64
-             * @description Items of the split.
+             * @description The number of items in the split.
              */
             documents: number;
             /**
              * Format: int64
-             * @description Examples in the prompt, unless asked otherwise.
+             * @description The default number of few-shot examples.
              */
             shots: number;
-            /** @description It has no other number of examples. */
+            /** @description Whether the number of few-shot examples is fixed. */
             shots_fixed: boolean;
             /**
              * Format: int64
-             * @description Requests to the model for all items; null: depends on the model.
+             * @description The number of model requests for all items, or null if it depends on the model.
              */
             requests: number | null;
-            /** @description lm-eval's. */
+            /** @description lm-eval's output type. */
             output_type: string;
-            /** @description The main one first. */
+            /** @description The metrics, starting with the main one. */
             metrics: components["schemas"]["TaskMetric"][];
-            /** @description Of the main metric, by guessing; null: none. */
+            /** @description The main metric's expected value under random guessing, or null. */
             chance: number | null;
-            /** @description The data set's name on the Hub; null: a file of a researcher's. */
+            /** @description The dataset's name on the Hub, or null for a researcher's own file. */
             data: string | null;
-            /** @description Everybody may see its items. */
+            /** @description Whether the items are public. */
             is_public: boolean;
             /**
              * Format: int64
-             * @description Models that have a committed full run of it.
+             * @description The number of models with a completed full run.
              */
             results: number;
         };
-        /** @description All tasks that the pool runs. */
+        /** @description All available tasks. */
         TaskList: {
-            /** @description By name. */
+            /** @description The entries, ordered by name. */
             items: components["schemas"]["Task"][];
         };
         /** @description One of the two runs. */
@@ -2546,913 +2566,913 @@ export interface components {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             model: components["schemas"]["ModelRef"];
-            /** @description Of the common items' task; null: no task in common. The run's own; where the two have different items, over the common ones. */
+            /** @description The run's score on the compared task, over the common items if the runs' items differ. Null if there is no common task. */
             score: components["schemas"]["Score"] | null;
         };
-        /** @description What a side answered. */
+        /** @description One run's answer to an item. */
         CompareAnswer: {
-            /** @description Label; null: not known. */
+            /** @description The label of the model's choice, or null if unknown. */
             chosen: string | null;
-            /** @description It is the gold one. */
+            /** @description Whether the choice is correct. */
             right: boolean;
-            /** @description Of the chosen one. Nats. */
+            /** @description The log-likelihood of the model's choice, in nats. */
             loglikelihood: number | null;
-            /** @description Above the next. Nats, per character by acc_norm_raw. */
+            /** @description The lead over the runner-up, in nats (per character for acc_norm_raw). */
             margin: number | null;
-            /** @description Some vote disagreed. */
+            /** @description Whether a vote disagreed. */
             disagreed: boolean;
         };
-        /** @description An item that both answered. */
+        /** @description An item that both runs answered. */
         CompareItem: {
             number: components["schemas"]["ItemNumber"];
-            /** @description How it begins. */
+            /** @description The beginning of the question. */
             question: string;
-            /** @description Label. */
+            /** @description The label of the correct choice. */
             gold: string | null;
             a: components["schemas"]["CompareAnswer"];
             b: components["schemas"]["CompareAnswer"];
         };
-        /** @description Two runs on the same items. */
+        /** @description A comparison of two runs on their common items. */
         Comparison: {
             a: components["schemas"]["CompareSide"];
             b: components["schemas"]["CompareSide"];
-            /** @description Tasks of which both answered some of the same items. */
+            /** @description The tasks in which the runs have common items. */
             tasks: components["schemas"]["TaskName"][];
-            /** @description Which one this is about; null: they have none in common. */
+            /** @description The compared task, or null if there is no common task. */
             task: components["schemas"]["TaskName"] | null;
-            /** @description Both task digests are the same. */
+            /** @description Whether the two task digests are equal. */
             same_items: boolean;
             /**
              * Format: int64
-             * @description Items of a.
+             * @description The number of items in run a.
              */
             items_a: number;
             /**
              * Format: int64
-             * @description Items of b.
+             * @description The number of items in run b.
              */
             items_b: number;
             /**
              * Format: int64
-             * @description Items that both answered, by their own digest; the figures are over these.
+             * @description The number of items that both runs answered, matched by digest. The statistics cover these items.
              */
             common: number;
-            /** @description Common items by who is right. */
+            /** @description The common items, counted by which run is correct. */
             counts: {
                 /**
                  * Format: int64
-                 * @description Both.
+                 * @description The current and the new password.
                  */
                 both_right: number;
                 /**
                  * Format: int64
-                 * @description a alone.
+                 * @description Only run a is correct.
                  */
                 only_a: number;
                 /**
                  * Format: int64
-                 * @description b alone.
+                 * @description Only run b is correct.
                  */
                 only_b: number;
                 /**
                  * Format: int64
-                 * @description Neither.
+                 * @description Neither run is correct.
                  */
                 both_wrong: number;
             };
-            /** @description Of the means, b minus a, over the common items. */
+            /** @description The difference of the means over the common items. */
             difference: {
-                /** @description b minus a. */
+                /** @description The mean of b minus the mean of a. */
                 value: number;
-                /** @description Lower end, 95 %. */
+                /** @description The lower bound of the 95 % interval. */
                 low: number;
-                /** @description Upper end, 95 %. */
+                /** @description The upper bound of the 95 % interval. */
                 high: number;
             } | null;
-            /** @description Exact, two-sided (McNemar) for right and wrong; of the paired bootstrap else. null: nothing in common. */
+            /** @description The two-sided p-value: McNemar's exact test for right/wrong metrics, otherwise a paired bootstrap. Null without common items. */
             p: number | null;
-            /** @description p after Holm over all tasks of the two; null: nothing in common. */
+            /** @description The p-value, Holm-adjusted over all common tasks. Null without common items. */
             p_adjusted: number | null;
             /**
-             * @description Which test; null: nothing in common.
+             * @description The statistical test. Null without common items.
              * @enum {string|null}
              */
             test: "mcnemar" | "bootstrap" | null;
-            /** @description What it comes to, as `muster compare` says it; by p_adjusted. null: nothing in common. */
+            /** @description The conclusion as `muster compare` prints it, based on p_adjusted. Null without common items. */
             sentence: string | null;
-            /** @description Of the filter, by number. */
+            /** @description The items that match the filter, ordered by number. */
             items: components["schemas"]["CompareItem"][];
             next: components["schemas"]["Next"];
         };
-        /** @description A kind of problem. */
+        /** @description An error type. */
         ProblemKind: {
-            /** @description The last part of its type. */
+            /** @description The last segment of the error's `type`. */
             slug: string;
-            /** @description Its HTTP status. */
+            /** @description The HTTP status. */
             status: number;
-            /** @description In a few words. */
+            /** @description A short name. */
             title: string;
-            /** @description In a sentence or two. */
+            /** @description How to resolve the error. */
             what_to_do: string;
         };
-        /** @description Every kind of problem. */
+        /** @description All error types. */
         ProblemList: {
-            /** @description By slug. */
+            /** @description The error types. */
             items: components["schemas"]["ProblemKind"][];
         };
-        /** @description A file that everybody may have. */
+        /** @description A public download. */
         Download: {
-            /** @description Of the file, at /downloads/NAME. */
+            /** @description The file's name. It is served at /downloads/NAME. */
             name: string;
             /**
              * Format: int64
-             * @description Its length.
+             * @description The size in bytes.
              */
             bytes: number;
-            /** @description Its checksum; null: it is being made. */
+            /** @description The SHA-256 checksum, or null while it is being computed. */
             sha256: string | null;
         };
-        /** @description Files that everybody may have. */
+        /** @description The public downloads. */
         DownloadList: {
-            /** @description By name; none where the website was given none. */
+            /** @description The files, ordered by name. Empty if the website has no downloads. */
             items: components["schemas"]["Download"][];
         };
-        /** @description Topic pool, every 2 s while something changed. */
+        /** @description Topic pool. Sent every 2 s while the pool changes. */
         PoolEvent: {
             /**
              * Format: int64
-             * @description When this was so. Milliseconds since 1970, UTC.
+             * @description When the snapshot was taken. Milliseconds since 1970, UTC.
              */
             at_ms: number;
             machines: components["schemas"]["MachineCounts"];
             jobs: components["schemas"]["JobCounts"];
             storage: components["schemas"]["Storage"];
-            /** @description Mean of the last 60 s. */
+            /** @description Items settled per second, averaged over the last 60 s. */
             items_per_s: number;
-            /** @description Mean of the last interval: how `rates` of /pool goes on. */
+            /** @description The mean of the latest interval, which extends `rates` of /pool. */
             latest_rate: number;
             left_out: components["schemas"]["LeftOut"];
         };
-        /** @description Topic pool: the state of one machine changed. At most 200 a second; more are left out and a resync of `map` follows. Topic machine:M has all of it. */
+        /** @description Topic pool: a machine's state changed. Beyond 200 events per second, events are dropped and a resync of `map` follows. Topic machine:M receives all events of one machine. */
         MachineEvent: {
             machine: components["schemas"]["MachineId"];
             /**
              * Format: int64
-             * @description Its place in the map.
+             * @description The machine's position on the map.
              */
             number: number;
             state: components["schemas"]["MachineState"];
-            /** @description It was told to end, or is drained: given nothing new. */
+            /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
             /**
              * Format: int64
-             * @description Since when it is in this state; null: not known. Milliseconds since 1970, UTC.
+             * @description When the machine entered this state, or null if unknown. Milliseconds since 1970, UTC.
              */
             since_ms: number | null;
-            /** @description As `muster status` prints it. */
+            /** @description The state as `muster status` prints it. */
             says: string;
-            /** @description Empty: none. */
+            /** @description The subject. May be empty. */
             reason: string;
-            /** @description null: none. */
+            /** @description The run that the machine is lent to, or null. */
             job: components["schemas"]["JobRef"] | null;
-            /** @description It was never here before. */
+            /** @description Whether the machine has joined for the first time. */
             joined: boolean;
         };
-        /** @description Topics pool (of every run, at most once a second each) and job:J: the run's progress or state. */
+        /** @description A run's progress or state changed. Sent on topic job:J, and on topic pool at most once per second per run. */
         JobEvent: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             state: components["schemas"]["JobState"];
-            /** @description Empty: none. */
+            /** @description The subject. May be empty. */
             reason: string;
             /**
              * Format: int64
-             * @description Items.
+             * @description The number of items.
              */
             settled: number;
             /**
              * Format: int64
-             * @description Items; null: not built yet.
+             * @description The total number of items, or null until the requests are built.
              */
             total: number | null;
-            /** @description null: over. */
+            /** @description Items settled per second, or null after the run has ended. */
             items_per_s: number | null;
-            /** @description null: not known. */
+            /** @description The estimated seconds remaining, or null if unknown. */
             seconds_left: number | null;
             /**
              * Format: int64
-             * @description Machines lent to it.
+             * @description The number of machines lent to the run.
              */
             machines_at_work: number;
             /**
              * Format: int64
-             * @description null: it goes on. Milliseconds since 1970, UTC.
+             * @description When the run ended, or null if it has not. Milliseconds since 1970, UTC.
              */
             ended_at_ms: number | null;
         };
-        /** @description Topic job:J: items whose mark has changed, some seconds later. */
+        /** @description Topic job:J: the marks of some items changed. Sent with a delay of a few seconds. */
         MarksEvent: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             task: components["schemas"]["TaskName"];
-            /** @description Which items. */
+            /** @description The item numbers. */
             numbers: components["schemas"]["ItemNumber"][];
-            /** @description Their marks now, in the same order. */
+            /** @description The new marks, in the same order. */
             marks: string;
         };
         /** @description Topics pool and board: results were committed. */
         ResultEvent: {
             revision: components["schemas"]["Revision"];
             job: components["schemas"]["JobRef"];
-            /** @description Main metrics. */
+            /** @description The main metric of each task. */
             scores: components["schemas"]["Score"][];
         };
-        /** @description What was known is stale: read these again. */
+        /** @description The client's data is stale and must be fetched again. */
         ResyncEvent: {
-            /** @description Topics, as they were asked for; `map` alone for /pool/map; none: whatever it is. */
+            /** @description The affected topics, as subscribed. `map` refers only to /pool/map. An empty list means everything. */
             topics: string[];
         };
-        /** @description Whatever the topics: the pool's server is not heard. This holds until the next `resync`. */
+        /** @description Sent on all topics: the pool's server is unreachable. This applies until the next `resync`. */
         SilenceEvent: {
             /**
              * Format: int64
-             * @description When it was heard last, or first looked for. Milliseconds since 1970, UTC.
+             * @description When the server last responded, or when the website first tried to reach it. Milliseconds since 1970, UTC.
              */
             since_ms: number;
-            /** @description As the command line says it. */
+            /** @description The error, as the command line prints it. */
             why: string;
         };
-        /** @description Nothing has changed. */
+        /** @description A keep-alive event. */
         AliveEvent: Record<string, never>;
-        /** @description The server closes the stream; come back after so long, with jitter. */
+        /** @description The server is closing the stream. Reconnect after the given delay, with jitter. */
         ByeEvent: {
             /**
              * Format: int64
-             * @description Milliseconds.
+             * @description The delay in milliseconds.
              */
             retry_ms: number;
         };
-        /** @description A token that lets machines or people in. */
+        /** @description A token that admits machines or users to the pool. */
         JoinToken: {
-            /** @description No secret. */
+            /** @description The token's id, which is not secret. */
             id: string;
-            /** @description How its word begins, to tell it by. */
+            /** @description The first characters of the secret, for recognizing the token. */
             prefix: string;
             /**
-             * @description What it is for.
+             * @description The role that the token grants.
              * @enum {string}
              */
             role: "worker" | "coordinator" | "researcher" | "operator";
-            /** @description Whose; null: nobody's. */
+            /** @description The owner, or null. */
             owner: components["schemas"]["UserRef"] | null;
             /**
              * Format: int64
-             * @description How many it lets in; 0: any number.
+             * @description The maximum number of uses. 0 means unlimited.
              */
             uses: number;
             /**
              * Format: int64
-             * @description How many it has let in.
+             * @description The number of times it was used.
              */
             used: number;
-            /** @description Whom, the first ones. */
+            /** @description The first machines that joined with it. */
             machines: components["schemas"]["MachineId"][];
             /**
              * Format: int64
-             * @description When. Milliseconds since 1970, UTC.
+             * @description When it was created. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
             /**
              * Format: int64
-             * @description Nobody is let in from then on. Milliseconds since 1970, UTC.
+             * @description When it stops admitting new holders. Milliseconds since 1970, UTC.
              */
             expires_at_ms: number;
             /**
              * Format: int64
-             * @description null: it is not revoked. Milliseconds since 1970, UTC.
+             * @description When it was revoked, or null. Milliseconds since 1970, UTC.
              */
             revoked_at_ms: number | null;
             /**
-             * @description open: it still lets in.
+             * @description The token's state. Only an open token can be used.
              * @enum {string}
              */
             state: "open" | "used" | "expired" | "revoked";
         };
         /**
-         * @description lender: lends machines. researcher: evaluates models, too. operator: may do everything.
+         * @description lender: may lend machines. researcher: may also evaluate models. operator: may do everything.
          * @enum {string}
          */
         UserRole: "lender" | "researcher" | "operator";
-        /** @description Somebody with an account, as he sees himself. */
+        /** @description The signed-in user's own account. */
         User: {
-            /** @description His id. */
+            /** @description The user's id. */
             id: string;
-            /** @description His name. */
+            /** @description The user's name. */
             name: string;
-            /** @description His address. */
+            /** @description The user's email address. */
             email: string;
-            /** @description He has shown that it is his. */
+            /** @description Whether the email address is confirmed. */
             email_verified: boolean;
-            /** @description The address he wants, until it is verified; null: none. */
+            /** @description A new email address that awaits confirmation, or null. */
             email_pending: string | null;
             role: components["schemas"]["UserRole"];
             /**
-             * @description His time zone, of the tz database; null: UTC, in mails.
+             * @description The time zone for emails, as a tz database name. Null means UTC.
              * @example Europe/Berlin
              */
             zone: string | null;
             /**
              * Format: int64
-             * @description When he registered. Milliseconds since 1970, UTC.
+             * @description When the account was created. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
         };
-        /** @description Who is signed in. */
+        /** @description The current session. */
         Session: {
-            /** @description null: nobody. */
+            /** @description The signed-in user, or null. */
             user: components["schemas"]["User"] | null;
-            /** @description For the header X-Muster-CSRF; null: nobody is signed in. */
+            /** @description The value for the X-Muster-CSRF header, or null if no user is signed in. */
             csrf: string | null;
-            /** @description What this website cannot do yet, so that pages do not offer it; absent: it lacks nothing. */
+            /** @description Features that the website does not support. The server does not currently send this field. */
             lacks?: ("accounts" | "items" | "shares" | "samples" | "pins" | "machines" | "submit" | "operator")[];
             /**
              * Format: int64
-             * @description When the session ends if nothing is asked; null: nobody is signed in. Milliseconds since 1970, UTC.
+             * @description When the session expires if it stays unused, or null if no user is signed in. Milliseconds since 1970, UTC.
              */
             expires_at_ms: number | null;
         };
-        /** @description Whether a name may be taken. */
+        /** @description The availability of a name. */
         NameFree: {
-            /** @description It may. */
+            /** @description Whether the name is available. */
             free: boolean;
-            /** @description Why not; empty: it may. */
+            /** @description Why the name is unavailable. Empty if it is available. */
             reason: string;
         };
-        /** @description Make an account. */
+        /** @description A request to create an account. */
         RegisterRequest: {
-            /** @description Any script, 64 bytes; no control characters, no '@', no space at either end. Two names that look alike are one (NFKC, case). */
+            /** @description Up to 64 bytes in any script, without control characters, '@', or leading or trailing spaces. Names are compared after NFKC normalization and case folding. */
             name: string;
             /**
              * Format: email
-             * @description An address.
+             * @description An email address.
              */
             email: string;
             /**
              * Format: password
-             * @description Twelve characters at least, and not in the list of common ones.
+             * @description At least 12 characters. Common passwords are refused.
              */
             password: string;
         };
-        /** @description Sign in. */
+        /** @description A request to sign in. */
         SignInRequest: {
-            /** @description Name or address. */
+            /** @description The name or email address. */
             login: string;
             /**
              * Format: password
-             * @description The password that he has.
+             * @description The current password.
              */
             password: string;
         };
-        /** @description Verify an address. */
+        /** @description A request to confirm an email address. */
         VerifyRequest: {
-            /** @description As in the link. */
+            /** @description The token from the link. */
             token: string;
             /**
              * Format: password
-             * @description The password that he has.
+             * @description The current password.
              */
             password: string;
         };
-        /** @description Ask for a link that sets a new password. */
+        /** @description A request for a password reset link. */
         ForgotRequest: {
             /**
              * Format: email
-             * @description An address.
+             * @description An email address.
              */
             email: string;
         };
-        /** @description Set a new password. */
+        /** @description A request to set a new password. */
         ResetRequest: {
-            /** @description As in the link. */
+            /** @description The token from the link. */
             token: string;
             /**
              * Format: password
-             * @description Twelve characters at least, and not in the list of common ones.
+             * @description At least 12 characters. Common passwords are refused.
              */
             password: string;
         };
-        /** @description Change the password. */
+        /** @description A request to change the password. */
         PasswordRequest: {
             /**
              * Format: password
-             * @description The password that he has.
+             * @description The current password.
              */
             old: string;
             /**
              * Format: password
-             * @description Twelve characters at least, and not in the list of common ones.
+             * @description At least 12 characters. Common passwords are refused.
              */
             new: string;
         };
-        /** @description Change the address. */
+        /** @description A request to change the email address. */
         EmailRequest: {
             /**
              * Format: email
-             * @description An address.
+             * @description An email address.
              */
             email: string;
             /**
              * Format: password
-             * @description The password that he has.
+             * @description The current password.
              */
             password: string;
         };
-        /** @description Change what needs no password. */
+        /** @description Account settings that can be changed without the password. */
         MePatch: {
-            /** @description A time zone of the tz database; null: UTC. */
+            /** @description A tz database name. Null means UTC. */
             zone?: string | null;
         };
-        /** @description Delete the account. */
+        /** @description A request to delete the account. */
         DeleteRequest: {
             /**
              * Format: password
-             * @description The password that he has.
+             * @description The current password.
              */
             password: string;
         };
-        /** @description A token for programs: one of the pool's, of his. By it `muster login` lets him in, too. */
+        /** @description A user's API token. It also works with `muster login`. */
         ApiToken: {
-            /** @description Its id. */
+            /** @description The resource's id. */
             id: string;
-            /** @description What he calls it. */
+            /** @description The name that its owner gave it. */
             name: string;
             /**
-             * @description How it begins.
+             * @description The beginning of the question.
              * @example muster_x7k1Zp3vVw
              */
             prefix: string;
             /**
              * Format: int64
-             * @description How often somebody has logged in by it.
+             * @description The number of times it was used to log in.
              */
             used: number;
             /**
              * Format: int64
-             * @description When a program asked this website by it last, to the minute; null: none has. Milliseconds since 1970, UTC.
+             * @description When it was last used with this API, to the minute, or null if never. Milliseconds since 1970, UTC.
              */
             used_at_ms: number | null;
             /**
              * Format: int64
-             * @description When. Milliseconds since 1970, UTC.
+             * @description When it was created. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
             /**
              * Format: int64
-             * @description From then on it lets nobody in; who has logged in by it stays until it is revoked. Milliseconds since 1970, UTC.
+             * @description When it expires. Existing logins remain valid until it is revoked. Milliseconds since 1970, UTC.
              */
             expires_at_ms: number;
             /**
              * Format: int64
-             * @description null: it is not. Milliseconds since 1970, UTC.
+             * @description When it was revoked, or null. Milliseconds since 1970, UTC.
              */
             revoked_at_ms: number | null;
         };
-        /** @description A token that was just made. */
+        /** @description A newly created token. */
         NewApiToken: components["schemas"]["ApiToken"] & {
-            /** @description The token: muster_... */
+            /** @description The secret: muster_... */
             secret: string;
         };
-        /** @description Make a token. */
+        /** @description A request to create a token. */
         ApiTokenRequest: {
-            /** @description What to call it, in 64 bytes. */
+            /** @description A name of up to 64 bytes. */
             name: string;
-            /** @description For how long; null: for ten years, if it is not revoked. */
+            /** @description The lifetime in days. Null means 10 years. */
             days: number | null;
         };
-        /** @description Tokens, the newest first. */
+        /** @description A page of tokens, newest first. */
         ApiTokenPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["ApiToken"][];
             next: components["schemas"]["Next"];
         };
-        /** @description A session of his. */
+        /** @description One of the user's sessions. */
         SessionRow: {
-            /** @description Its id. */
+            /** @description The resource's id. */
             id: string;
-            /** @description The browser, in words. */
+            /** @description A description of the browser. */
             agent: string;
-            /** @description Where from. */
+            /** @description The IP address. */
             address: string;
             /**
              * Format: int64
-             * @description Signed in. Milliseconds since 1970, UTC.
+             * @description When the user signed in. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
             /**
              * Format: int64
-             * @description Last seen. Milliseconds since 1970, UTC.
+             * @description When the session was last used. Milliseconds since 1970, UTC.
              */
             seen_at_ms: number;
             /**
              * Format: int64
-             * @description Ends. Milliseconds since 1970, UTC.
+             * @description When the session expires. Milliseconds since 1970, UTC.
              */
             expires_at_ms: number;
-            /** @description The one that asks. */
+            /** @description Whether this is the session of the current request. */
             current: boolean;
         };
-        /** @description Sessions, the latest seen first. */
+        /** @description A page of sessions, most recently used first. */
         SessionPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["SessionRow"][];
             next: components["schemas"]["Next"];
         };
         /**
-         * @description Which mail. The security mails (verify, reset, known_address, changed) have no switch and are not here.
+         * @description A kind of email. Security emails (verify, reset, known_address, changed) cannot be turned off and are not listed.
          * @enum {string}
          */
         MailKind: "job_done" | "job_failed" | "job_waiting" | "machine_silent" | "machine_back" | "machine_quarantined" | "weekly" | "coordinator_connected" | "operator_attention";
         /**
-         * @description How it comes.
+         * @description When emails are delivered.
          * @enum {string}
          */
         MailHow: "at-once" | "daily" | "off";
-        /** @description How one kind of mail comes. */
+        /** @description The delivery setting for one kind of email. */
         Notification: {
             kind: components["schemas"]["MailKind"];
             how: components["schemas"]["MailHow"];
         };
-        /** @description How mails come. */
+        /** @description A user's notification settings. */
         Notifications: {
-            /** @description One for each kind that there is for him. */
+            /** @description One entry for each kind that is available to the user. */
             items: components["schemas"]["Notification"][];
         };
-        /** @description Stop a kind of mail, by the link of one. */
+        /** @description A request to unsubscribe through a link in an email. */
         UnsubscribeRequest: {
-            /** @description As in the link: user and kind with a MAC. */
+            /** @description The token from the link. It holds the user, the kind and a MAC. */
             token: string;
         };
-        /** @description His machines together; `totals` and `helped_with` are also of those that were removed. */
+        /** @description The user's machines. `totals` and `helped_with` include removed machines. */
         OwnMachines: {
-            /** @description In order of their ids. */
+            /** @description The machines, ordered by id. */
             items: components["schemas"]["Machine"][];
             next: components["schemas"]["Next"];
             /**
              * Format: int64
-             * @description Over how many days `totals` is.
+             * @description The number of days that `totals` covers.
              */
             days: number;
             totals: components["schemas"]["MachineTotals"];
-            /** @description Runs they answered items of, the latest first. */
+            /** @description Runs in which the machines answered items, newest first. */
             helped_with: components["schemas"]["MachineShare"][];
         };
-        /** @description Tokens, the newest first. */
+        /** @description A page of tokens, newest first. */
         JoinTokenPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["JoinToken"][];
             next: components["schemas"]["Next"];
         };
-        /** @description A token that was just made. */
+        /** @description A newly created token. */
         NewJoinToken: components["schemas"]["JoinToken"] & {
-            /** @description The token's word: muster_... */
+            /** @description The secret: muster_... */
             secret: string;
-            /** @description Commands that use it, ready to be pasted. */
+            /** @description Ready-to-paste commands that use the token. */
             commands: components["schemas"]["JoinCommand"][];
         };
-        /** @description A command that lets a machine in. */
+        /** @description A command that joins a machine to the pool. */
         JoinCommand: {
             /**
-             * @description Where it runs.
+             * @description The environment that the command is for.
              * @enum {string}
              */
             kind: "docker" | "docker-gpu" | "program" | "kubernetes" | "slurm";
-            /** @description The line, or lines. */
+            /** @description The command, on one or more lines. */
             command: string;
         };
-        /** @description Make a token that lends a machine. */
+        /** @description A request to create a join token. */
         JoinTokenRequest: {
             /**
              * Format: int64
-             * @description How many machines it lets in.
+             * @description The number of machines that may join with it.
              */
             uses: number;
             /**
              * Format: int64
-             * @description For how long.
+             * @description The lifetime in hours.
              */
             hours: number;
         };
-        /** @description Change a machine's label. */
+        /** @description A request to change a machine's label. */
         MachinePatch: {
-            /** @description What its owner calls it; empty: nothing. */
+            /** @description The new label. An empty string removes it. */
             label: string;
         };
-        /** @description What to run. */
+        /** @description The job to run. */
         SubmitRequest: {
             /**
-             * @description ORG/NAME[@revision] on the Hub.
+             * @description A model on the Hugging Face Hub: ORG/NAME or a one-word name such as gpt2, optionally followed by @REVISION.
              * @example EleutherAI/pythia-14m
              */
             model: string;
-            /** @description Which tasks. */
+            /** @description The tasks to run. */
             tasks: components["schemas"]["TaskName"][];
-            /** @description Items a task; below 1 a share of them. null or absent: all. */
+            /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
-            /** @description Examples in the prompt. null or absent: the tasks' own. */
+            /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
             /**
-             * @description Votes an item wants; auto: machines that are trusted may answer alone.
+             * @description Votes required per item. With auto, trusted machines may answer alone.
              * @default 2
              */
             redundancy: number | "auto";
             /**
-             * @description Run again although it was done before.
+             * @description Run the job again even if it has already completed.
              * @default false
              */
             force: boolean;
         };
-        /** @description What became of it. */
+        /** @description The result of a submission. */
         Submitted: {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
-            /** @description The same request was there already. */
+            /** @description Whether an identical job already existed. */
             attached: boolean;
             state: components["schemas"]["JobState"];
         };
-        /** @description What would be run; as SubmitRequest, not all of it there yet. */
+        /** @description The job to estimate. Like SubmitRequest, but it may be incomplete. */
         EstimateRequest: {
-            /** @description Empty: not said yet. */
+            /** @description The model. May be empty. */
             model: string;
-            /** @description Which tasks; empty: not said yet. */
+            /** @description The tasks. May be empty. */
             tasks: components["schemas"]["TaskName"][];
-            /** @description Items a task; below 1 a share of them. null or absent: all. */
+            /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
-            /** @description Examples in the prompt. null or absent: the tasks' own. */
+            /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
             /**
-             * @description Votes an item wants; auto: machines that are trusted may answer alone.
+             * @description Votes required per item. With auto, trusted machines may answer alone.
              * @default 2
              */
             redundancy: number | "auto";
         };
-        /** @description What it would take. */
+        /** @description An estimate of a job's size and duration. */
         Estimate: {
-            /** @description The pinned model; null: not said, not found, or the Hub is away. */
+            /** @description The model as pinned by its latest run in this pool, or null if there is none. */
             model: components["schemas"]["ModelRef"] | null;
             /**
              * Format: int64
-             * @description Of its weight files; null: as model.
+             * @description The size of the weight files in bytes, or null if `model` is null.
              */
             bytes: number | null;
-            /** @description A machine that is here has the memory; null: not known. */
+            /** @description Whether a connected machine has the engine and the memory to run the model, or null if unknown. */
             fits: boolean | null;
-            /** @description What would be refused, or wait; the pointer is into the request. */
+            /** @description Problems that would make the job be refused or wait. The pointers refer to the request. */
             problems: components["schemas"]["FieldError"][];
             /**
              * Format: int64
-             * @description In all; null: not known.
+             * @description The total number of items, or null if unknown.
              */
             items: number | null;
             /**
              * Format: int64
-             * @description To the model, in all; null: not known.
+             * @description The total number of model requests, or null if unknown.
              */
             requests: number | null;
             /**
              * Format: int64
-             * @description Machines that are here and could compute it.
+             * @description The number of connected machines that can compute.
              */
             machines: number;
             /**
              * Format: int64
-             * @description Of these, idle ones.
+             * @description How many of those machines are idle.
              */
             idle: number;
-            /** @description How long, at the speed of the model's fastest run here; null: none was done here, or no machine is. */
+            /** @description The duration at the speed of the model's fastest run in this pool. Null if there is no completed run or no machine. */
             seconds: {
-                /** @description With the machines for itself. Seconds. */
+                /** @description Seconds if the job has the machines to itself. */
                 low: number;
-                /** @description Sharing them with all jobs that go on now. Seconds. */
+                /** @description Seconds if it shares them with all active jobs. */
                 high: number;
             } | null;
-            /** @description The `muster run` line that asks for the same. */
+            /** @description The `muster run` command that submits the same job. */
             command: string;
-            /** @description The same request, that was there before. */
+            /** @description An earlier run of the same request. */
             same: {
                 job: components["schemas"]["JobId"];
                 run: components["schemas"]["RunNumber"];
                 state: components["schemas"]["JobState"];
                 /**
                  * Format: int64
-                 * @description When. Milliseconds since 1970, UTC.
+                 * @description When it was created. Milliseconds since 1970, UTC.
                  */
                 accepted_at_ms: number;
             } | null;
         };
-        /** @description An account, as an operator sees it. */
+        /** @description An account, as shown to operators. */
         OperatorUser: {
-            /** @description Its id. */
+            /** @description The resource's id. */
             id: string;
-            /** @description Name. */
+            /** @description The user's name. */
             name: string;
-            /** @description Address. */
+            /** @description The user's email address. */
             email: string;
-            /** @description Shown to be his. */
+            /** @description Whether the email address is confirmed. */
             email_verified: boolean;
             role: components["schemas"]["UserRole"];
             /**
              * Format: int64
-             * @description Registered. Milliseconds since 1970, UTC.
+             * @description When the account was created. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
             /**
              * Format: int64
-             * @description Last seen; null: never signed in. Milliseconds since 1970, UTC.
+             * @description When the user was last active, or null if they never signed in. Milliseconds since 1970, UTC.
              */
             seen_at_ms: number | null;
             /**
              * Format: int64
-             * @description null: it is not. Milliseconds since 1970, UTC.
+             * @description When it was revoked, or null. Milliseconds since 1970, UTC.
              */
             disabled_at_ms: number | null;
             /**
              * Format: int64
-             * @description Machines of his that are here.
+             * @description The number of the user's connected machines.
              */
             machines: number;
             /**
              * Format: int64
-             * @description Runs of his.
+             * @description The number of the user's runs.
              */
             jobs: number;
         };
-        /** @description Accounts by name. */
+        /** @description A page of accounts, ordered by name. */
         OperatorUserPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["OperatorUser"][];
             next: components["schemas"]["Next"];
         };
-        /** @description Change an account. */
+        /** @description A request to change an account. */
         OperatorUserPatch: {
             role?: components["schemas"]["UserRole"];
-            /** @description Signed out everywhere, and not let in. */
+            /** @description If true, end the user's sessions and refuse sign-in. */
             disabled?: boolean;
         };
-        /** @description Make a token. */
+        /** @description A request to create a token. */
         OperatorTokenRequest: {
             /**
-             * @description What it is for.
+             * @description The role that the token grants.
              * @enum {string}
              */
             role: "worker" | "coordinator" | "researcher";
-            /** @description Whose machines it lets in: a name; empty: nobody's. */
+            /** @description The name of the user who owns the machines that join with it. May be empty. */
             owner: string;
             /**
              * Format: int64
-             * @description How many it lets in; 0: any number.
+             * @description The maximum number of uses. 0 means unlimited.
              */
             uses: number;
             /**
              * Format: int64
-             * @description For how long.
+             * @description The lifetime in hours.
              */
             hours: number;
         };
         /**
-         * @description due: to be sent. sending: leased by a mailer. sent. dead: given up.
+         * @description due: queued. sending: leased by a mailer. sent: delivered to the mail server. dead: undeliverable.
          * @enum {string}
          */
         MailState: "due" | "sending" | "sent" | "dead";
-        /** @description A mail of the queue. */
+        /** @description An email in the queue. */
         Mail: {
-            /** @description Its id. */
+            /** @description The resource's id. */
             id: string;
-            /** @description Which. */
+            /** @description The kind of email. */
             kind: string;
-            /** @description Address. */
+            /** @description The user's email address. */
             to: string;
-            /** @description null: nobody's account. */
+            /** @description The recipient's account, or null if there is none. */
             user: components["schemas"]["UserRef"] | null;
             state: components["schemas"]["MailState"];
             /**
              * Format: int64
-             * @description Tries.
+             * @description The number of delivery attempts.
              */
             attempts: number;
             /**
              * Format: int64
-             * @description Next try; null: none. Milliseconds since 1970, UTC.
+             * @description When the next attempt is due, or null. Milliseconds since 1970, UTC.
              */
             next_at_ms: number | null;
             /**
              * Format: int64
-             * @description Made. Milliseconds since 1970, UTC.
+             * @description When it was queued. Milliseconds since 1970, UTC.
              */
             created_at_ms: number;
             /**
              * Format: int64
-             * @description null: not sent. Milliseconds since 1970, UTC.
+             * @description When it was sent, or null. Milliseconds since 1970, UTC.
              */
             sent_at_ms: number | null;
-            /** @description Of the last try; empty: none. */
+            /** @description The error of the last attempt. May be empty. */
             error: string;
         };
-        /** @description A mail with its text. */
+        /** @description An email with its text. */
         MailDetail: components["schemas"]["Mail"] & {
-            /** @description Message-ID. */
+            /** @description The Message-ID header. */
             message_id: string;
-            /** @description Subject. */
+            /** @description The subject. */
             subject: string;
-            /** @description The text part. */
+            /** @description The plain-text part. */
             text: string;
         };
-        /** @description Mails. */
+        /** @description A page of emails with counts. */
         MailPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["Mail"][];
             next: components["schemas"]["Next"];
         } & {
-            /** @description By state. */
+            /** @description The number of emails in each state. */
             counts: {
                 /**
                  * Format: int64
-                 * @description due.
+                 * @description Queued emails.
                  */
                 due: number;
                 /**
                  * Format: int64
-                 * @description sending.
+                 * @description Emails being sent.
                  */
                 sending: number;
                 /**
                  * Format: int64
-                 * @description sent.
+                 * @description Sent emails.
                  */
                 sent: number;
                 /**
                  * Format: int64
-                 * @description dead.
+                 * @description Undeliverable emails.
                  */
                 dead: number;
             };
         };
-        /** @description Who did what to whom. */
+        /** @description An audit log entry. */
         AuditEntry: {
-            /** @description Its id. */
+            /** @description The resource's id. */
             id: string;
             /**
              * Format: int64
-             * @description When. Milliseconds since 1970, UTC.
+             * @description When it was created. Milliseconds since 1970, UTC.
              */
             at_ms: number;
-            /** @description null: nobody signed in, or deleted. */
+            /** @description The user who acted, or null if anonymous or deleted. */
             actor: components["schemas"]["UserRef"] | null;
-            /** @description What: sign-in, pardon, ... */
+            /** @description The action, such as sign-in or pardon. */
             action: string;
-            /** @description To whom or what. */
+            /** @description The target of the action. */
             target: string;
-            /** @description More; empty: nothing. */
+            /** @description Further details. May be empty. */
             detail: string;
-            /** @description Where from. */
+            /** @description The IP address. */
             address: string;
         };
-        /** @description The latest first. */
+        /** @description A page of audit log entries, newest first. */
         AuditPage: {
-            /** @description In the order that was asked for. */
+            /** @description The entries, in the requested order. */
             items: components["schemas"]["AuditEntry"][];
             next: components["schemas"]["Next"];
         };
-        /** @description A part of the pool. */
+        /** @description A component of the pool. */
         HealthPart: {
-            /** @description server, disk, coordinator 4be09a17, store 91aa02fe, database, website. */
+            /** @description The component: server, disk, database, website, or for example coordinator 4be09a17 or store 91aa02fe. */
             part: string;
-            /** @description It is well. */
+            /** @description Whether it is healthy. */
             ok: boolean;
-            /** @description How it stands, in a sentence. */
+            /** @description A description of its state. */
             says: string;
-            /** @description null: it has none. */
+            /** @description Its version, or null. */
             version: string | null;
-            /** @description null: no machine of the pool. */
+            /** @description Its machine id, or null if it is not a pool machine. */
             machine?: components["schemas"]["MachineId"] | null;
         };
-        /** @description Whether it is well. */
+        /** @description The pool's health. */
         Health: {
-            /** @description What needs a person; empty: nothing. */
+            /** @description Problems that need an operator's attention. */
             needs: components["schemas"]["Need"][];
-            /** @description All parts. */
+            /** @description All components. */
             parts: components["schemas"]["HealthPart"][];
             storage: components["schemas"]["Storage"];
-            /** @description Of connected machines. */
+            /** @description The versions of connected machines. */
             versions: components["schemas"]["VersionCount"][];
             /**
              * Format: int64
-             * @description Since when the oldest mail is due; null: none is. Milliseconds since 1970, UTC.
+             * @description When the oldest queued email became due, or null if none is due. Milliseconds since 1970, UTC.
              */
             oldest_due_ms: number | null;
         };
     };
     responses: {
-        /** @description A parameter or the body is not what is described here; unknown fields and parameters are refused too. */
+        /** @description A parameter or the body is invalid, or contains an unknown field. */
         BadRequest: {
             headers: {
                 [name: string]: unknown;
@@ -3461,13 +3481,13 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/bad-request",
-                 *       "title": "Not understood",
+                 *       "title": "Bad request",
                  *       "status": 400,
-                 *       "detail": "limit is 500; it may be 1 to 200",
+                 *       "detail": "limit: Enter a whole number from 1 to 200.",
                  *       "errors": [
                  *         {
                  *           "pointer": "?limit",
-                 *           "detail": "may be 1 to 200"
+                 *           "detail": "Enter a whole number from 1 to 200."
                  *         }
                  *       ],
                  *       "request": "7f3a-1c9"
@@ -3476,7 +3496,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description Nobody is signed in, or the bearer's token is not (or no longer) good. */
+        /** @description No user is signed in, or the bearer token is invalid, expired or revoked. */
         Unauthorized: {
             headers: {
                 [name: string]: unknown;
@@ -3485,16 +3505,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/sign-in",
-                 *       "title": "Sign in first",
+                 *       "title": "Sign-in required",
                  *       "status": 401,
-                 *       "detail": "this needs an account",
+                 *       "detail": "Sign in to do this.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description Signed in, but it is not his to do; or the CSRF header or Origin does not fit. */
+        /** @description The user lacks permission, or the CSRF or Origin header does not match. */
         Forbidden: {
             headers: {
                 [name: string]: unknown;
@@ -3503,16 +3523,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/forbidden",
-                 *       "title": "Not permitted",
+                 *       "title": "Forbidden",
                  *       "status": 403,
-                 *       "detail": "job 3f9c21ab is somebody else's: its researcher or an operator may cancel it",
+                 *       "detail": "Only operators can do this.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description There is no such thing, or the asker may not know that there is. */
+        /** @description The resource does not exist or is hidden from the caller. */
         NotFound: {
             headers: {
                 [name: string]: unknown;
@@ -3523,14 +3543,14 @@ export interface components {
                  *       "type": "/docs/problems/not-found",
                  *       "title": "Not found",
                  *       "status": 404,
-                 *       "detail": "no job is called '3f9c21ab04d17e56'",
+                 *       "detail": "This pool has no job '3f9c21ab04d17e56'.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description It is in a state where this makes no sense, or the name is taken. */
+        /** @description The resource's state does not allow this, or the name is taken. */
         Conflict: {
             headers: {
                 [name: string]: unknown;
@@ -3539,16 +3559,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/conflict",
-                 *       "title": "Not as it is now",
+                 *       "title": "Conflict",
                  *       "status": 409,
-                 *       "detail": "job 3f9c21ab is done: there is nothing to cancel",
+                 *       "detail": "This run has already ended.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description It was here and was deleted. */
+        /** @description The resource has expired or was deleted. */
         Gone: {
             headers: {
                 [name: string]: unknown;
@@ -3559,14 +3579,14 @@ export interface components {
                  *       "type": "/docs/problems/gone",
                  *       "title": "Gone",
                  *       "status": 410,
-                 *       "detail": "this link is used, or older than an hour: ask for another one",
+                 *       "detail": "This link has already been used or is older than 1 hour. Request a new one.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description The body is over 64 KiB. */
+        /** @description The body is larger than 64 KiB. */
         TooLarge: {
             headers: {
                 [name: string]: unknown;
@@ -3575,9 +3595,9 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/too-large",
-                 *       "title": "Too large",
+                 *       "title": "Body too large",
                  *       "status": 413,
-                 *       "detail": "the body has 70,000 bytes; it may have 65,536",
+                 *       "detail": "The request body is limited to 64 KiB.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
@@ -3593,16 +3613,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/media-type",
-                 *       "title": "Not JSON",
+                 *       "title": "Unsupported media type",
                  *       "status": 415,
-                 *       "detail": "Content-Type is text/plain; application/json is wanted",
+                 *       "detail": "Send the body with 'Content-Type: application/json'.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description Well-formed, but it cannot work (exit code 78). */
+        /** @description The request is well-formed but cannot be carried out (exit code 78 on the command line). */
         Unprocessable: {
             headers: {
                 [name: string]: unknown;
@@ -3611,13 +3631,13 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/unprocessable",
-                 *       "title": "Cannot work",
+                 *       "title": "Cannot be processed",
                  *       "status": 422,
-                 *       "detail": "no task is called 'tinymlu'; the nearest is tinyMMLU",
+                 *       "detail": "Use at least 12 characters.",
                  *       "errors": [
                  *         {
-                 *           "pointer": "/tasks/0",
-                 *           "detail": "no task is called 'tinymlu'; the nearest is tinyMMLU"
+                 *           "pointer": "/password",
+                 *           "detail": "Use at least 12 characters."
                  *         }
                  *       ],
                  *       "request": "7f3a-1c9"
@@ -3626,7 +3646,7 @@ export interface components {
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description Asked too often. */
+        /** @description A rate limit was exceeded. */
         TooManyRequests: {
             headers: {
                 "Retry-After": components["headers"]["RetryAfter"];
@@ -3636,16 +3656,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/too-many-requests",
-                 *       "title": "Too often",
+                 *       "title": "Too many requests",
                  *       "status": 429,
-                 *       "detail": "60 requests a second are allowed; try again in 2 s",
+                 *       "detail": "Too many requests. Try again in 2 s.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description A fault of the server's; the request's id finds it in its log. */
+        /** @description An internal error occurred. The request id identifies it in the website's log. */
         Internal: {
             headers: {
                 [name: string]: unknown;
@@ -3654,16 +3674,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/internal",
-                 *       "title": "A fault of ours",
+                 *       "title": "Internal error",
                  *       "status": 500,
-                 *       "detail": "something went wrong here",
+                 *       "detail": "An internal error occurred. The website's log has the details.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description Try later (exit code 75): no line to the pool's server, no database, no coordinator for this. */
+        /** @description The pool's server, the database or a coordinator is unavailable. Try again later (exit code 75 on the command line). */
         Unavailable: {
             headers: {
                 "Retry-After": components["headers"]["RetryAfter"];
@@ -3673,16 +3693,16 @@ export interface components {
                 /**
                  * @example {
                  *       "type": "/docs/problems/unavailable",
-                 *       "title": "Try later",
+                 *       "title": "Service unavailable",
                  *       "status": 503,
-                 *       "detail": "the server cannot be reached: it was last heard 14 s ago",
+                 *       "detail": "The database is unavailable. Try again later.",
                  *       "request": "7f3a-1c9"
                  *     }
                  */
                 "application/problem+json": components["schemas"]["Problem"];
             };
         };
-        /** @description What the asker has is still right. */
+        /** @description The cached response is still current. */
         NotModified: {
             headers: {
                 [name: string]: unknown;
@@ -3691,50 +3711,50 @@ export interface components {
         };
     };
     parameters: {
-        /** @description The job's id, whole. */
+        /** @description The full job id. */
         job: components["schemas"]["JobId"];
-        /** @description Which run of it. */
+        /** @description The run number. */
         run: components["schemas"]["RunNumber"];
-        /** @description The machine's id, whole. */
+        /** @description The full machine id. */
         machine: components["schemas"]["MachineId"];
         /** @description The task's name. */
         task: components["schemas"]["TaskName"];
         /** @description The item's number within the task, from 0. */
         number: components["schemas"]["ItemNumber"];
-        /** @description How many rows at most. */
+        /** @description Maximum number of rows. */
         limit: number;
-        /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+        /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
         cursor: string;
-        /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+        /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
         q: string;
-        /** @description The ETag of an answer that one has: 304 when it is still right. */
+        /** @description The ETag of a cached response. Returns 304 if that response is still current. */
         if_none_match: string;
-        /** @description Tasks to show, up to eight, each once; the first is sorted by. Absent: the four with most results. */
+        /** @description Up to 8 distinct tasks to show. Rows are sorted by the first. Defaults to the 4 tasks with the most results. */
         boards: components["schemas"]["TaskName"][];
-        /** @description Metric of the first column; absent: the task's main one. */
+        /** @description The metric of the first column. Defaults to the task's main metric. */
         metric: string;
-        /** @description lm-eval's filter of the first column; absent: the main metric's. */
+        /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
         filter: string;
-        /** @description Examples in the prompt, of the first column; absent: the task's own number. */
+        /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
-        /** @description full: the newest full run of each model. all: those of a part of the benchmark (--limit) too, where there is no full one. */
+        /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
         show: "full" | "all";
-        /** @description JOB.RUN: test the rows shown against this run, on the same items. */
+        /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
         pin: string;
-        /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+        /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
         csrf: string;
-        /** @description Its id. */
+        /** @description The resource's id. */
         mail: string;
-        /** @description Its id. */
+        /** @description The resource's id. */
         id: string;
     };
     requestBodies: never;
     headers: {
-        /** @description Changes when the answer does. */
+        /** @description Changes when the response changes. */
         ETag: string;
-        /** @description After how many seconds to try again. */
+        /** @description Seconds to wait before retrying. */
         RetryAfter: number;
-        /** @description Where what was made is: a path of this API. */
+        /** @description The API path of the created resource. */
         Location: string;
     };
     pathItems: never;
@@ -3745,7 +3765,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -3753,7 +3773,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The pool at a moment */
+            /** @description Get the pool's current status */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -3869,7 +3889,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -3877,7 +3897,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every machine as one character */
+            /** @description Get the state of every machine, one character each */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -3905,17 +3925,17 @@ export interface operations {
     listMachines: {
         parameters: {
             query?: {
-                /** @description Only those in one of these states; absent: all. */
+                /** @description Return only machines in one of these states. */
                 state?: components["schemas"]["MachineState"][];
-                /** @description true: only the asker's own; needs a session or token, else 401. */
+                /** @description If true, return only the caller's own. Returns 401 without a session or token. */
                 mine?: boolean;
-                /** @description Only this person's; operators only, else 403. */
+                /** @description Return only those of this user. Returns 403 unless the caller is an operator. */
                 owner?: string;
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -3924,7 +3944,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Machines, in joining order */
+            /** @description List machines in the order they joined */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -3985,14 +4005,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description One machine */
+            /** @description Get a machine */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4075,23 +4095,23 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
-        /** @description The label. */
+        /** @description The new label. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["MachinePatch"];
             };
         };
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4115,21 +4135,21 @@ export interface operations {
     listMachineReasons: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description What was recorded about a machine, the latest first */
+            /** @description List a machine's event log, newest first */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4164,19 +4184,19 @@ export interface operations {
     listMachineDays: {
         parameters: {
             query?: {
-                /** @description How many days, today included. */
+                /** @description Number of days, including today. */
                 days?: number;
             };
             header?: never;
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description What a machine gave, day by day */
+            /** @description Get a machine's daily contributions */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4207,25 +4227,25 @@ export interface operations {
     listJobs: {
         parameters: {
             query?: {
-                /** @description Only those in one of these states; absent: all. */
+                /** @description Return only machines in one of these states. */
                 state?: components["schemas"]["JobState"][];
-                /** @description true: only the asker's own; needs a session or token, else 401. */
+                /** @description If true, return only the caller's own. Returns 401 without a session or token. */
                 mine?: boolean;
-                /** @description Only this person's; operators only, else 403. */
+                /** @description Return only those of this user. Returns 403 unless the caller is an operator. */
                 owner?: string;
-                /** @description Only of this model. */
+                /** @description Return only runs of this model. */
                 model?: string;
-                /** @description Only with this task. */
+                /** @description Return only runs that include this task. */
                 task?: components["schemas"]["TaskName"];
-                /** @description JOB.RUN: only those that answered some of the same items; what it can be compared with. */
+                /** @description A run, as JOB.RUN. Return only runs that share items with it and can be compared with it. */
                 shares?: string;
-                /** @description Only those that this machine answered items of. */
+                /** @description Return only runs in which this machine answered items. */
                 machine?: components["schemas"]["MachineId"];
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -4234,7 +4254,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Runs of jobs, the latest accepted first */
+            /** @description List runs, most recently accepted first */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4293,15 +4313,15 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Drawn by the asker for each thing it asks: the same one again is answered with the run that the first began. */
+                /** @description A unique key that the client generates for each submission. A request with the same key returns the run that the first request started. */
                 "Idempotency-Key"?: string;
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description What to run. */
+        /** @description The job to run. */
         requestBody: {
             content: {
                 /**
@@ -4317,7 +4337,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The same request was there: attached to its run. */
+            /** @description An identical job exists. The response refers to its run. */
             200: {
                 headers: {
                     Location: components["headers"]["Location"];
@@ -4327,7 +4347,7 @@ export interface operations {
                     "application/json": components["schemas"]["Submitted"];
                 };
             };
-            /** @description A new run. */
+            /** @description A new run was created. */
             201: {
                 headers: {
                     Location: components["headers"]["Location"];
@@ -4353,14 +4373,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description The newest run of a job */
+            /** @description Get the latest run of a job */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4521,20 +4541,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description A run of a job */
+            /** @description Get a run */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -4697,23 +4717,23 @@ export interface operations {
     listRunReasons: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Why it waited, what was refused or did not count, the latest first */
+            /** @description List a run's event log, newest first */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4749,23 +4769,23 @@ export interface operations {
     listRunMachines: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Machines that answered its items, or are lent to it */
+            /** @description List the machines that answered a run's items or are lent to it */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -4808,24 +4828,24 @@ export interface operations {
     getMarks: {
         parameters: {
             query: {
-                /** @description Which task. */
+                /** @description The task's name. */
                 task: components["schemas"]["TaskName"];
             };
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description What became of each item of a task, one character each */
+            /** @description Get the outcome of every item of a task, one character each */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -4857,25 +4877,25 @@ export interface operations {
     listItems: {
         parameters: {
             query?: {
-                /** @description Begin with this number: numbers are dense, so pages of all items go by number. Not with only, q or cursor. */
+                /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
                 from?: components["schemas"]["ItemNumber"];
-                /** @description Only those: right, wrong, disagreed (some vote), below (fewer votes than wanted), ties, open (not settled). */
+                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, or open (not settled). */
                 only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "open";
-                /** @description Only those whose question or choices have this, exactly but for the case of ASCII letters; examples in the prompt are not looked at. */
+                /** @description Return only items whose question or choices contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
-                /** @description How many at most. */
+                /** @description Maximum number of items. */
                 limit?: number;
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
                 /** @description The task's name. */
                 task: components["parameters"]["task"];
@@ -4884,7 +4904,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Items of a task, by number */
+            /** @description List a task's items by number */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -4933,17 +4953,17 @@ export interface operations {
     getItem: {
         parameters: {
             query?: {
-                /** @description true: the whole prompt, however long. */
+                /** @description If true, return the full prompt, whatever its length. */
                 whole?: boolean;
             };
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
                 /** @description The task's name. */
                 task: components["parameters"]["task"];
@@ -4954,7 +4974,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description What was asked and answered */
+            /** @description Get an item's prompt, answers and votes */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -5108,16 +5128,16 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description lm-eval's results file, as `muster run --output_path` writes it */
+            /** @description Download lm-eval's results file, as written by `muster run --output_path` */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5145,9 +5165,9 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
                 /** @description The task's name. */
                 task: components["parameters"]["task"];
@@ -5156,7 +5176,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description lm-eval's samples file: a JSON object a line, an item each */
+            /** @description Download lm-eval's samples file, with one JSON object per item */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5181,16 +5201,16 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description How to cite a run */
+            /** @description Get a citation for a run */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5217,27 +5237,27 @@ export interface operations {
     getLeaderboard: {
         parameters: {
             query?: {
-                /** @description Tasks to show, up to eight, each once; the first is sorted by. Absent: the four with most results. */
+                /** @description Up to 8 distinct tasks to show. Rows are sorted by the first. Defaults to the 4 tasks with the most results. */
                 task?: components["parameters"]["boards"];
-                /** @description Metric of the first column; absent: the task's main one. */
+                /** @description The metric of the first column. Defaults to the task's main metric. */
                 metric?: components["parameters"]["metric"];
-                /** @description lm-eval's filter of the first column; absent: the main metric's. */
+                /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description Examples in the prompt, of the first column; absent: the task's own number. */
+                /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the newest full run of each model. all: those of a part of the benchmark (--limit) too, where there is no full one. */
+                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
-                /** @description JOB.RUN: test the rows shown against this run, on the same items. */
+                /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -5245,7 +5265,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Models by a score */
+            /** @description Get the leaderboard */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -5345,21 +5365,21 @@ export interface operations {
     getLeaderboardCsv: {
         parameters: {
             query?: {
-                /** @description Tasks to show, up to eight, each once; the first is sorted by. Absent: the four with most results. */
+                /** @description Up to 8 distinct tasks to show. Rows are sorted by the first. Defaults to the 4 tasks with the most results. */
                 task?: components["parameters"]["boards"];
-                /** @description Metric of the first column; absent: the task's main one. */
+                /** @description The metric of the first column. Defaults to the task's main metric. */
                 metric?: components["parameters"]["metric"];
-                /** @description lm-eval's filter of the first column; absent: the main metric's. */
+                /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description Examples in the prompt, of the first column; absent: the task's own number. */
+                /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the newest full run of each model. all: those of a part of the benchmark (--limit) too, where there is no full one. */
+                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
-                /** @description JOB.RUN: test the rows shown against this run, on the same items. */
+                /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
-                /** @description true: a byte-order mark in front, for spreadsheets. */
+                /** @description If true, start the file with a byte-order mark, for spreadsheets. */
                 bom?: boolean;
             };
             header?: never;
@@ -5368,7 +5388,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The view's rows as CSV, all columns, full digits, 100,000 at most */
+            /** @description Export up to 100,000 leaderboard rows as CSV, with all columns at full precision */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5390,19 +5410,19 @@ export interface operations {
     getLeaderboardJson: {
         parameters: {
             query?: {
-                /** @description Tasks to show, up to eight, each once; the first is sorted by. Absent: the four with most results. */
+                /** @description Up to 8 distinct tasks to show. Rows are sorted by the first. Defaults to the 4 tasks with the most results. */
                 task?: components["parameters"]["boards"];
-                /** @description Metric of the first column; absent: the task's main one. */
+                /** @description The metric of the first column. Defaults to the task's main metric. */
                 metric?: components["parameters"]["metric"];
-                /** @description lm-eval's filter of the first column; absent: the main metric's. */
+                /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
-                /** @description Examples in the prompt, of the first column; absent: the task's own number. */
+                /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the newest full run of each model. all: those of a part of the benchmark (--limit) too, where there is no full one. */
+                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
-                /** @description JOB.RUN: test the rows shown against this run, on the same items. */
+                /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
             };
             header?: never;
@@ -5411,7 +5431,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The view's rows as JSON, 100,000 at most */
+            /** @description Export up to 100,000 leaderboard rows as JSON */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5433,11 +5453,11 @@ export interface operations {
     listModels: {
         parameters: {
             query?: {
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -5446,7 +5466,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Models by name */
+            /** @description List models by name */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5483,21 +5503,21 @@ export interface operations {
     getModel: {
         parameters: {
             query?: {
-                /** @description Of this commit, or how it begins (7 digits at least); absent: the newest one that has run a whole benchmark here, else the newest one. */
+                /** @description A commit, or a prefix of at least 7 digits. Defaults to the latest commit that has run a full benchmark, or else the latest commit. */
                 commit?: string;
             };
             header?: never;
             path: {
-                /** @description ORG of ORG/NAME; '-' for a name without one; 'dir' for a directory. */
+                /** @description ORG in ORG/NAME. Use '-' for a one-word name such as gpt2, and 'dir' for a local directory. */
                 organisation: string;
-                /** @description NAME of ORG/NAME; of a directory its digest. */
+                /** @description NAME in ORG/NAME, or the digest of a local directory. */
                 name: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description What is known of a model */
+            /** @description Get a model with its scores and runs */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5713,7 +5733,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -5721,7 +5741,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Tasks that the pool runs */
+            /** @description List the available tasks */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -5733,7 +5753,7 @@ export interface operations {
                      *       "items": [
                      *         {
                      *           "task": "tinyMMLU",
-                     *           "title": "A hundred questions of MMLU, picked so that they tell as much as all",
+                     *           "title": "100 MMLU questions, selected to represent the full benchmark",
                      *           "version": "0",
                      *           "documents": 100,
                      *           "shots": 0,
@@ -5770,21 +5790,21 @@ export interface operations {
     compare: {
         parameters: {
             query: {
-                /** @description JOB.RUN. */
+                /** @description A run, as JOB.RUN. */
                 a: string;
-                /** @description JOB.RUN. */
+                /** @description A run, as JOB.RUN. */
                 b: string;
-                /** @description Which of the tasks that both ran; absent: the first. */
+                /** @description A task that both runs include. Defaults to the first. */
                 task?: components["schemas"]["TaskName"];
-                /** @description Which items to list; absent: all. */
+                /** @description The items to list. Defaults to all. */
                 only?: "both_right" | "only_a" | "only_b" | "both_wrong";
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -5792,7 +5812,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Two runs on the same items */
+            /** @description Compare two runs on their common items */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -5953,13 +5973,13 @@ export interface operations {
     streamEvents: {
         parameters: {
             query: {
-                /** @description What to hear of, up to eight. */
+                /** @description Up to 8 topics to subscribe to. */
                 topics: string[];
-                /** @description The last event that was seen; a new EventSource cannot send Last-Event-ID. */
+                /** @description The id of the last event received. Use it with a new EventSource, which cannot send Last-Event-ID. */
                 after?: components["schemas"]["EventId"];
             };
             header?: {
-                /** @description The same, of a stream that connects again by itself; goes before `after`. */
+                /** @description The id of the last event received, sent on automatic reconnection. Takes precedence over `after`. */
                 "Last-Event-ID"?: components["schemas"]["EventId"];
             };
             path?: never;
@@ -5967,7 +5987,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The stream. */
+            /** @description The event stream. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5992,7 +6012,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -6000,7 +6020,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Every kind of problem */
+            /** @description List the error types */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -6013,8 +6033,8 @@ export interface operations {
                      *         {
                      *           "slug": "bad-request",
                      *           "status": 400,
-                     *           "title": "Not understood",
-                     *           "what_to_do": "A field or a parameter is not what the API describes; `errors` says which. Unknown ones are refused, too."
+                     *           "title": "Bad request",
+                     *           "what_to_do": "A parameter or the body is invalid or unknown. Correct the fields that the response lists."
                      *         }
                      *       ]
                      *     }
@@ -6033,7 +6053,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -6041,7 +6061,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description This description */
+            /** @description Get this OpenAPI document */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -6065,7 +6085,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description The ETag of an answer that one has: 304 when it is still right. */
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
                 "If-None-Match"?: components["parameters"]["if_none_match"];
             };
             path?: never;
@@ -6073,7 +6093,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Programs and images for machines that are lent */
+            /** @description List the programs and images for lending a machine */
             200: {
                 headers: {
                     ETag: components["headers"]["ETag"];
@@ -6110,7 +6130,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Who is signed in */
+            /** @description Get the current session */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6149,14 +6169,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description Name, address, password. */
+        /** @description The name, email address and password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["RegisterRequest"];
             };
         };
         responses: {
-            /** @description A mail is on its way to the address: with a link, or, if it has an account, saying so. */
+            /** @description An email was queued. It contains a confirmation link, or a notice that the address already has an account. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -6179,14 +6199,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description The name. */
+                /** @description The name to check. */
                 name: string;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description Whether a name is free */
+            /** @description Check whether a name is available */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6208,14 +6228,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description The link's token and the password. */
+        /** @description The token from the link, and the password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["VerifyRequest"];
             };
         };
         responses: {
-            /** @description It is verified, and he is signed in; the cookie is set. */
+            /** @description The address is confirmed and the user is signed in. The session cookie is set. */
             200: {
                 headers: {
                     /** @description __Host-muster; HttpOnly, Secure, SameSite=Lax. */
@@ -6245,14 +6265,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description Name or address, and password. */
+        /** @description The name or email address, and the password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["SignInRequest"];
             };
         };
         responses: {
-            /** @description Signed in; the cookie is set. */
+            /** @description The user is signed in. The session cookie is set. */
             200: {
                 headers: {
                     /** @description __Host-muster; HttpOnly, Secure, SameSite=Lax. */
@@ -6278,7 +6298,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
@@ -6286,7 +6306,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6308,14 +6328,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description The address. */
+        /** @description The email address. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["ForgotRequest"];
             };
         };
         responses: {
-            /** @description If the address has an account, a mail is on its way. */
+            /** @description If the address has an account, an email was queued. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -6339,14 +6359,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description The link's token and the new password. */
+        /** @description The token from the link, and the new password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["ResetRequest"];
             };
         };
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6373,7 +6393,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The account */
+            /** @description Get your account */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6405,20 +6425,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description What is to be changed. */
+        /** @description The fields to change. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["MePatch"];
             };
         };
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6442,20 +6462,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description Both. */
+        /** @description The current and the new password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["PasswordRequest"];
             };
         };
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6477,20 +6497,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description The new address, and the password. */
+        /** @description The new email address and your password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["EmailRequest"];
             };
         };
         responses: {
-            /** @description A mail is on its way to the new address; the old one holds until its link is used. */
+            /** @description A confirmation email to the new address was queued. The old address stays in use until the link is opened. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -6512,20 +6532,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description The password. */
+        /** @description Your password. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["DeleteRequest"];
             };
         };
         responses: {
-            /** @description Signed out; the next mail run deletes it. Results stay, without the name. */
+            /** @description You are signed out, and the mailer's next pass deletes the account. Your results remain, without your name. */
             202: {
                 headers: {
                     [name: string]: unknown;
@@ -6547,9 +6567,9 @@ export interface operations {
     listTokens: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -6558,7 +6578,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description His tokens, the newest first */
+            /** @description List your API tokens, newest first */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6595,20 +6615,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description Name and days. */
+        /** @description The token's name and lifetime in days. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["ApiTokenRequest"];
             };
         };
         responses: {
-            /** @description It is made. */
+            /** @description The token was created. */
             201: {
                 headers: {
                     Location: components["headers"]["Location"];
@@ -6634,18 +6654,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6665,9 +6685,9 @@ export interface operations {
     listSessions: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -6676,7 +6696,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Where he is signed in */
+            /** @description List your sessions */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6696,7 +6716,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
@@ -6704,7 +6724,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6723,18 +6743,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -6759,7 +6779,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description How mails come */
+            /** @description Get your notification settings */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6789,20 +6809,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description Those to be changed. */
+        /** @description The settings to change. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["Notifications"];
             };
         };
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6829,14 +6849,14 @@ export interface operations {
             path?: never;
             cookie?: never;
         };
-        /** @description The link's token. */
+        /** @description The token from the link. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["UnsubscribeRequest"];
             };
         };
         responses: {
-            /** @description That kind is off. */
+            /** @description This kind of email is turned off. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6859,9 +6879,9 @@ export interface operations {
     listMyMachines: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -6870,7 +6890,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description His machines, and what they gave in 30 days */
+            /** @description List your machines and their contributions over 30 days */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6948,9 +6968,9 @@ export interface operations {
     listJoinTokens: {
         parameters: {
             query?: {
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -6959,7 +6979,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description His tokens for machines */
+            /** @description List your join tokens */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -6979,13 +6999,13 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description Uses and hours. */
+        /** @description The number of uses and the lifetime in hours. */
         requestBody: {
             content: {
                 /**
@@ -6998,7 +7018,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It is made. */
+            /** @description The token was created. */
             201: {
                 headers: {
                     Location: components["headers"]["Location"];
@@ -7025,14 +7045,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description One of them: whether a machine has used it */
+            /** @description Get a join token and the machines that used it */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7053,18 +7073,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -7085,18 +7105,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7119,18 +7139,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7153,18 +7173,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7187,18 +7207,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The machine's id, whole. */
+                /** @description The full machine id. */
                 machine: components["parameters"]["machine"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7221,18 +7241,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7255,20 +7275,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description The job's id, whole. */
+                /** @description The full job id. */
                 job: components["parameters"]["job"];
-                /** @description Which run of it. */
+                /** @description The run number. */
                 run: components["parameters"]["run"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7291,20 +7311,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description What would be run. */
+        /** @description The job to estimate. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["EstimateRequest"];
             };
         };
         responses: {
-            /** @description The estimate; a request that cannot work is 200 with `problems`. */
+            /** @description The estimate. An invalid job also returns 200, with `problems`. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7356,11 +7376,11 @@ export interface operations {
     listUsers: {
         parameters: {
             query?: {
-                /** @description Only what has this in its name; letters without case. An id, or how it begins, finds that one. */
+                /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -7369,7 +7389,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Accounts */
+            /** @description List accounts */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7409,23 +7429,23 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
-        /** @description What is to be changed. */
+        /** @description The fields to change. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["OperatorUserPatch"];
             };
         };
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7450,11 +7470,11 @@ export interface operations {
     listAllTokens: {
         parameters: {
             query?: {
-                /** @description true: those too that let nobody in any more. */
+                /** @description If true, include tokens that can no longer be used. */
                 all?: boolean;
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -7463,7 +7483,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Tokens that let machines and people in */
+            /** @description List the pool's tokens */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7484,20 +7504,20 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path?: never;
             cookie?: never;
         };
-        /** @description Role, owner, uses, hours. */
+        /** @description The role, owner, number of uses and lifetime in hours. */
         requestBody: {
             content: {
                 "application/json": components["schemas"]["OperatorTokenRequest"];
             };
         };
         responses: {
-            /** @description It is made. */
+            /** @description The token was created. */
             201: {
                 headers: {
                     Location: components["headers"]["Location"];
@@ -7523,18 +7543,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["id"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description It is done. */
+            /** @description The request succeeded. */
             204: {
                 headers: {
                     [name: string]: unknown;
@@ -7554,11 +7574,11 @@ export interface operations {
     listMail: {
         parameters: {
             query?: {
-                /** @description Only those in one of these states; absent: all. */
+                /** @description Return only machines in one of these states. */
                 state?: components["schemas"]["MailState"][];
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -7567,7 +7587,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The mail queue */
+            /** @description List the email queue */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7614,14 +7634,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["mail"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description A mail with its text */
+            /** @description Get an email with its text */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7643,18 +7663,18 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description `csrf` of GET /session; of requests with a cookie: absent or wrong is 403. Not looked at with a bearer. */
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
                 "X-Muster-CSRF"?: components["parameters"]["csrf"];
             };
             path: {
-                /** @description Its id. */
+                /** @description The resource's id. */
                 id: components["parameters"]["mail"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The updated resource. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7676,15 +7696,15 @@ export interface operations {
     listAudit: {
         parameters: {
             query?: {
-                /** @description Only what he did. */
+                /** @description Return only actions by this user. */
                 actor?: string;
-                /** @description Only what was done to it. */
+                /** @description Return only actions on this target. */
                 target?: string;
-                /** @description Only this. */
+                /** @description Return only this kind of action. */
                 action?: string;
-                /** @description How many rows at most. */
+                /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
-                /** @description `next` of the page before. Of other filters or another order it is refused: 400. */
+                /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
             };
             header?: never;
@@ -7693,7 +7713,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Who did what to whom */
+            /** @description List the audit log */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -7737,7 +7757,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Whether the pool is well, and what needs a person */
+            /** @description Get the pool's health and the problems that need attention */
             200: {
                 headers: {
                     [name: string]: unknown;
