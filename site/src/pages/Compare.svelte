@@ -12,6 +12,7 @@
   import Shown from '../parts/Shown.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
   import { count, score, signed } from '../lib/format.ts';
+  import { with_options } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
   import { metric, run_path } from '../lib/words.ts';
@@ -67,7 +68,7 @@
           <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '')}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
-              <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {one.model.dtype}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+              <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
             {/if}
           {/each}
           <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>

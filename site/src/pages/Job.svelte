@@ -15,6 +15,7 @@
   import Shape from '../parts/Shape.svelte';
   import Shown from '../parts/Shown.svelte';
   import When from '../parts/When.svelte';
+  import { with_options } from '../lib/model_options.ts';
   import { session } from '../lib/session.svelte.ts';
   import { GET, POST, answer, type Schemas } from '../lib/api.ts';
   import { with_event } from '../lib/events.ts';
@@ -105,14 +106,14 @@
         <h1 class="title"><Shape of={data.state} size={18} /> <ModelLink model={data.model} with_commit /> <span class="tasks second">{data.tasks.join(', ')}</span></h1>
         <div class="row no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
-          {#if is_over && data.state !== 'done' && !data.model.is_directory && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
+          {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
           {#if data.state === 'done' && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
         </div>
       </div>
       <p class="facts second small-text">
         <span class="job">job <Ident id={data.job} what="job" /></span><span>run {data.run}{#if data.runs.length > 1}{' of '}<a href="#runs">{data.runs.length}</a>{/if}</span>
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
-        <span>submitted <When ms={data.accepted_at_ms} /></span><span>{data.model.dtype}</span>
+        <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
         <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
       </p>

@@ -2,6 +2,7 @@
   // Jobs as a list that is read on a phone as on a wide screen: a state, a model, what it does or why not.
   import type { Schemas } from '../lib/api.ts';
   import { score } from '../lib/format.ts';
+  import { with_options } from '../lib/model_options.ts';
   import { about, span } from '../lib/time.ts';
   import { because, kJobWords, metric, progress, run_path } from '../lib/words.ts';
   import Definition from './Definition.svelte';
@@ -38,7 +39,7 @@
     <li>
       <span class="shape"><Shape of={job.state} /></span>
       <div class="what">
-        <a class="cut name" href={run_path(job.job, job.run)} title={of_one ? job.tasks.join(', ') : job.model.name} dir="auto" data-row>{of_one ? asked(job) : job.model.name}</a>
+        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? job.tasks.join(', ') : job.model.name, job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : job.model.name, job.model)}</a>
         {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}</span>
         {:else}<span class="second cut tasks" title={job.tasks.join(', ')}>{asked(job)}</span>{/if}
       </div>

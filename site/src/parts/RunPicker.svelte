@@ -3,6 +3,7 @@
   // not kept: another pair need not have it in common.
   import { untrack } from 'svelte';
   import { GET, answer, type Schemas } from '../lib/api.ts';
+  import { with_options } from '../lib/model_options.ts';
   import { local } from '../lib/time.ts';
   import { run_word } from '../lib/words.ts';
   import { go, with_query } from '../router.svelte.ts';
@@ -33,7 +34,7 @@
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
   const label = ({ model, tasks, limit, accepted_at_ms }: Schemas['Job']) =>
-    `${model.name} @${model.commit.slice(0, 4)} ${model.dtype} · ${tasks.join(', ')}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}`;
+    `${model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${tasks.join(', ')}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}`;
 </script>
 
 <div class="picker">

@@ -2,6 +2,7 @@
   // The latest results: a model, a task, a score.
   import type { Schemas } from '../lib/api.ts';
   import { range, score } from '../lib/format.ts';
+  import { with_options } from '../lib/model_options.ts';
   import { metric, run_path } from '../lib/words.ts';
   import When from './When.svelte';
   let { jobs }: { jobs: Schemas['Job'][] } = $props();
@@ -10,7 +11,7 @@
 <ul class="plain-list">
   {#each jobs as job (job.job + job.run)}
     <li>
-      <a class="cut" href={run_path(job.job, job.run)} title={job.model.name} dir="auto">{job.model.name}</a>
+      <a class="cut" href={run_path(job.job, job.run)} title={with_options(job.model.name, job.model)} dir="auto">{with_options(job.model.name, job.model)}</a>
       {#each job.scores.slice(0, 3) as value (value.task + value.metric)}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
       {/each}
