@@ -27,6 +27,14 @@ if(MUSTER_WHOLE)
     COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
       -I ${proto_dir} muster/v1/pool.proto
     DEPENDS ${proto_dir}/muster/v1/pool.proto)
+  # Only the services use the messages of weights.proto, so they are not part of muster_proto.
+  set(weights weights.pb.cc weights.pb.h weights.grpc.pb.cc weights.grpc.pb.h)
+  list(TRANSFORM weights PREPEND "${out}/muster/v1/")
+  add_custom_command(OUTPUT ${weights}
+    COMMAND protobuf::protoc --cpp_out=${out} --grpc_out=${out}
+      --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin> -I ${proto_dir} muster/v1/weights.proto
+    DEPENDS ${proto_dir}/muster/v1/weights.proto)
+  list(APPEND generated ${weights})
   add_library(muster_services STATIC ${generated})
   target_link_libraries(muster_services PUBLIC muster_proto gRPC::grpc++)
   target_compile_options(muster_services PRIVATE -w)
