@@ -13,6 +13,7 @@
 #include "roles/server/listings.h"
 #include "roles/server/permissions.h"
 #include "roles/server/suitability.h"
+#include "roles/server/weights_access.h"
 #include "wire/envelope.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
@@ -92,6 +93,8 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return parts_.tokens.revoke(start_.unix_ms(now), call, effects);
     case pb::Envelope::kPardon:
       return parts_.standings.pardon(client, call.pardon(), effects);
+    case pb::Envelope::kAskWeights:
+      return effects.send.push_back({answer_weights(pool_, parts_.limits, call)});
     case pb::Envelope::kGetStatus:
       return on_get_status(now, call, effects);
     default:

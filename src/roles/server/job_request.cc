@@ -9,6 +9,7 @@
 #include "wire/failure.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/shared_weights.h"
 
 namespace muster::roles::server {
 namespace {
@@ -128,6 +129,7 @@ Status check_request(const pb::JobRequest& request) {
 }
 
 Status check_pin(const pb::ModelPin& pin) {
+  if (pin.has_shared()) MUSTER_TRY_STATUS(wire::check_shared(pin));
   if (!eval::is_commit(pin.commit()) && !eval::is_directory_digest(pin.commit())) {
     return refuse("'" + pin.commit().substr(0, 80) +
                   "' is no commit and no digest: 40 or 64 hex digits");

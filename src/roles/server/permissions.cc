@@ -17,6 +17,7 @@ bool is_for_operators(const pb::Envelope& call) {
     case pb::Envelope::kCancelJob:
     case pb::Envelope::kWhy:
     case pb::Envelope::kGetItems:
+    case pb::Envelope::kAskWeights:
       return false;
     default:
       return true;
@@ -28,6 +29,10 @@ bool is_for_operators(const pb::Envelope& call) {
 Status may_ask(const pb::Envelope& call) {
   const pb::PoolRole role = call.holder().role();
   if (role == pb::POOL_ROLE_OPERATOR) return {};
+  if (!call.ask_weights().machine().empty()) {
+    if (role == pb::POOL_ROLE_WORKER) return {};
+    return fail(Code::kPermission, "only a worker may download shared weights");
+  }
   if (role != pb::POOL_ROLE_RESEARCHER) {
     return fail(Code::kPermission, "a " + std::string(wire::to_word(role)) +
                                        "'s certificate asks for nothing: that needs a "

@@ -8,7 +8,8 @@
 namespace muster::roles::server {
 
 // Whether a call's holder may ask for what it asks: a researcher for jobs, an operator for all, a
-// node for nothing, nor whoever has no role. kPermission, in words for him.
+// node for nothing, nor whoever has no role. kPermission, in words for him. The exception
+// is a download of shared weights, which only a worker may ask for.
 Status may_ask(const pb::Envelope& call);
 // Whose a job that he begins is: an operator's is no researcher's (empty).
 std::string researcher_of(const pb::Holder& holder);
