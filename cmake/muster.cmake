@@ -72,7 +72,7 @@ function(muster_library name)
   endif()
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
   if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR
-      name MATCHES "^(engine_(model|scoring|program)|identity_channels|io|io_database|io_mesh|io_status|client|cli|web)$"))
+      name MATCHES "^(engine_(model|scoring|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test ${tests})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
     target_link_libraries(${name}_test PRIVATE muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)

@@ -66,6 +66,8 @@ def wrong_arrow(path, target):
     parts, other = path.split("/"), target.split("/")
     if here == there == "roles" and parts[2] in ROLES and other[1] in ROLES and parts[2] != other[1]:
         return f"role {parts[2]} must not include role {other[1]}; they exchange messages"
+    if path.startswith("src/io/mesh/") and target.startswith("io/weights/"):
+        return ""  # io/weights/ keeps the files without gRPC, and io/mesh/ transfers them.
     if here == there == "io" and len(other) > 2 and parts[2] != other[1]:
         return f"io/{other[1]}/ is for programs, not for others in io/"
     return ""

@@ -32,6 +32,7 @@ Status Node::run(const identity::Access& server, const io::NodeIdentity& identit
   const io::StopSignal::Ending ending_mesh(signal(), "the connection to the server");
   mesh.on_news = [](const std::string& news) { spdlog::info(printable(news, 1000)); };
   mesh.on_trouble = [](const std::string& trouble) { spdlog::warn(printable(trouble, 1000)); };
+  mesh.on_credentials = [this](const auto& credentials) { credentials_.set(credentials); };
   mesh.on_denied = [&](const Error& error) {
     ended = fail(error);
     loop().stop();

@@ -9,6 +9,7 @@
 #include "identity/access.h"
 #include "io/machine_keys.h"
 #include "io/mesh/mesh_client.h"
+#include "io/mesh/weights_client.h"
 
 namespace muster::apps {
 
@@ -27,6 +28,8 @@ class Node {
   [[nodiscard]] const Path& folder() const { return daemon_->folder(); }
   [[nodiscard]] const io::MachineKeys& keys() const { return *keys_; }
   [[nodiscard]] const std::string& machine() const { return machine_; }
+  // Set while run() connects to the server.
+  [[nodiscard]] const io::NodeCredentials& credentials() const { return credentials_; }
 
   struct Hosted {
     pb::Role name;
@@ -44,6 +47,7 @@ class Node {
   std::unique_ptr<Daemon> daemon_;
   std::optional<io::MachineKeys> keys_;
   std::string machine_;
+  io::NodeCredentials credentials_;
 };
 
 }  // namespace muster::apps

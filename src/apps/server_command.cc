@@ -18,6 +18,7 @@
 #include "io/listening_socket.h"
 #include "io/mesh/mesh_server.h"
 #include "io/unix_time.h"
+#include "io/weights/weight_store.h"
 #include "roles/server/server.h"
 #include "wire/release.h"
 
@@ -33,6 +34,7 @@ struct ServerOptions {
   uint32_t storage_nodes = 2;
   uint32_t quarantine_after = 3;
   double retain_days = 30;
+  double shared_weights_gb = 50;
   std::vector<std::string> coordinators;
   roles::server::LimitOptions limits;
   PoolStateFlags state;
@@ -175,7 +177,10 @@ Status serve_pool(const ServerOptions& options) {
   const io::StopSignal::Ending ending_database(signal, "its database");
   MUSTER_TRY(const auto pool, identity::fingerprint(authority.certificate()));
   const LocalTokens tokens(pool);
+  io::WeightStore weights(daemon->folder() / "shared-weights",
+                          {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb * 1e9)});
   io::MeshServer mesh(loop);
+  if (options.shared_weights_gb > 0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "its lines");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
   mesh.on_refusal = [&](const std::string& machine, const std::string& why) {
@@ -272,6 +277,12 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                    "A model that researchers may evaluate; * matches any characters, as in "
                    "'EleutherAI/*'. Can be repeated (default: every model)")
       ->check(cli::line_of_text(cli::kMostModelBytes));
+  command
+      ->add_option(
+          "--shared_weights_gb", options->shared_weights_gb,
+          "Disk space for weights from 'muster run --share_weights', in GB; 0 disables sharing")
+      ->check(cli::number_between(0, 1'000'000))
+      ->capture_default_str();
   command->add_flag("--insecure", options->insecure,
                     "Run without TLS and admit everyone; works only on a loopback address");
   add_daemon_flags(*command, options->daemon);

@@ -10,7 +10,9 @@
 #include "host/engine_program.h"
 #include "io/engine_process.h"
 #include "io/local_models.h"
+#include "io/mesh/weights_client.h"
 #include "io/record_store.h"
+#include "io/weights/shared_models.h"
 #include "roles/storage/storage.h"
 #include "roles/worker/worker.h"
 #include "wire/authority.h"
@@ -82,7 +84,9 @@ Status work(const WorkerOptions& options) {
   abilities.set_safetensors_only(options.safetensors_only);
   MUSTER_TRY(const auto store, open_store(options, *node));
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of its store");
-  io::Models models(expanded(options.model_dir), hub);
+  io::Models own_models(expanded(options.model_dir), hub);
+  io::WeightsClient weights(server, node->credentials(), node->machine());
+  io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
   io::EngineProcess engine({host::engine_program(), options.threads, options.device, abilities},
                            models, node->loop());
   const io::StopSignal::Ending ending_engine(node->signal(),

@@ -4,3 +4,4 @@ muster_library(io DEPS muster_host muster_roles_storage muster_eval
 add_subdirectory(database)
 add_subdirectory(mesh)
 add_subdirectory(status)
+add_subdirectory(weights)

@@ -1,1 +1,1 @@
-muster_library(io_mesh DEPS muster_io muster_services muster_identity_channels LIBS ssl crypto)
+muster_library(io_mesh DEPS muster_io muster_io_weights muster_roles_server muster_services muster_identity_channels LIBS ssl crypto)

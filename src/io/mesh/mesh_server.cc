@@ -16,6 +16,7 @@
 #include "io/mesh/node_line.h"
 #include "io/mesh/pool_service.h"
 #include "io/mesh/ticker.h"
+#include "io/mesh/weights_service.h"
 
 namespace muster::io {
 namespace {
@@ -79,6 +80,7 @@ struct MeshServer::Running {
 
   Lines lines;
   std::unique_ptr<MeshService> mesh;
+  std::unique_ptr<WeightsService> weights;
   std::unique_ptr<PoolService> pool;
   Secure secure;
   std::unique_ptr<Acceptor> acceptor;
@@ -124,7 +126,11 @@ Status MeshServer::listen(const std::string& host, int port, const identity::Aut
                            : running_->secure.credentials);
   set_limits(builder);
   running_->mesh = std::make_unique<MeshService>(running_->lines, authority != nullptr);
-  running_->pool = std::make_unique<PoolService>(running_->lines, authority != nullptr);
+  running_->weights =
+      std::make_unique<WeightsService>(running_->lines, weights, authority != nullptr);
+  running_->pool =
+      std::make_unique<PoolService>(running_->lines, *running_->weights, authority != nullptr);
+  builder.RegisterService(running_->weights.get());
   builder.RegisterService(running_->mesh.get());
   builder.RegisterService(running_->pool.get());
   running_->server = builder.BuildAndStart();

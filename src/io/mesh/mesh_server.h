@@ -10,6 +10,8 @@
 
 namespace muster::io {
 
+class WeightStore;
+
 // The server's end of every line: admits nodes that prove their key, passes envelopes on between
 // them, and serves researchers' calls (Pool) and health checks.
 //
@@ -29,6 +31,10 @@ class MeshServer final : public host::Net {
   std::function<void(const std::string&)> on_news = [](const std::string&) {};
   std::function<void(const std::string& machine, const std::string& why)> on_refusal =
       [](const std::string&, const std::string&) {};
+
+  // Set before listen(): where shared weights are kept. It outlives the object. Null: uploads and
+  // jobs that share weights are refused.
+  WeightStore* weights = nullptr;
 
   // Listens. kUnavailable when the port is taken. `authority`, which outlives the object, is the
   // pool's: TLS, and nobody without a certificate of it but at the door. Null: without TLS, and

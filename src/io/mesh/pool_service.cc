@@ -10,6 +10,7 @@
 
 #include "io/mesh/limits.h"
 #include "io/mesh/peer.h"
+#include "io/mesh/weights_service.h"
 #include "io/unix_time.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
@@ -183,8 +184,19 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
   pb::Envelope ask;
   *ask.mutable_submit() = *request;
   ask.mutable_submit()->set_received_at_ms(unix_ms_now());
+  auto release = weights_.hold_files(*context, ask);
+  if (!release) {
+    lines_.half_said.find(context->peer())->heard(request->ByteSizeLong());
+    *reply = submit_refusal(release.error()).submit_reply();
+    grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
+    reactor->Finish(grpc::Status::OK);
+    return reactor;
+  }
   return start(*context, std::move(ask),
-               [reply](const pb::Envelope& e) { *reply = e.submit_reply(); });
+               [reply, release = std::move(*release)](const pb::Envelope& e) {
+                 release();
+                 *reply = e.submit_reply();
+               });
 }
 
 grpc::ServerUnaryReactor* PoolService::List(grpc::CallbackServerContext* context,

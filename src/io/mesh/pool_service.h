@@ -7,11 +7,14 @@
 
 namespace muster::io {
 
+class WeightsService;
+
 // Turns a researcher's call into an envelope to the server role, and the answer into a reply.
 // `secure`: a certificate is demanded, and the role hears what it says.
 class PoolService final : public pb::Pool::CallbackService {
  public:
-  PoolService(Lines& lines, bool secure) : lines_(lines), secure_(secure) {}
+  PoolService(Lines& lines, WeightsService& weights, bool secure)
+      : lines_(lines), weights_(weights), secure_(secure) {}
 
   grpc::ServerUnaryReactor* Submit(grpc::CallbackServerContext*, const pb::Submit* request,
                                    pb::SubmitReply* reply) override;
@@ -47,6 +50,7 @@ class PoolService final : public pb::Pool::CallbackService {
                                   Fill fill);
 
   Lines& lines_;
+  WeightsService& weights_;
   const bool secure_;
 };
 

@@ -1,0 +1,1 @@
+muster_library(io_weights DEPS muster_io)
