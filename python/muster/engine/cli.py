@@ -60,6 +60,7 @@ def _parser() -> argparse.ArgumentParser:
         ("generate", 'Continue lines of {"context", "until", "max_gen_toks"}', ("model", "requests", "output")),
         ("info", "Describe a model as JSON", ("model",)),
         ("encode", "Write the token ids of lines of JSON strings", ("model", "texts", "output")),
+        ("convert", "Write pickled weights as safetensors into the directory --output", ("weights", "output")),
         ("serve", "Serve a worker over an inherited socket", ()),
     ):
         command = commands.add_parser(name, help=summary, description=summary, allow_abbrev=False)
@@ -85,6 +86,12 @@ def run(argv: list[str]) -> int:
 def _dispatch(arguments: argparse.Namespace) -> None:
     # PyTorch and transformers take seconds to import, and twice as long while the garbage collector runs.
     gc.disable()
+    if arguments.command == "convert":
+        from muster.engine.convert import convert
+
+        gc.enable()
+        convert(arguments.weights, arguments.output)
+        return
     from muster.engine import commands, serve
 
     gc.freeze()
