@@ -7,8 +7,10 @@
 #include <memory>
 
 #include "apps/commands.h"
+#include "apps/hub_download.h"
 #include "cli/command.h"
 #include "cli/help.h"
+#include "cli/run_command.h"
 #include "identity/channels/server_credentials.h"
 
 // Whoever began this may have closed standard streams: then what is opened first, a socket perhaps,
@@ -46,7 +48,7 @@ int main(int argc, char** argv) {
       "'muster help COMMAND' lists the flags of a command.\n\nExample:\n  muster run --llm_name "
       "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   muster::cli::Commands commands;
-  muster::cli::add_run_command(app, commands);
+  muster::cli::add_run_command(app, commands, muster::apps::download_from_hub);
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_compare_command(app, commands);
   muster::cli::add_machine_commands(app, commands);

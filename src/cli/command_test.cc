@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cli/help.h"
+#include "cli/run_command.h"
 #include "cli/suggestion.h"
 
 namespace muster::cli {
@@ -27,7 +28,7 @@ Outcome run_line(const std::string& line) {
   Commands commands;
   add_token_commands(app, commands);
   add_machine_commands(app, commands);
-  add_run_command(app, commands);
+  add_run_command(app, commands, {});
   app.get_subcommand("token")->group(kForOperators);
   app.get_subcommand("run")->group(kForResearchers);
   std::vector<std::string> words = CLI::detail::split(line, ' ');

@@ -1,10 +1,11 @@
 // `muster run`: its own flags and the steps from them to a job. lm_eval_flags.h has the flags that
 // it shares with lm-eval, and follow_job.h everything after the submission.
+#include "cli/run_command.h"
+
 #include <cstdio>
 #include <memory>
 
 #include "base/printable.h"
-#include "cli/command.h"
 #include "cli/flag_checks.h"
 #include "cli/follow_job.h"
 #include "cli/lm_eval_flags.h"
@@ -21,7 +22,8 @@ struct RunCommandOptions {
   client::RunOptions run;
   LmEvalFlags lm_eval;
   ServerAddress server;
-  bool json = false;
+  client::ShareOptions share;
+  bool json = false, share_weights = false;
 };
 
 // Resolves lm-eval's flags and prints the notes on them and on the tasks.
@@ -57,11 +59,18 @@ Status run_job(const RunCommandOptions& options) {
   MUSTER_TRY(const auto run, resolve_run_options(options));
   client::PoolClient pool(server);
   MUSTER_TRY(auto request, client::make_request(run));
+  const results::TypedNames names = names_as_typed(run, request);
+  if (options.share_weights) {
+    client::ShareOptions share = options.share;
+    share.proxy = options.server.proxy;
+    share.say = pool.on_news;
+    MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
+  }
   return submit_and_follow(pool, request,
                            {.json = options.json,
                             .output_path = options.lm_eval.output_path,
                             .log_samples = options.lm_eval.log_samples,
-                            .names = names_as_typed(run, request)});
+                            .names = names});
 }
 
 void add_job_flags(CLI::App& command, client::RunOptions& run) {
@@ -90,10 +99,26 @@ void add_job_flags(CLI::App& command, client::RunOptions& run) {
       ->group(kGroup);
 }
 
+void add_share_flags(CLI::App& command, RunCommandOptions& options) {
+  constexpr const char* kGroup = "Sharing";
+  auto* share = command
+                    .add_flag("--share_weights", options.share_weights,
+                              "Send a local, gated or private model through the server to the "
+                              "machines of this job. Their owners can copy it")
+                    ->group(kGroup);
+  command.add_option("--share_with", options.share.owners, "Use only the machines of these owners")
+      ->type_name("OWNER,...")
+      ->delimiter(',')
+      ->check(line_of_text(kMostNameBytes))
+      ->needs(share)
+      ->group(kGroup);
+}
+
 }  // namespace
 
-void add_run_command(CLI::App& app, Commands& commands) {
+void add_run_command(CLI::App& app, Commands& commands, client::HubDownload download) {
   auto options = std::make_shared<RunCommandOptions>();
+  options->share.download = std::move(download);
   auto* command = app.add_subcommand("run", "Evaluate a model on the pool and print the results");
   add_lm_eval_flags(*command, options->lm_eval, options->run);
   command
@@ -101,6 +126,7 @@ void add_run_command(CLI::App& app, Commands& commands) {
                  "Print JSON lines of the types accepted, progress and done instead of the table")
       ->group("Output");
   add_job_flags(*command, options->run);
+  add_share_flags(*command, *options);
   add_server_flags(*command, options->server);
   add_other_lm_eval_flags(*command, options->lm_eval);
   command->footer(

@@ -24,6 +24,7 @@
 #include "identity/channels/knock.h"
 #include "identity/openssl.h"
 #include "muster/v1/pool.grpc.pb.h"
+#include "muster/v1/weights.grpc.pb.h"
 #include "wire/failure.h"
 #include "wire/model_needs.h"
 
@@ -397,6 +398,26 @@ Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
   return call<pb::PardonReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); },
       kTries);
+}
+
+Result<pb::BeginUploadReply> PoolClient::begin_upload(const pb::BeginUpload& asked) {
+  const auto send = [&](auto&, auto* context, auto* out) {
+    grpc::Status status = pb::Weights::NewStub(line_->channel)->Begin(context, asked, out);
+    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+      *out->mutable_failure() = wire::to_failure(
+          {Code::kUnsupported, "the server at " + line_->address +
+                                   " is too old for --share_weights; upgrade the server"});
+    }
+    return status;
+  };
+  return call<pb::BeginUploadReply>(send, kTries);
+}
+
+Result<pb::UploadChunkReply> PoolClient::upload(const pb::UploadChunk& chunk) {
+  const auto send = [&](auto&, auto* context, auto* out) {
+    return pb::Weights::NewStub(line_->channel)->Upload(context, chunk, out);
+  };
+  return call<pb::UploadChunkReply>(send, kTries);
 }
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {

@@ -8,6 +8,13 @@
 #include "identity/access.h"
 #include "wire/pb.h"
 
+namespace muster::v1 {
+class BeginUpload;
+class BeginUploadReply;
+class UploadChunk;
+class UploadChunkReply;
+}  // namespace muster::v1
+
 namespace muster::client {
 
 // A researcher's side of the Pool service. Gets a certificate of its own for the first call, of a
@@ -53,6 +60,10 @@ class PoolClient {
   Result<pb::PardonReply> pardon(const std::string& machine);
 
   Result<pb::RemoveMachineReply> remove_machine(const pb::RemoveMachine& asked);
+
+  // The calls of an upload (weights.proto). kUnsupported: the server is too old to have them.
+  Result<pb::BeginUploadReply> begin_upload(const pb::BeginUpload& asked);
+  Result<pb::UploadChunkReply> upload(const pb::UploadChunk& chunk);
 
   // A new token, whose secret nobody but the caller ever has. Its id and hash are drawn here.
   struct MadeToken {

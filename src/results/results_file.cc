@@ -123,6 +123,7 @@ TypedNames typed_names(const pb::JobRow& row) {
   TypedNames names{model.name(), "main", model.options().adapter().name()};
   if (!model.path().empty()) {
     if (!model.typed_name().empty()) names.model = model.typed_name();
+    if (!model.revision().empty()) names.revision = model.revision();  // Shared from the Hub.
   } else if (!model.revision().empty()) {
     names.revision = model.revision();
   } else if (const auto asked = eval::parse_model_name(row.request().model())) {

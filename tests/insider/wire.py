@@ -23,5 +23,6 @@ _generate()
 from muster.v1 import envelope_pb2 as envelope  # noqa: E402
 from muster.v1 import job_pb2 as job  # noqa: E402
 from muster.v1 import record_pb2 as record  # noqa: E402
+from muster.v1 import weights_pb2 as weights  # noqa: E402
 
-__all__ = ["envelope", "job", "record"]
+__all__ = ["envelope", "job", "record", "weights"]

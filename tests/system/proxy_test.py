@@ -1,5 +1,6 @@
 """A lender who gets out through a proxy alone: his machine is a network namespace without a way to the server."""
 import os
+import shutil
 import sys
 import unittest
 
@@ -71,6 +72,19 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
         self.assertEqual(set(self.proxy.asked), {f"{self.beyond}:{self.port}"})
         self.assertGreater(self.proxy.carried, 6)
         self.assert_silent_of_passwords(done.stderr, *(line for worker in workers for line in worker.lines))
+
+    def test_shared_weights_are_uploaded_and_downloaded_through_it(self):
+        self.start("coordinator").wait_for("connected to")
+        for _ in range(2):
+            self.start("worker", "--role", "storage")
+        self.log_in()
+        model = shutil.copytree(NEOX, self.path("checkpoint"))
+        run = self.begin_inside("muster run --limit 2 --tasks tinyHellaswag --redundancy 1 --share_weights --llm_name",
+                                model, "--proxy", self.proxy.url)
+        run.wait_for("job .* accepted")
+        shutil.rmtree(model)
+        self.lend(env={"HTTPS_PROXY": self.proxy.url, "https_proxy": ""})
+        self.assertEqual(run.wait(120), 0, run.lines)
 
     def test_a_certificate_is_renewed_through_it(self):
         self.server.stop()

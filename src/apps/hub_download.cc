@@ -1,0 +1,43 @@
+#include "apps/hub_download.h"
+
+#include <chrono>
+
+#include "io/hub.h"
+
+namespace muster::apps {
+
+Result<client::LocalModel> download_from_hub(const pb::JobRequest& request,
+                                             const std::string& proxy, const client::Say& say) {
+  MUSTER_TRY(auto settings, io::HubSettings::from_environment());
+  settings.proxy = proxy;
+  io::Hub hub(settings);
+  std::chrono::steady_clock::time_point next_line;
+  const auto say_now_and_then = [&](const std::string& progress) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_line) return;
+    next_line = now + std::chrono::seconds(5);
+    say(progress);
+  };
+  const io::Fetch fetch{say_now_and_then, [] { return false; }};
+
+  client::LocalModel local;
+  MUSTER_TRY(local.pin, hub.pin(request, fetch.stopped));
+  const pb::ModelPin& pin = local.pin;
+  const auto folder_of = [&](const pb::ModelPart& part, io::Hub::Part which) -> Result<Path> {
+    if (part.path().empty()) return hub.obtain_part(pin, which, fetch);
+    return Path(part.path());
+  };
+  local.model = pin.path();
+  if (local.model.empty()) {
+    MUSTER_TRY(local.model, hub.obtain(pin, fetch));
+  }
+  if (pin.options().has_tokenizer()) {
+    MUSTER_TRY(local.tokenizer, folder_of(pin.options().tokenizer(), io::Hub::Part::kTokenizer));
+  }
+  if (pin.options().has_adapter()) {
+    MUSTER_TRY(local.adapter, folder_of(pin.options().adapter(), io::Hub::Part::kAdapter));
+  }
+  return local;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,164 @@
+#include "client/weights_sharing.h"
+
+#include <memory>
+#include <set>
+
+#include "base/digest.h"
+#include "client/weights_conversion.h"
+#include "client/weights_upload.h"
+#include "host/model_directory.h"
+#include "wire/shared_weights.h"
+
+namespace muster::client {
+namespace {
+
+constexpr size_t kMaxShareOwners = 64;  // As wire/bounds.cc allows.
+
+bool names_hub_repository(const pb::JobRequest& request) {
+  if (!request.has_directory_pin()) return true;
+  const pb::ModelOptions& options = request.options();
+  return (options.has_tokenizer() && options.tokenizer().path().empty()) ||
+         (options.has_adapter() && options.adapter().path().empty());
+}
+
+LocalModel as_pinned_directories(const pb::ModelPin& pin) {
+  return {pin, pin.path(), pin.options().tokenizer().path(), pin.options().adapter().path()};
+}
+
+std::string copy_warning(const std::set<std::string>& owners) {
+  std::string names;
+  for (const std::string& owner : owners) names += (names.empty() ? "" : ", ") + owner;
+  if (names.empty()) {
+    return "warning: the server's operator and anyone who lends a machine to this job can copy the "
+           "weights; --share_with OWNER,... limits the machines";
+  }
+  return "warning: the server's operator and these lenders can copy the weights: " + names;
+}
+
+// Collects the files of a job, with their digests and their places on this machine.
+class SharedFileList {
+ public:
+  SharedFileList(pb::ModelOptions options, const Say& say)
+      : options_(std::move(options)), say_(say) {}
+
+  // Adds the files of one part and pins it to them. `Pin` is a ModelPin or a ModelPart.
+  template <typename Pin>
+  Status add(std::string_view part, host::FileSet set, const Path& directory, Pin& pin) {
+    MUSTER_TRY(const uint64_t bytes, add_files(part, set, directory));
+    if (pin.path().empty()) {
+      say_("sharing " + pin.name() + " at commit " + pin.commit());
+      pin.set_path("/hub/" + pin.name());
+      pin.set_name(Path(pin.path()).filename().string());
+    }
+    pin.set_commit(wire::shared_part_digest(shared_, part));
+    pin.set_bytes(bytes);
+    return {};
+  }
+
+  [[nodiscard]] const pb::SharedWeights& shared() const { return shared_; }
+  [[nodiscard]] const std::vector<Path>& paths() const { return paths_; }
+
+ private:
+  Result<uint64_t> add_files(std::string_view part, host::FileSet set, const Path& original) {
+    MUSTER_TRY(const auto choice, host::file_choice(options_, set));
+    MUSTER_TRY(const Path directory, in_safetensors(original, choice));
+    MUSTER_TRY(const auto paths, host::model_files(directory, choice));
+    uint64_t bytes = 0;
+    for (const Path& path : paths) {
+      pb::SharedFile& file = *shared_.add_files();
+      file.set_name(std::string(part) + "/" + choice.path_of(path.filename().string()));
+      MUSTER_TRY_STATUS(describe(path, file));
+      paths_.push_back(path);
+      bytes += file.bytes();
+    }
+    return bytes;
+  }
+
+  Result<Path> in_safetensors(const Path& directory, const host::FileChoice& choice) {
+    MUSTER_TRY(const auto reader, host::open_directory(directory, choice));
+    if (reader.layout.format != host::WeightFormat::kPickle) return directory;
+    say_("converting " + reader.layout.weights + " to safetensors");
+    MUSTER_TRY(auto copy, ConvertedCopy::make(directory, choice));
+    return copies_.emplace_back(std::move(copy))->directory();
+  }
+
+  static Status describe(const Path& path, pb::SharedFile& file) {
+    Hasher hasher;
+    std::string head;
+    MUSTER_TRY_STATUS(read_pieces(path, [&](std::string_view piece) -> Status {
+      head += piece.substr(0, wire::kSharedHeadBytes - head.size());
+      hasher.add(piece);
+      file.set_bytes(file.bytes() + piece.size());
+      return {};
+    }));
+    file.set_digest(to_hex(hasher.finish()));
+    return wire::check_shared_head(file, head);
+  }
+
+  const pb::ModelOptions options_;
+  const Say& say_;
+  pb::SharedWeights shared_;
+  std::vector<Path> paths_;
+  std::vector<std::unique_ptr<ConvertedCopy>> copies_;
+};
+
+// The model's pin with every part pinned to the files in `list`.
+Result<pb::ModelPin> pin_shared_files(const LocalModel& local, SharedFileList& list) {
+  pb::ModelPin pin = local.pin;
+  MUSTER_TRY_STATUS(list.add(wire::kSharedModel, host::FileSet::kModel, local.model, pin));
+  if (pin.options().has_tokenizer()) {
+    MUSTER_TRY_STATUS(list.add(wire::kSharedTokenizer, host::FileSet::kTokenizer, local.tokenizer,
+                               *pin.mutable_options()->mutable_tokenizer()));
+  }
+  if (pin.options().has_adapter()) {
+    MUSTER_TRY_STATUS(list.add(wire::kSharedAdapter, host::FileSet::kAdapter, local.adapter,
+                               *pin.mutable_options()->mutable_adapter()));
+  }
+  pin.set_has_pickle(false);
+  *pin.mutable_shared() = list.shared();
+  return pin;
+}
+
+void set_shared_pin(pb::JobRequest& request, const pb::ModelPin& pin) {
+  request.set_model(pin.name());
+  *request.mutable_directory_pin() = pin;
+  if (pin.options().has_tokenizer()) {
+    *request.mutable_options()->mutable_tokenizer() = pin.options().tokenizer();
+  }
+  if (pin.options().has_adapter()) {
+    *request.mutable_options()->mutable_adapter() = pin.options().adapter();
+  }
+}
+
+}  // namespace
+
+Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
+                                     const ShareOptions& options) {
+  if (!request.options().gguf_file().empty()) {
+    return fail(Code::kUnsupported,
+                "--share_weights shares only safetensors, so it does not work with gguf_file=");
+  }
+  const std::set<std::string> owners(options.owners.begin(), options.owners.end());
+  if (owners.contains("") || owners.size() > kMaxShareOwners) {
+    return fail(Code::kInvalidArgument, "--share_with takes 1 to 64 names, none of them empty");
+  }
+  // A server that takes no weights says so before a long download or conversion.
+  MUSTER_TRY_STATUS(pool.begin_upload(pb::BeginUpload()));
+  options.say(copy_warning(owners));
+
+  MUSTER_TRY(const LocalModel local, names_hub_repository(request)
+                                         ? options.download(request, options.proxy, options.say)
+                                         : as_pinned_directories(request.directory_pin()));
+  SharedFileList list(local.pin.options(), options.say);
+  MUSTER_TRY(pb::ModelPin pin, pin_shared_files(local, list));
+  pin.mutable_shared()->mutable_owners()->Assign(owners.begin(), owners.end());
+  MUSTER_TRY_STATUS(wire::check_shared(pin));
+  set_shared_pin(request, pin);
+
+  const UploadPorts ports{[&pool](const auto& begin) { return pool.begin_upload(begin); },
+                          [&pool](const auto& chunk) { return pool.upload(chunk); }, options.say};
+  MUSTER_TRY_STATUS(upload_weights(request, list.paths(), ports));
+  return request;
+}
+
+}  // namespace muster::client

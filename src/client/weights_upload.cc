@@ -1,0 +1,137 @@
+#include "client/weights_upload.h"
+
+#include <algorithm>
+#include <fstream>
+#include <set>
+#include <thread>
+
+#include "wire/shared_weights.h"
+
+namespace muster::client {
+namespace {
+
+class WeightsUpload {
+ public:
+  WeightsUpload(const pb::JobRequest& request, const std::vector<Path>& paths,
+                const UploadPorts& ports, UploadRetry retry)
+      : files_(request.directory_pin().shared().files()),
+        paths_(paths),
+        ports_(ports),
+        retry_(retry) {
+    *begin_.mutable_request() = request;
+    for (const pb::SharedFile& file : files_) total_ += file.bytes();
+  }
+
+  Status run() {
+    MUSTER_TRY_STATUS(reserve());
+    if (next_file() == files_.size()) {
+      ports_.say("the server has these weights already");
+      return {};
+    }
+    if (done() > 0) ports_.say("resuming the upload at " + position());
+    while (next_file() < files_.size()) {
+      const Status stepped = Clock::now() >= renew_at_ ? reserve() : send_chunk(next_file());
+      if (!stepped) MUSTER_TRY_STATUS(recover(stepped.error()));
+    }
+    ports_.say("uploaded " + wire::size_text(total_));
+    return {};
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::chrono::seconds kRenewEvery{30}, kReportEvery{5};
+
+  [[nodiscard]] int next_file() const {
+    const auto is_open = [](const pb::UploadProgress& file) { return !file.verified(); };
+    return static_cast<int>(std::find_if(progress_.begin(), progress_.end(), is_open) -
+                            progress_.begin());
+  }
+  [[nodiscard]] uint64_t done() const {
+    uint64_t bytes = 0;
+    for (const pb::UploadProgress& file : progress_) bytes += file.received();
+    return bytes;
+  }
+  [[nodiscard]] std::string position() const {
+    return wire::size_text(done()) + " of " + wire::size_text(total_);
+  }
+
+  Status reserve() {
+    MUSTER_TRY(const auto reply, ports_.begin(begin_));
+    if (reply.files_size() != files_.size()) {
+      return fail(Code::kFailed, "the server's reply does not match the upload");
+    }
+    progress_.assign(reply.files().begin(), reply.files().end());
+    renew_at_ = Clock::now() + kRenewEvery;
+    return {};
+  }
+
+  [[nodiscard]] Error changed(int index) const {
+    return {Code::kDataLoss, paths_[index].string() +
+                                 " changed during the upload; run the command again when it is "
+                                 "no longer being written"};
+  }
+
+  Result<pb::UploadChunk> read_chunk(int index) const {
+    pb::UploadChunk chunk;
+    *chunk.mutable_file() = files_[index];
+    const uint64_t size = files_[index].bytes();
+    chunk.set_offset(std::min(progress_[index].received(), size));
+    std::string& data = *chunk.mutable_data();
+    data.resize(std::min<uint64_t>(size - chunk.offset(), wire::kSharedChunkBytes));
+    std::ifstream file(paths_[index], std::ios::binary);
+    file.seekg(static_cast<std::streamoff>(chunk.offset()));
+    file.read(data.data(), static_cast<std::streamsize>(data.size()));
+    if (file.bad()) return fail(Code::kDisk, paths_[index].string() + " cannot be read");
+    if (!file) return fail(changed(index));
+    return chunk;
+  }
+
+  Status send_chunk(int index) {
+    MUSTER_TRY(const auto chunk, read_chunk(index));
+    const auto reply = ports_.send(chunk);
+    if (!reply && reply.error().code == Code::kDataLoss) {
+      // The fault may be in what the server had before, so the file gets one fresh start.
+      if (!restarted_.insert(index).second) return fail(changed(index));
+      progress_[index].Clear();
+      return {};
+    }
+    if (!reply) return fail(reply.error());
+    progress_[index] = reply->progress();
+    progressed_at_ = Clock::now();
+    if (progressed_at_ >= report_at_) {
+      report_at_ = progressed_at_ + kReportEvery;
+      ports_.say("uploading: " + position());
+    }
+    return {};
+  }
+
+  Status recover(const Error& error) {
+    if (error.code != Code::kUnavailable && error.code != Code::kTryLater) return fail(error);
+    if (Clock::now() - progressed_at_ >= retry_.patience) {
+      return fail(error.code, "the upload stopped at " + position() +
+                                  ", where the same command resumes it: " + error.message);
+    }
+    std::this_thread::sleep_for(retry_.pause);
+    renew_at_ = {};  // A server that restarted has forgotten the reservation.
+    return {};
+  }
+
+  const google::protobuf::RepeatedPtrField<pb::SharedFile>& files_;
+  const std::vector<Path>& paths_;
+  const UploadPorts& ports_;
+  const UploadRetry retry_;
+  pb::BeginUpload begin_;
+  uint64_t total_ = 0;
+  std::vector<pb::UploadProgress> progress_;  // By file.
+  std::set<int> restarted_;
+  Clock::time_point renew_at_, report_at_, progressed_at_ = Clock::now();
+};
+
+}  // namespace
+
+Status upload_weights(const pb::JobRequest& request, const std::vector<Path>& paths,
+                      const UploadPorts& ports, UploadRetry retry) {
+  return WeightsUpload(request, paths, ports, retry).run();
+}
+
+}  // namespace muster::client
