@@ -124,7 +124,7 @@ TEST(Letters, AWeekHasItsMachinesInATable) {
   const std::string text = as_text(letter, kSite);
   EXPECT_TRUE(text.starts_with("Your machine answered 41,200 items for pool.example.org last week"))
       << text;
-  EXPECT_NE(text.find("4be09a17  desk    41,200  41,197\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("4be09a17  desk   41,200  41,197\n"), std::string::npos) << text;
 }
 
 TEST(Letter, NumbersStandToTheRight) {

@@ -32,7 +32,7 @@ class Elsewhere(PostgresTest):
         first = self.serve()
         self.serve(port=free_port())
         self.assertEqual(first.wait(60), 0)
-        self.assertIn("another server has taken over this pool", "\n".join(first.lines))
+        self.assertIn("another server has this pool now", "\n".join(first.lines))
 
     def test_one_that_cannot_listen_takes_it_from_nobody(self):
         self.serve()
