@@ -126,7 +126,7 @@ TEST_F(ReferenceClassesTest, AMuchFasterClassOfTwoMachinesGivesValuesToo) {
 }
 
 TEST_F(NoClassYetTest, IsTheOneWithTheMostSpeed) {
-  ready({"a1"}, "A");
+  ready({"a1", "a2"}, "A");
   ready({"b1", "b2"}, "B");
   measure("a1", 100);
   measure("b1", 30);
@@ -135,7 +135,7 @@ TEST_F(NoClassYetTest, IsTheOneWithTheMostSpeed) {
 }
 
 TEST_F(NoClassYetTest, AddsUpTheSpeedOfItsMachines) {
-  ready({"a1"}, "A");
+  ready({"a1", "a2"}, "A");
   ready({"b1", "b2"}, "B");
   measure("a1", 50);
   measure("b1", 30);
@@ -144,8 +144,8 @@ TEST_F(NoClassYetTest, AddsUpTheSpeedOfItsMachines) {
 }
 
 TEST_F(NoClassYetTest, CountsAMachineThatWasNotMeasuredForLittle) {
-  ready({"a1"}, "A");
-  ready({"b1", "b2"}, "B");
+  ready({"a1", "a2"}, "A");
+  ready({"b1", "b2", "b3"}, "B");
   EXPECT_EQ(keep(), "B");
   (void)commit({});
   measure("a1", 3);

@@ -68,7 +68,7 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
   PoolForTest pool;
   pb::Hello hello;
   hello.set_role_flag(pb::ROLE_FLAG_AUTO);
-  hello.mutable_hardware()->set_memory_bytes(uint64_t{4} << 30);
+  hello.mutable_hardware()->set_memory_bytes(uint64_t{1} << 30);
   pool.nodes.join(PoolForTest::kStart, "m", hello);
   pool.loans.join("m", true);
   const Reasons reasons(pool.ids);
@@ -76,10 +76,10 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
     pool.commit(job, [&](pb::JobRow& row) { row.mutable_model()->set_parameters(parameters); });
     pool.want(job, 3, {"m"});
   };
-  needs("j1", 2'000'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 4.0 GiB are too few for the job there is");
-  needs("j2", 3'000'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 4.0 GiB are too few for the 2 jobs there are");
+  needs("j1", 500'000'000);
+  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1.0 GiB are too few for the job there is");
+  needs("j2", 800'000'000);
+  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1.0 GiB are too few for the 2 jobs there are");
   needs("j3", 1000);
   EXPECT_EQ(why(pool, reasons, "m"),
             "idle; job j1 has no use for it now: it has voted, or failed, on all that is left, or "
