@@ -363,6 +363,7 @@ std::string Stage::outcome() const {
   for (pb::TaskResult task : job.result().tasks()) {
     // Who is trusted to answer what alone depends on who was there.
     if (job.request().adaptive()) task.clear_items_below();
+    if (job.request().adaptive()) task.clear_tolerance();  // It is 0 if no item had two votes.
     // How many agree beyond those that are wanted, too: it depends on who was asked by then.
     task.set_least_votes(std::min(task.least_votes(), task.wanted_votes()));
     text += task.ShortDebugString() + "\n";
