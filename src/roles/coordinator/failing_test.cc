@@ -124,5 +124,14 @@ TEST_F(FailingTest, AnItemThatEveryMachineFailsOnFailsTheJob) {
       "task item 11 failed twice on each of a1, b1 (crashed), and no further machine can try");
 }
 
+TEST_F(FailingTest, ADirectoryThatNobodyHasFailsTheJobWithinSeconds) {
+  failing.expect_local_model();
+  arrive({"a1"});
+  give_back("a1");
+  EXPECT_EQ(wait_for_votes(), "");
+  EXPECT_EQ(wait_for_votes(Failing::kMissingDirectoryWait),
+            "no machine of this pool has the model: no model");
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -151,5 +151,25 @@ TEST_F(JobResultTest, NamesTheClassesOfAllAnswersTheModelAndTheTime) {
   EXPECT_EQ(out.seconds(), 12.5);
 }
 
+TEST_F(JobResultTest, HasTheMedianToleranceAndAdvisesFloat32WhereNoiseDecides) {
+  freeze({3});
+  uint32_t index = 0;
+  for (const double tolerance : {0.1, 1.5, 0.3}) {  // The two choices are 1 apart.
+    Vote value;
+    value.numeric_class = "A";
+    value.responses = answer(true);
+    value.tolerance = tolerance;
+    items.settle(index++, value, 2);
+  }
+  row.mutable_model()->set_dtype("float32");
+  EXPECT_EQ(result().tasks(0).tolerance(), 0.3);
+  EXPECT_EQ(result().tasks(0).ties(), 1);
+  EXPECT_EQ(result().tasks(0).note(), "note 1");
+  row.mutable_model()->set_dtype("bfloat16");
+  EXPECT_EQ(result().tasks(0).note(),
+            "note 1; in 1 of 3 items the two best choices are within the rounding noise of "
+            "bfloat16; use dtype=float32 for a stable score");
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

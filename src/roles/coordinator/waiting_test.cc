@@ -203,5 +203,22 @@ TEST_F(WaitingTest, ForMoreVoters) {
   EXPECT_EQ(reason(), "machine b1: no model") << "it could";
 }
 
+class PaceTest : public SituationStage {
+ protected:
+  PaceTest() : SituationStage({.items = 30}) {}
+};
+
+TEST_F(PaceTest, IsSetBySlowMachinesOnlyWhileFewerAreFastThanVotes) {
+  ready({"a1", "b1", "c1"});
+  measure("a1", 1000);
+  measure("b1", 100);
+  EXPECT_EQ(pace_note(situation(), 2), "") << "too little has been measured";
+  for (uint32_t item = 0; item < 20; ++item) settle(item);
+  EXPECT_TRUE(pace_note(situation(), 2).starts_with("slow machines set the pace"));
+  EXPECT_EQ(pace_note(situation(), 1), "");
+  measure("c1", 900);
+  EXPECT_EQ(pace_note(situation(), 2), "");
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator
