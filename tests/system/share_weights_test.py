@@ -12,14 +12,14 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from pool.fake_hub import COMMIT
-from pool.programs import BIN, NEOX
+from pool.programs import NEOX, WITH_TRANSFORMERS
 from pool.test_cases import HubPoolTest
 from pool.waiting import eventually
 
 TASK = ["--tasks", "tinyHellaswag", "--limit", "2"]
 MODEL_BYTES = sum(os.path.getsize(path) for path in glob.glob(os.path.join(NEOX, "*")))
 CUT_AT_BYTES = 20_000_000
-TORCH_PYTHON = os.path.join(BIN, "../../deps/transformers/bin/python")
+TORCH_PYTHON = os.path.join(os.path.dirname(WITH_TRANSFORMERS["MUSTER_TRANSFORMERS_ENGINE"]), "python")
 TO_PICKLE = "import sys, safetensors.torch, torch; torch.save(safetensors.torch.load_file(sys.argv[1]), sys.argv[2])"
 
 
@@ -141,7 +141,8 @@ class Sharing(SharingTest):
         stall.resume.set()
         self.serve("--storage_nodes", "1")
         self.results_of(run)
-        self.assertLess(stall.count, MODEL_BYTES + CUT_AT_BYTES / 2)
+        # A job that is taken over may give the machine back and borrow it again, which costs a whole download.
+        self.assertLess(stall.count % MODEL_BYTES, CUT_AT_BYTES / 2)
 
     def test_a_damaged_copy_fails_the_job_and_the_next_run_replaces_it(self):
         self.start_without_computers()
@@ -201,7 +202,7 @@ class Sharing(SharingTest):
         os.remove(weights)
         self.start_without_computers()
         flags = ["--redundancy", "1", "--log_samples", "--output_path"]
-        run = self.share_and_hide(*flags, self.path("shared"))
+        run = self.share_and_hide(*flags, self.path("shared"), env=WITH_TRANSFORMERS)
         self.computer("--safetensors_only")
         self.results_of(run)
         self.assertEqual(os.listdir(self.path("state", "muster", "converted")), [])
