@@ -1,6 +1,7 @@
 #include "client/weights_sharing.h"
 
 #include <memory>
+#include <optional>
 #include <set>
 
 #include "base/digest.h"
@@ -57,6 +58,8 @@ class SharedFileList {
 
   [[nodiscard]] const pb::SharedWeights& shared() const { return shared_; }
   [[nodiscard]] const std::vector<Path>& paths() const { return paths_; }
+  // Set if the model was converted, which may remove what kept it from the native engine.
+  [[nodiscard]] const std::optional<std::string>& new_obstacle() const { return new_obstacle_; }
 
  private:
   Result<uint64_t> add_files(std::string_view part, host::FileSet set, const Path& original) {
@@ -79,6 +82,12 @@ class SharedFileList {
     if (reader.layout.format != host::WeightFormat::kPickle) return directory;
     say_("converting " + reader.layout.weights + " to safetensors");
     MUSTER_TRY(auto copy, ConvertedCopy::make(directory, choice));
+    if (choice.set == host::FileSet::kModel) {
+      MUSTER_TRY(const auto converted, host::open_directory(copy->directory(), choice));
+      MUSTER_TRY(const auto summary,
+                 host::summarize_model(converted, host::ReadHeaders::kIfNeeded));
+      new_obstacle_ = summary.native_obstacle;
+    }
     return copies_.emplace_back(std::move(copy))->directory();
   }
 
@@ -100,6 +109,7 @@ class SharedFileList {
   pb::SharedWeights shared_;
   std::vector<Path> paths_;
   std::vector<std::unique_ptr<ConvertedCopy>> copies_;
+  std::optional<std::string> new_obstacle_;
 };
 
 // The model's pin with every part pinned to the files in `list`.
@@ -115,6 +125,7 @@ Result<pb::ModelPin> pin_shared_files(const LocalModel& local, SharedFileList& l
                                *pin.mutable_options()->mutable_adapter()));
   }
   pin.set_has_pickle(false);
+  if (list.new_obstacle()) pin.set_native_obstacle(*list.new_obstacle());
   *pin.mutable_shared() = list.shared();
   return pin;
 }

@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from pool.fake_hub import COMMIT
 from pool.programs import NEOX, WITH_TRANSFORMERS
 from pool.test_cases import HubPoolTest
-from pool.waiting import eventually
+from pool.waiting import WAIT_S, eventually
 
 TASK = ["--tasks", "tinyHellaswag", "--limit", "2"]
 MODEL_BYTES = sum(os.path.getsize(path) for path in glob.glob(os.path.join(NEOX, "*")))
@@ -74,7 +74,7 @@ class SharingTest(HubPoolTest):
         return run
 
     def results_of(self, run):
-        code, printed, complaints = run.end()
+        code, printed, complaints = run.end(WAIT_S)
         self.assertEqual(code, 0, complaints)
         return json.loads(printed.splitlines()[-1])["results"]
 
