@@ -95,7 +95,7 @@ def wait_for_downloads(workers: list[Process], run: Process) -> int:
     """Returns how many workers had the whole model before the job ended."""
     waiting = set(workers)
     while waiting and run.alive():
-        waiting -= set(filter(has_model, waiting))
+        waiting = {worker for worker in waiting if not has_model(worker)}
         time.sleep(0.05)
     return len(workers) - len(waiting)
 
