@@ -88,7 +88,7 @@ class LmEvalCommand(HubPoolTest):
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # noqa: PLW1509
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
         ) as send:
             accepted = send.stdout.readline()
             send.send_signal(signal.SIGINT)
