@@ -141,8 +141,7 @@ class Sharing(SharingTest):
         stall.resume.set()
         self.serve("--storage_nodes", "1")
         self.results_of(run)
-        # A job that is taken over may give the machine back and borrow it again, which costs a whole download.
-        self.assertLess(stall.count % MODEL_BYTES, CUT_AT_BYTES / 2)
+        self.assertLess(stall.count, MODEL_BYTES + CUT_AT_BYTES / 2)
 
     def test_a_damaged_copy_fails_the_job_and_the_next_run_replaces_it(self):
         self.start_without_computers()

@@ -113,6 +113,7 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
     return true;
   });
   if (job_ && (other_pool || !is_live(*job_))) end_job("is over", effects);
+  if (model_run_ && (other_pool || !is_live(*model_run_))) unload_if_shared(effects);
   state.lent_known() ? on_lent(state, effects) : say_holding(effects);
 }
 
@@ -129,11 +130,11 @@ void Worker::end_job(const char* why, Effects& effects) {
                {.job = job_->job()});
   job_.reset();
   drop_leases(effects);
-  unload_if_shared(effects);
 }
 
-// Weights that were shared for one job do not stay on a lender's machine.
+// Shared weights stay only while their run is live, since that run may borrow the machine again.
 void Worker::unload_if_shared(Effects& effects) {
+  model_run_.reset();
   if (!model_.has_shared()) return;
   effects.run.push_back(UnloadModel{});
   model_.Clear();
@@ -155,7 +156,8 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   }
   const bool goes_on = job_ && same_run(*job_, state.lent());
   coordinator_ = state.coordinator();
-  if (job_ && !goes_on) unload_if_shared(effects);
+  if (model_run_ && !same_run(*model_run_, state.lent())) unload_if_shared(effects);
+  model_run_ = state.lent();
   // The same files may lie elsewhere now, and be written anew where they were loaded from.
   if (state.model().path() != model_.path()) loaded_commit_.clear();
   model_ = state.model();

@@ -101,8 +101,9 @@ class Worker final : public Role {
   std::string pool_;               // Another one knows nothing of what was done for this.
   std::optional<pb::JobKey> job_;  // Lent to.
   std::string coordinator_;
-  pb::ModelPin model_;         // Of the job.
-  std::string wanted_commit_;  // The load_key() of the job's model; empty before Prepare.
+  pb::ModelPin model_;                   // Of the job.
+  std::optional<pb::JobKey> model_run_;  // The run that `model_` is of, lent to it or not.
+  std::string wanted_commit_;            // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
   std::string note_;  // On the model that is loaded; empty: none.
   std::optional<Error> load_error_;

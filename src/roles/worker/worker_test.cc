@@ -194,10 +194,15 @@ TEST_F(WorkerTest, LoadsTheSameCommitAgainForAnotherDtype) {
 }
 
 TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
-  const auto end_job = [&](uint64_t revision) {
+  const auto end_job = [&](uint64_t revision, bool is_live = false) {
     pb::Envelope envelope;
     envelope.mutable_pool_state()->set_revision(revision);
     envelope.mutable_pool_state()->set_lent_known(true);
+    if (is_live) {
+      pb::LiveJob& live = *envelope.mutable_pool_state()->add_live();
+      live.set_job("job");
+      live.set_run(1);
+    }
     return worker.step(Instant(), Received{envelope});
   };
   lend(1, 4);
@@ -205,8 +210,9 @@ TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
   EXPECT_FALSE(runs<UnloadModel>(end_job(2)));
   more_of_model.mutable_shared()->add_files();
   lend(3, 4);
-  EXPECT_TRUE(runs<UnloadModel>(end_job(4)));
-  lend(5, 4);
+  EXPECT_FALSE(runs<UnloadModel>(end_job(4, true))) << "the job may borrow the machine again";
+  EXPECT_TRUE(runs<UnloadModel>(end_job(5)));
+  lend(6, 4);
   EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
 }
 
