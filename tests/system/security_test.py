@@ -322,7 +322,7 @@ class TokensOfAnOperator(PoolTest):
                              f"--ip pool.example --port {self.port}\n")
         master = self.muster("token", "create", "--role", "coordinator", "--print_docker_command", "--address", "there:7").stdout
         self.assertRegex(master, r"muster-worker:0\.1\.0 coordinator --ip there --port 7\n$")
-        self.assert_fails(self.muster("token", "create", "--role", "researcher", "--print_docker_command"), 2, "worker's")
+        self.assert_fails(self.muster("token", "create", "--role", "researcher", "--print_docker_command"), 2, "requires --role worker")
 
     def test_the_printed_docker_command_asks_for_gpus_where_there_are_some(self):
         line = self.muster("token", "create", "--print_docker_command").stdout
@@ -356,7 +356,7 @@ class TokensOfAnOperator(PoolTest):
         with open(file, "a") as end:
             end.write("}")
         self.assert_fails(self.muster("status", env=at), 78, file, "log in again")
-        for words in ("logged out", "nobody"):
+        for words in ("logged out", "not logged in"):
             self.assertIn(words, self.muster("logout", env=at).stdout)
 
     def test_bad_input(self):
