@@ -246,7 +246,7 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
   command
       ->add_option("--quarantine_after", options->quarantine_after,
                    "Quarantine a machine after it is outvoted N times; 200 agreeing items in a row "
-                   "cancel one of them. 0 disables this")
+                   "reset the count. 0 disables this")
       ->capture_default_str();
   command
       ->add_option("--retain", options->retain_days,
