@@ -52,7 +52,7 @@ Status back_up(const BackupOptions& options) {
       " of " + address.text() +
           "\nThe backup contains the key of the pool's certificate authority" +
           (is_plain ? ". Keep it secret: anyone who reads it can admit machines and users."
-                    : ", encrypted with --pool_key. Keep that key too; a restore needs it."));
+                    : ", encrypted with --pool_key. Keep that key too; the server needs it."));
   return {};
 }
 
