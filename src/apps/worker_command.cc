@@ -92,7 +92,7 @@ Status work(const WorkerOptions& options) {
   const io::StopSignal::Ending ending_engine(node->signal(),
                                              "its engine, or a download of a model");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
-  identity.abilities = abilities;
+  identity.abilities = std::move(abilities);
   return node->run(server, identity, {.engine = &engine, .records = store.get()},
                    roles_of(options, *node, store.get()), options.role, options.drain.at_most());
 }

@@ -70,8 +70,8 @@
   .hollow { fill: var(--card); stroke: var(--text); stroke-width: 1.5 }
   .greedy { padding-left: 1.25rem !important }
   .which { white-space: nowrap }
-  /* On a phone, a choice's text takes the whole row, and its value and result go below it. */
-  @media (max-width: 639px) {
+  /* In a narrow window, a choice's text takes the whole row, and its value and result go below it. */
+  @media (max-width: 719px) {
     .table, .table thead, .table tbody { display: block }
     .table tr { display: grid; grid-template-columns: 1.25rem minmax(0, 1fr) auto; gap: 0.15rem 0.25rem; padding: 0.5rem; border-bottom: 1px solid var(--hairline) }
     .table tbody tr:last-child { border-bottom: 0 }
