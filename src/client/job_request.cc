@@ -87,7 +87,8 @@ Status set_model_and_options(const RunOptions& run, pb::JobRequest& request) {
   MUSTER_TRY_STATUS(host::file_choice(options));
   MUSTER_TRY_STATUS(looks_like_path(run.model) ? set_directory_model(run, options, request)
                                                : set_hub_model(run, options, request));
-  if (wire::has_options(options) || !options.dtype().empty()) *request.mutable_options() = options;
+  if (wire::has_options(options) || !options.dtype().empty())
+    *request.mutable_options() = std::move(options);
   return {};
 }
 

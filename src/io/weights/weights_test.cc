@@ -170,7 +170,7 @@ class FakeChunks final : public ChunkSource {
       --failures;
       return fail(failure, "no");
     }
-    const std::string data = files.at(file.name()).substr(offset, 4);
+    std::string data = files.at(file.name()).substr(offset, 4);
     bytes_sent += data.size();
     return data;
   }
