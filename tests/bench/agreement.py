@@ -7,6 +7,8 @@ import json
 import os
 import shutil
 import sys
+import time
+import urllib.error
 import urllib.request
 from typing import Any
 
@@ -45,16 +47,26 @@ def start_workers(pool: Any) -> dict[str, str]:
     return {machine["machine"]: machine["owner"] for machine in machines}
 
 
+def get(url: str) -> Any:
+    """The JSON at a URL. Retries for a minute while the website is starting or limits the request rate."""
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            with urllib.request.urlopen(url) as reply:
+                return json.load(reply)
+        except urllib.error.HTTPError as error:
+            if error.code not in (429, 503) or time.monotonic() > deadline:
+                raise
+            time.sleep(0.5)
+
+
 def votes_of(pool: Any, job: str, items: int) -> list[dict[str, Any]]:
     """All votes of the job, from the website's API."""
     address = f"127.0.0.1:{free_port()}"
-    pool.start("website", "--listen", address).wait_for(address)
-    votes = []
-    for task in TASKS:
-        for item in range(items):
-            with urllib.request.urlopen(f"http://{address}/api/v1/jobs/{job}/runs/1/items/{task}/{item}") as reply:
-                votes += json.load(reply)["votes"]
-    return votes
+    database = os.path.join(pool.server.state, "server.db")
+    pool.start("website", "--listen", address, "--database", database).wait_for(address)
+    return [vote for task in TASKS for item in range(items)
+            for vote in get(f"http://{address}/api/v1/jobs/{job}/runs/1/items/{task}/{item}")["votes"]]
 
 
 def main() -> int:
@@ -79,12 +91,13 @@ def main() -> int:
     for name in (*HONEST, SWAPPER):
         own = [vote for vote in votes if names[vote["machine"]] == name]
         charged = sum(vote["charged"] for vote in own)
-        beyond = sum(vote["difference"] > vote["allowed"] for vote in own)
-        share = max((vote["difference"] / vote["allowed"] for vote in own), default=0)
+        compared = [vote for vote in own if vote["allowed"] is not None]
+        beyond = sum(vote["difference"] > vote["allowed"] for vote in compared)
+        share = max((vote["difference"] / vote["allowed"] for vote in compared), default=0)
         print(f"{name}: {len(own)} votes, {beyond} beyond the tolerance, {charged} charged; "
               f"the largest difference is {share:.2f} of the tolerance")
         failed |= charged > 0 if name != SWAPPER else any(
-            vote["difference"] > 2 * vote["allowed"] and not vote["charged"] for vote in own)
+            vote["difference"] > 2 * vote["allowed"] and not vote["charged"] for vote in compared)
     return int(failed)
 
 
