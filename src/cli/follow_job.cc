@@ -114,7 +114,7 @@ class JobFollower {
       if (output_.json) print(Json{{"type", "done"}, {"state", state}, {"reason", row_.reason()}});
       return fail(Code::kFailed, "job " + row_.job() + " " + state + ": " + row_.reason());
     }
-    // Files first: whoever reads the table may be gone.
+    // Write the files before the table, because stdout may be a closed pipe.
     const Status written = output_.output_path.empty() ? Status() : write_files();
     if (output_.json) {
       print(Json{{"type", "done"},
@@ -175,8 +175,8 @@ void watch_for_interrupt() {
     client::PoolClient* const pool = interruptible.load();
     if (pool == nullptr) _exit(130);  // Nothing is asked for yet, or all is there.
     pool->interrupt();
-    // Whoever watches a job detaches now. A server that has not said yet whether it takes one, as
-    // when the Hub does not answer, is not waited for.
+    // A client that is following a job detaches now. Limit the wait for a server that has not yet
+    // accepted or rejected the job, for example because the Hub does not respond.
     constexpr timespec kPatience{3, 0};
     const bool is_again = sigtimedwait(&set, nullptr, &kPatience) > 0;
     if (!is_again && interruptible.load() == nullptr) sigwait(&set, &signal);

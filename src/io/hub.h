@@ -17,7 +17,7 @@ namespace muster::io {
 //
 // Only the files of host/model_layout.h are fetched. The size and the hash of each are checked,
 // also if it was in the cache before. Names, revisions, commits and subfolders are checked before
-// they become part of a path, whoever sent them. Only pin() is thread-safe.
+// they become part of a path, regardless of their source. Only pin() is thread-safe.
 class Hub final : public ModelSource {
  public:
   explicit Hub(const HubSettings& settings)

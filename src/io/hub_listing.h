@@ -21,8 +21,8 @@ struct HubFile {
   }
 };
 
-// A repository at one commit. Both fields become parts of paths and URLs, so whoever makes one
-// checks them (eval/model_name.h).
+// A repository at one commit. Both fields become parts of paths and URLs, so the caller must
+// validate them (eval/model_name.h).
 struct HubCommit {
   std::string name, commit;
 };

@@ -37,8 +37,8 @@ void copy_progress(const WeightStore::Progress& progress, pb::UploadProgress& me
 
 }  // namespace
 
-// One call. At any time exactly one party may finish it: the handler, then whoever ends the wait
-// for the role (its answer, a timeout or a cancellation), then a task on a disk thread.
+// One RPC. Only its current owner may finish it: first the handler, then the event that ends the
+// wait for the role (its answer, a timeout or a cancellation), then a task on a disk thread.
 class WeightsService::Transfer final : public grpc::ServerUnaryReactor,
                                        public Call,
                                        public std::enable_shared_from_this<Transfer> {
