@@ -85,7 +85,7 @@ await test('eight tabs: none hangs', '', async (page) => {
   await hide(tabs.at(-1)!, true);
   await hide(page, false);
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();
-  await page.getByRole('heading', { name: 'Jobs' }).waitFor();
+  await page.getByRole('heading', { name: 'Jobs', exact: true, level: 1 }).waitFor();
 });
 await test('a line that is cut without a word: it says so, and keeps what it had', '', async (page) => {
   await shown(page, '/');
