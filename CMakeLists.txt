@@ -5,6 +5,7 @@ project(muster VERSION 0.1.0 LANGUAGES CXX)
 option(MUSTER_SANITIZE "Build the unit and interaction tests with address and UB sanitizers" OFF)
 option(MUSTER_FUZZ "With MUSTER_SANITIZE and clang: the fuzz targets find their way by coverage" OFF)
 option(MUSTER_TESTS "Build the tests, too" ON)
+option(MUSTER_ALL_TESTS "Build the unit and interaction tests without sanitizers, too" OFF)
 option(MUSTER_SIM_ONLY "Only what the simulator needs: no gRPC, no LibTorch" OFF)
 # The sanitizers and the simulator do without gRPC and LibTorch.
 set(MUSTER_WHOLE ON)

@@ -71,7 +71,7 @@ function(muster_library name)
     muster_precompile(muster_${name} messages)
   endif()
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
-  if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR
+  if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
       name MATCHES "^(engine_(model|scoring|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test ${tests})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)

@@ -4,7 +4,7 @@ set(CMAKE_UNITY_BUILD OFF)
 find_package(Protobuf REQUIRED)
 set(proto_dir "${CMAKE_CURRENT_SOURCE_DIR}")
 set(out "${CMAKE_CURRENT_BINARY_DIR}")
-set(messages record job envelope join pool)
+set(messages record job envelope join pool pages)
 foreach(name ${messages})
   set(generated "${out}/muster/v1/${name}.pb.cc" "${out}/muster/v1/${name}.pb.h")
   add_custom_command(OUTPUT ${generated}
@@ -35,6 +35,12 @@ if(MUSTER_WHOLE)
       --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin> -I ${proto_dir} muster/v1/weights.proto
     DEPENDS ${proto_dir}/muster/v1/weights.proto)
   list(APPEND generated ${weights})
+  set(pages "${out}/muster/v1/pages.grpc.pb.cc" "${out}/muster/v1/pages.grpc.pb.h")
+  add_custom_command(OUTPUT ${pages}
+    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
+      -I ${proto_dir} muster/v1/pages.proto
+    DEPENDS ${proto_dir}/muster/v1/pages.proto)
+  list(APPEND generated ${pages})
   add_library(muster_services STATIC ${generated})
   target_link_libraries(muster_services PUBLIC muster_proto gRPC::grpc++)
   target_compile_options(muster_services PRIVATE -w)

@@ -12,7 +12,7 @@ import sys
 ARROWS = {
     "base": set(),
     "eval": set(),
-    "wire": set(),
+    "wire": {"eval"},
     "mail": set(),
     "dial": set(),
     "identity": {"dial", "wire"},

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -9,24 +10,54 @@
 
 namespace muster::eval {
 
-// What a model is asked: how likely `continuation` is after `context`.
+// The values are those of pb::RequestKind.
+enum class Kind : uint8_t { kLoglikelihood = 0, kRolling = 1, kGenerate = 2 };
+
+// How text is generated. An absent setting means the model's default; see pb::Generation.
+struct Generation {
+  std::vector<std::string> until;
+  uint32_t max_tokens = 0;
+  std::optional<bool> do_sample;
+  std::optional<double> temperature;
+  std::optional<uint32_t> top_k;
+  std::optional<double> top_p;
+  std::optional<double> repetition_penalty;
+  std::vector<uint32_t> end_tokens;
+  uint64_t seed = 0;
+  uint32_t repeat = 0;
+  bool operator==(const Generation&) const = default;
+};
+
+// What a model is asked.
+//
+//   kLoglikelihood  how likely `continuation` is after `context`
+//   kRolling        how likely the whole text `continuation` is; `context` is empty
+//   kGenerate       the text that follows `context`; `continuation` is empty
 struct Request {
   std::string context, continuation;
+  Kind kind = Kind::kLoglikelihood;
+  Generation generation;  // With kGenerate.
+  bool operator==(const Request&) const = default;
 };
 
 // One document of a task as requests, and what is needed to judge the answers.
 struct Item {
   int64_t doc_id = 0;             // 0-based position in the evaluation split.
-  std::vector<Request> requests;  // One per choice, in the order of the choices.
+  std::vector<Request> requests;  // For multiple choice one per choice, in their order.
   std::vector<int64_t> lengths;   // Of each choice, in Unicode code points, without the delimiter.
   int64_t gold = 0;               // Index of the right choice.
   Json doc;                       // The document as processed by the task.
+  std::string target;             // As in lm-eval's samples file; for generation the reference.
+  std::vector<int64_t> labels;    // Where several choices are true: 1 for those, else 0.
+  int64_t words = 0, bytes = 0;   // Of a rolling text, as perplexity counts them.
+  int64_t examples_bytes = 0;     // Of the description and few-shot examples that begin a context.
 };
 
 // What a model answered to one request.
 struct Response {
   double loglikelihood = 0;
   bool is_greedy = false;
+  std::string text;  // Of a generation, not yet cut at the stop strings.
 };
 
 // Names the requests of one item: equal digests, equal questions.

@@ -64,6 +64,7 @@ class Compute {
  public:
   virtual ~Compute() = default;
   virtual void freeze(pb::Role owner, const roles::FreezeRequests& freeze) = 0;  // RequestsFrozen
+  virtual void evaluate(pb::Role owner, const roles::Evaluate& evaluate) = 0;    // Evaluated
 };
 
 // What waits to be sent by a mailer.

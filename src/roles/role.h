@@ -17,7 +17,7 @@
 #include "wire/envelope.h"
 
 namespace muster::eval {
-struct Item;
+struct TaskData;
 }
 
 namespace muster::roles {
@@ -34,7 +34,19 @@ struct PinModel {
 // Build every request of a job, in lm-eval's order.
 struct FreezeRequests {
   RunKey run;
-  pb::JobRequest request;
+  pb::JobRow row;
+};
+// The settled responses of a job: per task, per item, per request.
+using SettledResponses = std::vector<std::vector<std::vector<pb::Response>>>;
+// The items of each task of a job, in document order.
+using FrozenTask = eval::TaskData;
+using FrozenTasks = std::vector<FrozenTask>;
+// Compute the metrics of a job whose items are all settled. A bootstrap can take seconds.
+struct Evaluate {
+  RunKey run;
+  std::shared_ptr<const FrozenTasks> tasks;
+  std::shared_ptr<const SettledResponses> responses;
+  std::vector<std::string> groups;  // As in pb::JobRequest.
 };
 // Have the weights on this machine and in the engine; the one loaded before is dropped. The events
 // that answer it name the model by load_key() (wire/model_needs.h).
@@ -45,9 +57,8 @@ struct LoadModel {
 struct UnloadModel {};
 // The requests of one item.
 struct ScoreItem {
-  using Request = std::pair<std::string, std::string>;  // {context, continuation}
   uint64_t id = 0;
-  std::vector<Request> requests;
+  pb::ItemRequests requests;  // As granted, with its digest and drafts (wire/item_requests.h).
 };
 // Score these items with the loaded model, in addition to those that were requested before. Each is
 // answered by its own ItemScored, in any order.
@@ -59,8 +70,8 @@ struct StopScoring {
   std::vector<uint64_t> ids;
 };
 using Command =
-    std::variant<PinModel, FreezeRequests, LoadModel, UnloadModel, ScoreItems, StopScoring,
-                 ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
+    std::variant<PinModel, FreezeRequests, Evaluate, LoadModel, UnloadModel, ScoreItems,
+                 StopScoring, ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
 
 // ---- What can happen to a role.
 
@@ -112,19 +123,21 @@ struct ModelPinned {
   uint64_t call = 0;
   Result<pb::ModelPin> model;
 };
-// The items of one task of a job, in document order.
-struct FrozenTask {
-  std::string task;
-  std::string version;
-  int32_t num_fewshot = 0;
-  int64_t documents = 0;
-  std::string note;
-  std::vector<eval::Item> items;
+// An answer that an earlier job settled for the same model and requests.
+struct ReusableAnswer {
+  uint32_t item = 0;      // Index within this job.
+  pb::ItemResult result;  // As the earlier job committed it, with only the agreeing votes.
 };
-using FrozenTasks = std::vector<FrozenTask>;
 struct RequestsFrozen {
   RunKey run;
   Result<std::shared_ptr<const FrozenTasks>> tasks;
+  std::string manifest;                                         // As in pb::JobRow.
+  std::shared_ptr<const std::vector<ReusableAnswer>> reusable;  // May be null.
+};
+// Has the metrics and the note of each task, and the groups.
+struct Evaluated {
+  RunKey run;
+  Result<pb::JobResult> metrics;
 };
 // Something to tell about a LoadModel that is under way.
 struct ModelLoading {
@@ -158,10 +171,10 @@ struct DigestsRead {
   Result<std::vector<Digest>> digests;  // In no order.
 };
 
-using Event =
-    std::variant<Tick, Received, Stored, NodeJoined, NodeLeft, Misspoken, DiskUse, ClockSet, LineUp,
-                 LineDown, Resumed, ModelPinned, RequestsFrozen, ModelLoading, ModelLoaded, Scoring,
-                 ItemScored, RecordsRead, DigestsRead, JobsFound, MailsTaken, MailSent>;
+using Event = std::variant<Tick, Received, Stored, NodeJoined, NodeLeft, Misspoken, DiskUse,
+                           ClockSet, LineUp, LineDown, Resumed, ModelPinned, RequestsFrozen,
+                           Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead,
+                           DigestsRead, JobsFound, MailsTaken, MailSent>;
 
 // ---- What one step asks the outside world to do. Plain data: the daemon executes it, the
 // simulator executes it under faults, a test simply reads it.

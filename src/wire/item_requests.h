@@ -1,38 +1,33 @@
 #pragma once
 
-#include <string>
 #include <vector>
 
+#include "eval/item.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
 
-// The requests of one item as a grant carries them: a context is said once for all requests in a
-// row that have it. `Request` is anything with a context and a continuation, in this order, both
-// strings.
+using PackedRequests = google::protobuf::RepeatedPtrField<pb::Request>;
 
-// Appends them to those of `out`, which has none yet.
-template <typename Request>
-void pack_requests(const std::vector<Request>& requests, pb::ItemRequests& out) {
-  const std::string* last = nullptr;
-  for (const auto& [context, continuation] : requests) {
-    auto* added = out.add_requests();
-    if (last == nullptr || *last != context) added->set_context(context);
-    added->set_continuation(continuation);
-    last = &context;
-  }
-}
+// Appends the requests to an empty list. A context is sent once for consecutive requests that
+// share it.
+void pack_requests(const std::vector<eval::Request>& requests, PackedRequests& out);
 
-// With the contexts filled in that were left out. The first has none if it was sent without.
-template <typename Request>
-std::vector<Request> unpack_requests(const pb::ItemRequests& item) {
-  std::vector<Request> requests;
-  std::string context;
-  for (const auto& request : item.requests()) {
-    if (request.has_context()) context = request.context();
-    requests.push_back({context, request.continuation()});
+// The requests with their contexts filled in. The first has an empty one if it was sent without.
+std::vector<eval::Request> unpack_requests(const PackedRequests& packed);
+
+pb::Generation to_message(const eval::Generation& generation);
+eval::Generation from_message(const pb::Generation& generation);
+
+// The parts of the responses that metrics use. `Responses` is any range of pb::Response.
+template <typename Responses>
+std::vector<eval::Response> to_responses(const Responses& responses) {
+  std::vector<eval::Response> out;
+  out.reserve(static_cast<size_t>(responses.size()));
+  for (const pb::Response& response : responses) {
+    out.push_back({response.loglikelihood(), response.is_greedy(), response.text()});
   }
-  return requests;
+  return out;
 }
 
 }  // namespace muster::wire

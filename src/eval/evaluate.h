@@ -1,0 +1,45 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+
+namespace muster::eval {
+
+// kDataLoss if the scoring cannot judge the item, such as a gold index that names no choice.
+Status check_item(const Scoring& scoring, const Item& item);
+
+// The generated text up to the first stop string, as lm-eval cuts it.
+std::string cut_at_stops(std::string text, const std::vector<std::string>& until);
+
+// What the filter takes from text that was cut at the stop strings; "[invalid]" without a match.
+std::string filtered(const Filter& filter, const std::string& text);
+
+// The item's value under each metric, in the order of `scoring.metrics`. The item passed
+// check_item(), and there is one response per request. Cheap enough to call in a role.
+std::vector<double> judge(const Scoring& scoring, const Item& item,
+                          const std::vector<Response>& responses);
+
+// Whether the item counts as answered correctly, given the result of judge(). For a probability
+// mass that is more than half. A perplexity has no right answers.
+bool is_right(const Scoring& scoring, const std::vector<double>& values);
+
+struct Score {
+  Metric metric;
+  double value = 0;
+  std::optional<double> stderr_value;  // None where lm-eval prints "N/A".
+};
+
+struct Evaluation {
+  std::vector<Score> scores;  // In the order of the metrics; one that cannot be had is left out.
+  std::string note;           // Why one is left out; else empty.
+};
+
+// The task's metrics from the responses to each of its items. A bootstrap can take seconds, so a
+// role must not call this.
+Evaluation evaluate(const TaskData& task, const std::vector<std::vector<Response>>& responses);
+
+}  // namespace muster::eval

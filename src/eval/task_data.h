@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "eval/item.h"
+#include "eval/scoring.h"
+
+namespace muster::eval {
+
+struct IrtParameters;
+
+// One task of a job with its items. It is the same whether it was built from a built-in task, read
+// from a user's file, or read back from pages.
+struct TaskData {
+  std::string task;
+  std::string version;
+  int32_t num_fewshot = 0;
+  int64_t documents = 0;  // In the whole split.
+  std::string note;
+  std::vector<Item> items;  // In document order.
+  Scoring scoring;
+  std::string alias;  // Shown instead of `task`; may be empty.
+  Json config;        // The task's entry in the results file's `configs`.
+  // For Aggregation::kGpIrt. Not stored in pages. Without it the estimate is left out.
+  std::shared_ptr<const IrtParameters> irt;
+};
+
+}  // namespace muster::eval
