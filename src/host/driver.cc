@@ -134,6 +134,7 @@ void Driver::execute(pb::Role name, const roles::Command& command) {
   std::visit(overloaded{
                  [&](const roles::PinModel& pin) { ports_.hub->pin(name, pin); },
                  [&](const roles::FreezeRequests& freeze) { ports_.compute->freeze(name, freeze); },
+                 [&](const roles::Evaluate& work) { ports_.compute->evaluate(name, work); },
                  [&](const roles::LoadModel& load) { ports_.engine->load(name, load); },
                  [&](const roles::UnloadModel&) { ports_.engine->unload(); },
                  [&](const roles::ScoreItems& items) { ports_.engine->score(name, items); },

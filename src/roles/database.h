@@ -9,6 +9,7 @@
 #include "roles/mail.h"
 #include "roles/write_id.h"
 #include "wire/pb.h"
+#include "wire/reuse_scope.h"
 
 namespace muster::roles {
 
@@ -47,6 +48,7 @@ struct SaveItems {
   uint32_t run = 0;
   int64_t at_ms = 0;  // Unix time at which it is said.
   pb::ItemChunk chunk;
+  wire::ReuseScope reuse;  // Where its answers are kept for later jobs; without a model, nowhere.
 };
 using Change = std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting,
                             SaveReason, SaveToken, DropToken, SaveItems, PostMail>;

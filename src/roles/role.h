@@ -43,7 +43,7 @@ using FrozenTask = eval::TaskData;
 using FrozenTasks = std::vector<FrozenTask>;
 // Compute the metrics of a job whose items are all settled. A bootstrap can take seconds.
 struct Evaluate {
-  RunKey run;
+  pb::JobKey run;  // With its epoch: another assignment may settle other values.
   std::shared_ptr<const FrozenTasks> tasks;
   std::shared_ptr<const SettledResponses> responses;
   std::vector<std::string> groups;  // As in pb::JobRequest.
@@ -136,7 +136,7 @@ struct RequestsFrozen {
 };
 // Has the metrics and the note of each task, and the groups.
 struct Evaluated {
-  RunKey run;
+  pb::JobKey run;
   Result<pb::JobResult> metrics;
 };
 // Something to tell about a LoadModel that is under way.

@@ -1,6 +1,7 @@
 #include "io/database/item_rows.h"
 
 #include "base/digest.h"
+#include "io/database/answer_rows.h"
 #include "io/database/packed_text.h"
 #include "io/database/share_rows.h"
 #include "roles/kept_items.h"
@@ -58,8 +59,9 @@ pb::ItemChunk chunk_before(soci::session& sql, const roles::SaveItems& save) {
 }  // namespace
 
 void write_items(soci::session& sql, const roles::SaveItems& said) {
-  const roles::SaveItems save{said.job, said.run, said.at_ms,
-                              roles::kept_items(chunk_before(sql, said), said)};
+  const pb::ItemChunk before = chunk_before(sql, said);
+  const roles::SaveItems save{said.job, said.run, said.at_ms, roles::kept_items(before, said)};
+  write_answers(sql, said, before);
   write_marks(sql, save);
   write_shares(sql, save);
   const std::string &task = save.chunk.task(), data = pack(save.chunk.SerializeAsString());

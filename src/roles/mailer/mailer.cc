@@ -87,7 +87,7 @@ Effects Mailer::step(Instant now, const Event& event) {
                  [&](const MailSent& sent) { on_sent(now, sent, effects); },
                  [&](const Stored& stored) { on_stored(now, stored, effects); },
                  Ignores<Tick, Received, NodeJoined, NodeLeft, Misspoken, LineUp, LineDown, Resumed,
-                         ModelPinned, RequestsFrozen, ModelLoading, ModelLoaded, Scoring,
+                         ModelPinned, RequestsFrozen, Evaluated, ModelLoading, ModelLoaded, Scoring,
                          ItemScored, RecordsRead, DigestsRead, JobsFound, DiskUse, ClockSet>{}},
       event);
   keep(now, effects);

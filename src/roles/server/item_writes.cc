@@ -35,7 +35,8 @@ bool ItemWrites::has_room(const SaveItems& save) const {
 void ItemWrites::write(const pb::JobRow& run, const pb::CommitItems& commit, int64_t at_ms,
                        Effects& effects) {
   if (commit.has_begun() && pending_.size() >= kMostBefore) return;
-  SaveItems save{run.job(), run.run(), at_ms, commit.has_begun() ? commit.begun() : commit.chunk()};
+  SaveItems save{run.job(), run.run(), at_ms, commit.has_begun() ? commit.begun() : commit.chunk(),
+                 reuse_scope(run)};
   if (!fits(run, save.chunk) || !has_room(save)) return;
   pb::Envelope reply = envelope_to(address(pb::ROLE_COORDINATOR, run.coordinator()));
   pb::ItemsCommitted& committed = *reply.mutable_items_committed();

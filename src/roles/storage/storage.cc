@@ -51,8 +51,8 @@ Effects Storage::step(Instant now, const Event& event) {
                    for (auto& [source, heard] : source_heard_) heard = now;
                  },
                  Ignores<Tick, NodeJoined, NodeLeft, Misspoken, LineDown, ModelPinned,
-                         RequestsFrozen, ModelLoading, ModelLoaded, Scoring, ItemScored, JobsFound,
-                         MailsTaken, MailSent, DiskUse, ClockSet>{}},
+                         RequestsFrozen, Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored,
+                         JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
       event);
   watch_disk(now, effects);
   if (place_ == Place::kMember) forget_silent_sources(now);

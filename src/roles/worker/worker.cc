@@ -39,8 +39,8 @@ Effects Worker::step(Instant now, const Event& event) {
                  [&](const ItemScored& scored) { on_scored(now, scored, effects); },
                  [&](const LineUp&) { intake_.on_line_up(); },
                  Ignores<Tick, Stored, NodeJoined, NodeLeft, Misspoken, LineDown, Resumed,
-                         ModelPinned, RequestsFrozen, RecordsRead, DigestsRead, JobsFound,
-                         MailsTaken, MailSent, DiskUse, ClockSet>{}},
+                         ModelPinned, RequestsFrozen, Evaluated, RecordsRead, DigestsRead,
+                         JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
       event);
   score_next(effects);
   outbox_.send_due(now, effects);

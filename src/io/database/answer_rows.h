@@ -1,0 +1,24 @@
+#pragma once
+
+#include <soci/soci.h>
+
+#include "base/result.h"
+#include "muster/v1/pages.pb.h"
+#include "roles/database.h"
+#include "wire/pb.h"
+
+namespace muster::io {
+
+// The table `answers`: settled answers that later jobs may reuse (docs/internals/reuse.md). The
+// functions throw what SOCI throws.
+
+// Stores the chunk's answers that have at least two agreeing votes, replacing earlier ones.
+// `before` is the chunk as it was stored until now; items whose votes are unchanged are skipped.
+void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
+
+// The answers that the run may reuse. Its own are left out, and so is a row that cannot be read.
+// The reply stays below the size limit of a message; `looked_up` says where to continue.
+Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
+                                          const pb::FindAnswers& asked);
+
+}  // namespace muster::io
