@@ -1,7 +1,7 @@
 if(MUSTER_WHOLE)
   add_executable(muster muster.cc daemon.cc daemon_flags.cc log.cc node.cc server_command.cc backup_commands.cc pool_state.cc hardware.cc worker_command.cc
     coordinator_command.cc website_command.cc mailer_command.cc pool_acting.cc user_commands.cc health_command.cc sim_command.cc
-    hub_download.cc)
+    hub_download.cc data_source.cc)
   target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_sim muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
   muster_precompile(muster programs)

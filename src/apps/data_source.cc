@@ -1,0 +1,25 @@
+#include "apps/data_source.h"
+
+namespace muster::apps {
+
+Result<io::DataSettings> data_settings(const cli::DataFlags& flags) {
+  const io::DataSettings settings{expanded(flags.data_dir), expanded(flags.irt_file)};
+  std::error_code error;
+  if (!flags.data_dir.empty() && !std::filesystem::is_directory(settings.data_dir, error)) {
+    return fail(Code::kNotFound,
+                "--data_dir (MUSTER_DATA_DIR): " + flags.data_dir + " is not a directory");
+  }
+  if (!flags.irt_file.empty() && !std::filesystem::is_regular_file(settings.irt_file, error)) {
+    return fail(Code::kNotFound,
+                "--irt_file (MUSTER_IRT_FILE): " + flags.irt_file + " is not a file");
+  }
+  return settings;
+}
+
+Result<std::unique_ptr<eval::DataSource>> open_data_source(const cli::DataFlags& flags) {
+  MUSTER_TRY(const auto hub, io::HubSettings::from_environment());
+  MUSTER_TRY(auto settings, data_settings(flags));
+  return std::unique_ptr<eval::DataSource>(std::make_unique<io::DataSets>(hub, std::move(settings)));
+}
+
+}  // namespace muster::apps
