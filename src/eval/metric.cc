@@ -23,7 +23,12 @@ MetricValue metric(std::string name, const std::vector<double>& values) {
 }  // namespace
 
 double as_compared_by(std::string_view metric, double nats, int64_t length) {
-  if (metric != kAccNormRaw) return nats;
+  return as_compared_by(metric == kAccNormRaw ? Measure::kAccuracyPerLength : Measure::kAccuracy,
+                        nats, length);
+}
+
+double as_compared_by(Measure measure, double nats, int64_t length) {
+  if (measure != Measure::kAccuracyPerLength) return nats;
   return length > 0 ? nats / static_cast<double>(length) : -std::numeric_limits<double>::infinity();
 }
 

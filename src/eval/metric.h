@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "eval/item.h"
+#include "eval/scoring.h"
 #include "eval/task.h"
 
 namespace muster::eval {
@@ -32,6 +33,7 @@ struct ItemScore {
 //   nats    a log-likelihood, or how far two of them may differ
 //   length  of the choice in code points
 double as_compared_by(std::string_view metric, double nats, int64_t length);
+double as_compared_by(Measure measure, double nats, int64_t length);
 
 // `responses` has one entry per request of the item (checked).
 ItemScore score_item(const Item& item, const std::vector<Response>& responses);
