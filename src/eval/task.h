@@ -6,23 +6,49 @@
 #include <string_view>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
+#include "eval/data_source.h"
+#include "eval/few_shot.h"
 #include "eval/item.h"
+#include "eval/scoring.h"
+#include "eval/task_data.h"
 
 namespace muster::eval {
 
-// An evaluation task that muster knows. Names, versions and numbers are lm-eval's.
+// kDataLoss if the row lacks a column or has a value of another type.
+using RowReader = Result<Document> (*)(const Json& row);
+
+// A built-in task. Names, versions and numbers are lm-eval's. Each is defined in eval/tasks/.
 struct Task {
   std::string name;
-  std::string version;       // As lm-eval prints it.
-  int64_t default_fewshot;   // What runs when no --num_fewshot is given.
-  bool fewshot_fixed;        // A --num_fewshot is refused by the task itself, as in lm-eval.
-  std::string fewshot_note;  // Told to the researcher when the default runs; may be empty.
-  int64_t documents;         // In the evaluation split.
+  std::string version;  // As lm-eval prints it.
+  std::string alias;    // May be empty.
+  std::string summary;  // What the task measures, in a few words.
+
+  Split evaluation;
+  bool is_bundled = false;  // The rows of `evaluation` are in the program, as NAME.jsonl.
+  RowReader read = nullptr;
+
+  std::optional<Split> examples;     // Absent: the task takes no few-shot examples.
+  RowReader read_example = nullptr;  // Null: `read`.
+  Sampler sampler = Sampler::kRandom;
+  int64_t default_fewshot = 0;  // lm-eval's.
+
+  std::string description;  // Begins every prompt.
+  Scoring scoring;          // Includes the output type.
+  // The entries of lm-eval's task configuration that the fields above do not give, such as
+  // doc_to_text and generation_kwargs.
+  Json config;
+
+  // The catalog derives these from the fields above.
+  bool fewshot_fixed = false;  // --num_fewshot changes nothing.
+  int64_t documents = 0;       // In the evaluation split, as published.
   std::string dataset_path, split;
-  std::string main_metric;  // Of metric_names(): what stands for the task; by it an item is right.
+  std::string main_metric;  // Metric::key() of the metric that stands for the task.
 };
 
+// The catalog, which begins with tinyHellaswag and tinyMMLU.
 const std::vector<Task>& tasks();
 
 // kUnsupported names the nearest task when there is none of this name.
@@ -31,21 +57,50 @@ Result<const Task*> find_task(std::string_view name);
 // Of the task of this name; acc where there is none.
 const std::string& main_metric_of(std::string_view task);
 
+// wire::task_options() reads these from a job's request.
 struct TaskOptions {
   std::optional<double> limit;  // The first so many documents; below 1, that share of them.
   std::optional<int64_t> num_fewshot;
+  // Without `num_fewshot`, a bundled task has lm-eval's default only if this is set, and otherwise
+  // no examples, as in release 1. Other tasks always have lm-eval's default.
+  bool default_fewshot = false;
+  uint32_t fewshot_seed = kDefaultSeed;
+  std::string gen_kwargs;  // A JSON object that overrides the task's generation_kwargs, or empty.
+  uint64_t sampling_seed = kDefaultSeed;
 };
 
 // How many documents --limit leaves of `documents`.
 int64_t limited(int64_t documents, std::optional<double> limit);
 
-// The number of examples that will run, or kUnsupported with the reason why those asked for cannot.
-Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked);
+// The number of examples that will run; the arguments are those of TaskOptions. kUnsupported if
+// the task has fewer than were asked for.
+Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked,
+                                bool default_fewshot = false);
 
-// What whoever asks for so many is to be told of those that run; empty: nothing.
+// A note for a user whose --num_fewshot the task ignores; otherwise empty.
 std::string fewshot_note(const Task& task, std::optional<int64_t> asked);
 
-// Every item of a task in document order, exactly as lm-eval builds it with one process.
+// Whether the few-shot seed changes the task's prompts.
+bool uses_fewshot_seed(const Task& task, const TaskOptions& options);
+
+// The settings of a task that generates text, without the model's defaults. Errors are those of
+// to_generation().
+Result<Generation> generation_of(const Task& task, const TaskOptions& options);
+
+// The splits that build_task() reads from its DataSource. Empty if the bundle is enough.
+std::vector<Split> needed_splits(const Task& task, const TaskOptions& options);
+
+// The task's entry in the `configs` of lm-eval's results file.
+Result<Json> task_config(const Task& task, const TaskOptions& options);
+
+// The task with its items in document order, exactly as lm-eval builds them with one process.
+// Errors are those of the source, or kDataLoss for a malformed row.
+Result<TaskData> build_task(const Task& task, const TaskOptions& options, DataSource& source);
+
+// The items from the bundle alone. kUnsupported if needed_splits() is not empty.
 Result<std::vector<Item>> build_items(const Task& task, const TaskOptions& options);
+
+// A source that has nothing: every call fails with kUnsupported.
+DataSource& no_data();
 
 }  // namespace muster::eval

@@ -1,14 +1,35 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "base/result.h"
+#include "eval/data_source.h"
+#include "eval/task_data.h"
 #include "roles/role.h"
 
 namespace muster::host {
 
-// What a job asks: every item of every task of its request, in order. A large task takes seconds.
-// kUnsupported for a task, or a number of examples, that there is not.
-Result<std::shared_ptr<const roles::FrozenTasks>> freeze_tasks(const pb::JobRequest& request);
+// Builds every item of a job's built-in tasks, in order and without the model's generation
+// defaults. A large task takes seconds. Errors are those of eval::build_task().
+Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource& source);
+
+// The same for a request that needs only the bundle.
+Result<std::shared_ptr<const roles::FrozenTasks>> freeze_bundled_tasks(
+    const pb::JobRequest& request);
+
+// The splits that freeze_tasks() reads, each once. Empty for an upload, and for a job that needs
+// only the bundle.
+std::vector<eval::Split> needed_splits(const pb::JobRequest& request);
+
+// Completes every request that generates text, as lm-eval's hf backend does: an absent setting is
+// taken from the model, or else from transformers' defaults. A greedy request loses its sampling
+// settings, so that requests with equal answers have equal digests.
+// kUnsupported: a request generates text, and the model has a generation_obstacle.
+Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& tasks);
+
+// Gives each task that can have a gp-IRT estimate its parameters. The file is not requested for a
+// run with --limit or for a 0-shot tinyHellaswag. If it is unavailable, the tasks stay as they are.
+void attach_irt(roles::FrozenTasks& tasks, eval::DataSource& source);
 
 }  // namespace muster::host

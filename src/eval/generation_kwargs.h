@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/item.h"
+
+namespace muster::eval {
+
+constexpr uint32_t kDefaultGeneratedTokens = 256;  // lm-eval's max_gen_toks.
+
+// The JSON object of pb::JobRequest.gen_kwargs. Empty text is an empty object.
+Result<Json> parse_gen_kwargs(std::string_view text);
+
+// The settings that lm-eval's `generation_kwargs` stand for. As in lm-eval, text is sampled if
+// do_sample is true, or if it is absent and the temperature is above 0. top_k, top_p and
+// repetition_penalty stay absent unless they are given. The seed is 0.
+//
+// kUnsupported names a key that the pool cannot apply, or a value that is out of range.
+Result<Generation> to_generation(const Json& kwargs);
+
+}  // namespace muster::eval

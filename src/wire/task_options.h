@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+
+#include "eval/task.h"
+#include "wire/pb.h"
+
+// What a job's request means for its tasks. Task names that are not built in are skipped.
+namespace muster::wire {
+
+eval::TaskOptions task_options(const pb::JobRequest& request);
+
+// Whether the client built the job's requests.
+inline bool is_upload(const pb::JobRequest& request) { return !request.manifest().empty(); }
+
+// Whether a coordinator needs data from the Hub or from --data_dir to build the job's requests.
+bool needs_data(const pb::JobRequest& request);
+
+// Whether the job has requests of this kind.
+bool has_kind(const pb::JobRequest& request, pb::RequestKind kind);
+
+}  // namespace muster::wire
