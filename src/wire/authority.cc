@@ -64,6 +64,8 @@ constexpr Row kRows[] = {
     {Body::kRemoveMachineReply, kServer, kClient},
     {Body::kAskWeights, kClient, kServer},
     {Body::kWeightsReply, kServer, kClient},
+    {Body::kAskPages, kClient, kServer},
+    {Body::kPagesAllowed, kServer, kClient},
     // Server and coordinator.
     {Body::kPinModel, kServer, kCoordinator},
     {Body::kPinned, kCoordinator, kServer},

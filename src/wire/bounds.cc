@@ -208,6 +208,7 @@ const std::vector<Bound> kBounds = {
     list("ItemsReply.tasks", kTasks),
     name("Pardon.machine"),
     name("PardonReply.machine"),
+    name("AskPages.machine"),
     name("AskWeights.machine"),
     name("AskWeights.digest"),
     names("WeightsReply.needed", kMachines),

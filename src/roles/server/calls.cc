@@ -63,6 +63,7 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
   if (call.has_hang_up()) return hang_up(client);
   Status may = may_ask(call);
   if (may) may = parts_.tokens.may_be_here(call.holder());
+  if (may && call.has_ask_pages()) may = parts_.standings.may_be_here(call.ask_pages().machine());
   if (!may) return effects.send.push_back({refusal(client, may.error().message)});
   switch (call.body_case()) {
     case pb::Envelope::kSubmit:
@@ -95,6 +96,11 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return parts_.standings.pardon(client, call.pardon(), effects);
     case pb::Envelope::kAskWeights:
       return effects.send.push_back({answer_weights(pool_, parts_.limits, call)});
+    case pb::Envelope::kAskPages: {
+      pb::Envelope reply = to_client(client);
+      reply.mutable_pages_allowed();
+      return effects.send.push_back({std::move(reply)});
+    }
     case pb::Envelope::kGetStatus:
       return on_get_status(now, call, effects);
     default:
@@ -396,6 +402,9 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
   }
   if (found->rows.size() > 1) {
     return refuse(Code::kInvalidArgument, "several jobs begin so; say more");
+  }
+  if (const Status may = may_read_items(call.holder(), found->rows.front()); !may) {
+    return refuse(may.error().code, may.error().message);
   }
   pb::Envelope reply = to_client(call.from().machine());
   *reply.mutable_items_reply()->mutable_row() = found->rows.front();

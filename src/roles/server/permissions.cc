@@ -18,6 +18,7 @@ bool is_for_operators(const pb::Envelope& call) {
     case pb::Envelope::kWhy:
     case pb::Envelope::kGetItems:
     case pb::Envelope::kAskWeights:
+    case pb::Envelope::kAskPages:
       return false;
     default:
       return true;
@@ -33,6 +34,7 @@ Status may_ask(const pb::Envelope& call) {
     if (role == pb::POOL_ROLE_WORKER) return {};
     return fail(Code::kPermission, "only a worker may download shared weights");
   }
+  if (call.has_ask_pages() && role == pb::POOL_ROLE_COORDINATOR) return {};
   if (role != pb::POOL_ROLE_RESEARCHER) {
     return fail(Code::kPermission, "a " + std::string(wire::to_word(role)) +
                                        "'s certificate asks for nothing: that needs a "
@@ -63,6 +65,15 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
     return fail(Code::kPermission, "only an operator may cancel that job");
   return fail(Code::kPermission,
               "that job is of " + job.researcher() + ": they or an operator may cancel it");
+}
+
+Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {
+  const bool may = job.request().manifest().empty() || holder.role() == pb::POOL_ROLE_COORDINATOR ||
+                   may_cancel(holder, job).has_value();
+  if (may) return {};
+  return fail(Code::kPermission, "job " + job.job() +
+                                     " is another user's upload; only its owner or an operator may "
+                                     "read its requests and answers");
 }
 
 }  // namespace muster::roles::server
