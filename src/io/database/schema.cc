@@ -240,9 +240,26 @@ void ninth(Connection& connection) {
   }
 }
 
+// `data` is the last column of `pages`, so that SQLite reads the others without its overflow pages.
+constexpr const char* kTenth[] = {
+    "CREATE TABLE pages (owner TEXT NOT NULL, digest TEXT NOT NULL, bytes BIGINT NOT NULL, "
+    "used_ms BIGINT NOT NULL, data TEXT NOT NULL, PRIMARY KEY (owner, digest))",
+    "CREATE INDEX pages_bytes ON pages (owner, bytes)",
+    "CREATE INDEX pages_used ON pages (used_ms)",
+    "CREATE TABLE reports (job TEXT NOT NULL, run BIGINT NOT NULL, reporter TEXT NOT NULL, "
+    "at_ms BIGINT NOT NULL, report TEXT NOT NULL, PRIMARY KEY (job, run))",
+    "CREATE TABLE answers (model_key TEXT NOT NULL, request_digest TEXT NOT NULL, "
+    "owner TEXT NOT NULL, job TEXT NOT NULL, run INTEGER NOT NULL, result TEXT NOT NULL, "
+    "at_ms BIGINT NOT NULL, PRIMARY KEY (model_key, request_digest, owner))",
+};
+
+void tenth(Connection& connection) {
+  for (const char* statement : kTenth) connection.session() << statement;
+}
+
 using Migration = void (*)(Connection&);
 constexpr Migration kMigrations[] = {first, second,  third,  fourth, fifth,
-                                     sixth, seventh, eighth, ninth};
+                                     sixth, seventh, eighth, ninth,  tenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

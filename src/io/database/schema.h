@@ -17,6 +17,8 @@ namespace muster::io {
 //                        what became of the items of a run: a character each, in a row a task;
 //                        their answers and votes in rows of 256, packed (item_rows.h)
 //   machine_shares       who answered how many of them, in rows of the same 256
+//   pages, reports       the requests of jobs, and the metrics that clients reported (page_rows.h)
+//   answers              settled answers that later jobs reuse
 //   machine_sightings    which machines were here: since when, until when
 //   machine_owners       whose machines were that answered anything
 //   machine_labels       what machines are called by their owners: the website's
@@ -30,7 +32,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 9;
+constexpr long long kSchema = 10;
 
 // Its tables, and by what the rows of each are told apart.
 struct Table {
@@ -48,6 +50,9 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"item_marks", "job, run, task"},
                              {"item_blobs", "job, run, task, chunk"},
                              {"machine_shares", "job, run, task, chunk, machine"},
+                             {"pages", "owner, digest"},
+                             {"reports", "job, run"},
+                             {"answers", "model_key, request_digest, owner"},
                              {"machine_sightings", "machine"},
                              {"machine_owners", "machine"},
                              {"machine_labels", "machine"},
