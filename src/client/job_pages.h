@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "client/pool_client.h"
+#include "eval/task_data.h"
+#include "wire/pb.h"
+
+namespace muster::client {
+
+// Stores the tasks as the caller's pages on the server, and returns the request with `manifest`,
+// `tasks` and `kinds` set. Only pages that the server lacks are sent. It waits for a server that
+// restarts meanwhile. kUnsupported: a limit or the quota is exceeded, or the server is too old.
+Result<pb::JobRequest> upload_tasks(PoolClient& pool, pb::JobRequest request,
+                                    const std::vector<eval::TaskData>& tasks);
+
+// The tasks of a run that has pages (wire::manifest_of() is not empty). With `only`, the other
+// tasks have no items. kPermission: it is another researcher's upload. kNotFound: the run has no
+// pages, or they are no longer kept.
+Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::JobRow& row,
+                                                   const std::string& only = "");
+
+}  // namespace muster::client
