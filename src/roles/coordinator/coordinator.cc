@@ -58,6 +58,7 @@ Effects Coordinator::step(Instant now, const Event& event) {
       overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
                  [&](const ModelPinned& pinned) { on_pinned(pinned, effects); },
                  [&](const RequestsFrozen& frozen) { on_frozen(now, frozen, effects); },
+                 [&](const Evaluated& evaluated) { on_evaluated(now, evaluated, effects); },
                  [&](const LineUp&) { on_line(now, true); },
                  [&](const LineDown&) { on_line(now, false); },
                  [&](const Resumed&) {
@@ -96,6 +97,12 @@ void Coordinator::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& 
   const auto job = jobs_.find(frozen.run.job);
   const bool current = job != jobs_.end() && is_of(frozen.run, job->second.key());
   if (current) job->second.on_frozen(now, frozen, effects);
+}
+
+void Coordinator::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {
+  const auto job = jobs_.find(evaluated.run.job());
+  const bool current = job != jobs_.end() && same_key(evaluated.run, job->second.key());
+  if (current) job->second.on_evaluated(now, evaluated, effects);
 }
 
 void Coordinator::on_message(Instant now, const pb::Envelope& envelope, Effects& effects) {

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "eval/item.h"
+#include "eval/task_data.h"
 #include "roles/grants.h"
 #include "wire/failure.h"
 #include "wire/no_keys.h"
@@ -127,6 +127,7 @@ struct Before {
   std::string quarantined;             // A machine, before the requests were built.
   std::vector<pb::SignedRecord> read;  // By the coordinator, from its only store.
   size_t items = 1;
+  std::vector<ReusableAnswer> reusable;
 };
 
 const eval::Item& question() {
@@ -164,7 +165,8 @@ class RunningJob : public ::testing::Test {
     }
     auto tasks = std::make_shared<FrozenTasks>(1);
     tasks->front().items.assign(before.items, question());
-    (void)coordinator.step(now, RequestsFrozen{{"job", 1}, {tasks}});
+    const auto reusable = std::make_shared<std::vector<ReusableAnswer>>(before.reusable);
+    (void)coordinator.step(now, RequestsFrozen{{"job", 1}, {tasks}, "", reusable});
     *committed.mutable_frozen_committed()->mutable_key() = key_of(row);
     keep(hear(committed));
     feed.mutable_from()->set_machine("store");
@@ -237,6 +239,73 @@ class RunningJob : public ::testing::Test {
   pb::Envelope nothing_new;  // The store's.
   pb::Envelope pool_state;
 };
+
+template <typename Wanted>
+bool asks_for(const Effects& effects) {
+  return std::any_of(effects.run.begin(), effects.run.end(), [](const Command& command) {
+    return std::holds_alternative<Wanted>(command);
+  });
+}
+
+// Its only item was answered for an earlier job, and no worker is lent to it.
+class ReusedJob : public RunningJob {
+ protected:
+  ReusedJob() : RunningJob({.reusable = {earlier_answer()}}) {
+    pb::Envelope kept;
+    *kept.mutable_items_committed()->mutable_key() = key;
+    kept.mutable_items_committed()->set_revision(1);
+    EXPECT_TRUE(asks_for<Evaluate>(hear(kept)));
+    metrics.add_tasks()->add_metrics()->set_value(0.5);
+  }
+  static ReusableAnswer earlier_answer() {
+    ReusableAnswer earlier;
+    earlier.result.set_request_digest(
+        std::string(eval::request_digest(question().requests).view()));
+    earlier.result.add_responses()->set_loglikelihood(-1);
+    for (const char* machine : {"m", "n"}) {
+      pb::ItemVote& vote = *earlier.result.add_votes();
+      vote.set_machine(machine);
+      vote.set_owner(machine);
+    }
+    return earlier;
+  }
+  pb::JobKey key = answer.class_committed().key();
+  pb::JobResult metrics;
+};
+
+TEST_F(ReusedJob, FinishesWithTheMetricsOfItsOwnEpoch) {
+  pb::JobKey stale = key;
+  stale.set_epoch(key.epoch() - 1);
+  EXPECT_FALSE(says(coordinator.step(now, Evaluated{stale, metrics}), pb::Envelope::kFinish));
+  const Effects effects = coordinator.step(now, Evaluated{key, metrics});
+  ASSERT_TRUE(says(effects, pb::Envelope::kFinish));
+  const pb::TaskResult& task = effects.send.back().envelope.finish().result().tasks(0);
+  EXPECT_EQ(task.metrics(0).value(), 0.5);
+  EXPECT_EQ(task.reused(), 1);
+}
+
+TEST_F(ReusedJob, AsksForItsMetricsAgainAfterATemporaryFailure) {
+  (void)coordinator.step(now, Evaluated{key, fail(Code::kTryLater, "busy")});
+  EXPECT_FALSE(asks_for<Evaluate>(wait(Retry::kFirstDelay - milliseconds(1))));
+  EXPECT_TRUE(asks_for<Evaluate>(wait(milliseconds(1))));
+}
+
+TEST(FreezingJob, WaitsForUnreachableDataAndSaysWhy) {
+  const NoKeys keys;
+  pb::JobRow row;
+  row.set_total_items(7);
+  const Instant now;
+  Job job(row, keys, Rng(1), now);
+  Effects waiting, later;
+  job.on_frozen(now, {{}, fail(Code::kTryLater, "the Hub is unreachable")}, waiting);
+  job.advance(now, waiting);
+  ASSERT_EQ(waiting.send.size(), 1u);
+  EXPECT_EQ(waiting.send[0].envelope.job_progress().reason(), "the Hub is unreachable");
+  EXPECT_EQ(waiting.send[0].envelope.job_progress().total(), 7);
+  EXPECT_FALSE(asks_for<FreezeRequests>(waiting));
+  job.advance(now + Retry::kFirstDelay, later);
+  EXPECT_TRUE(asks_for<FreezeRequests>(later));
+}
 
 TEST_F(RunningJob, IsNotSpokenOfBeforeItIsKnownWhosePoolItIs) {
   for (const auto& send : coordinator.step(Instant(), LineUp{}).send) {

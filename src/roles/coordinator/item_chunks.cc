@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/probe.h"
-#include "eval/task.h"
+#include "eval/task_data.h"
 #include "roles/coordinator/item_result.h"
 #include "wire/envelope.h"
 
@@ -13,11 +13,18 @@ namespace {
 
 // What an item may come to as a message: a value, and as many votes as are kept, each with numbers
 // of its own.
-size_t most_bytes(const Item& item) {
-  constexpr size_t kVotes = ItemVotes::kMostKept + 1, kOfVote = 250, kOfItem = 20;
+size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
+  constexpr size_t kVotes = ItemVotes::kMostKept + 1, kOfVote = 250, kOfItem = 70;
   constexpr size_t kOfResponse = 32, kOfNumber = sizeof(double);
+  constexpr size_t kTextPerToken = 64, kMostText = 48u << 10, kOfTokenId = 5;
   const auto requests = static_cast<size_t>(item.requests.requests_size());
-  return kOfItem + requests * kOfResponse + kVotes * (kOfVote + requests * kOfNumber);
+  size_t generated = 0;
+  for (const pb::Request& request : item.requests.requests()) {
+    const size_t tokens = request.generation().max_tokens();
+    generated += std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId;
+  }
+  return kOfItem + scoring.metrics.size() * kOfNumber + requests * kOfResponse + generated +
+         kVotes * (kOfVote + requests * kOfNumber);
 }
 
 }  // namespace
@@ -26,7 +33,8 @@ void ItemChunks::cut(const Items& items) {
   changed_.assign(items.size(), 0);
   size_t bytes = 0;
   for (const Item& item : items) {
-    bytes += most_bytes(item);
+    const size_t own = most_bytes(item, items.tasks()[item.task].scoring);
+    bytes += own;
     Chunk* last = chunks_.empty() ? nullptr : &chunks_.back();
     const bool is_of_last = last != nullptr && last->task == item.task &&
                             last->end - last->begin < kMostItems && bytes <= kMostBytes;
@@ -37,7 +45,7 @@ void ItemChunks::cut(const Items& items) {
         next.first = last->first + (last->end - last->begin);
       }
       last = &chunks_.emplace_back(next);
-      bytes = most_bytes(item);
+      bytes = own;
     }
     last->end = item.index() + 1;
     ++last->open;
@@ -141,11 +149,10 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
   out.set_first(chunk.first);
   out.set_items(static_cast<uint32_t>(task.items.size()));
   out.set_task_digest(items.task_digest(chunk.task));
-  const std::string& metric = eval::main_metric_of(task.task);
   for (uint32_t i = chunk.begin; i < chunk.end; ++i) {
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
-    if (chunk.is_whole() || is_new) result = item_result(items[i], metric, wanted_);
+    if (chunk.is_whole() || is_new) result = item_result(items[i], task.scoring, wanted_);
   }
   return envelope;
 }

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "eval/task_data.h"
+
 #include <algorithm>
 
 #include "eval/item.h"

@@ -2,22 +2,35 @@
 
 #include <algorithm>
 
+#include "eval/evaluate.h"
+#include "eval/metric.h"
 #include "roles/coordinator/judging.h"
 #include "wire/item_marks.h"
+#include "wire/item_requests.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 namespace mark = item_mark;
 
-uint32_t marks_of(const Item& item, std::string_view metric, size_t wanted) {
+uint32_t marks_of(const Item& item, const eval::Scoring& scoring, bool is_right, size_t wanted) {
   const auto& votes = item.votes.all();
-  const bool disagreed = std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
-    return !judgement_of(item, vote).agrees;
-  });
-  return mark::kSettled | (score_of(item).by(metric) == 1 ? mark::kRight : 0) |
-         (disagreed ? mark::kDisagreed : 0) | (item.votes_at_settling < wanted ? mark::kBelow : 0) |
-         (is_tie(item, metric) ? mark::kTie : 0) | (item.trusted_alone ? mark::kTrustedAlone : 0);
+  const bool disagreed =
+      !item.is_reused && std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
+        return !judgement_of(item, vote).agrees;
+      });
+  return mark::kSettled | (is_right ? mark::kRight : 0) | (disagreed ? mark::kDisagreed : 0) |
+         (item.votes_at_settling < wanted ? mark::kBelow : 0) |
+         (is_tie(item, scoring) ? mark::kTie : 0) | (item.trusted_alone ? mark::kTrustedAlone : 0);
+}
+
+// Where the vote's generated tokens first differ from the value's; none if they are equal.
+std::optional<uint32_t> first_different_token(const Vote& vote, const Vote& value) {
+  if (vote.responses.empty() || value.responses.empty()) return std::nullopt;
+  const auto &ours = vote.responses[0].token_ids(), &theirs = value.responses[0].token_ids();
+  const auto [a, b] = std::mismatch(ours.begin(), ours.end(), theirs.begin(), theirs.end());
+  if (a == ours.end() && b == theirs.end()) return std::nullopt;
+  return static_cast<uint32_t>(a - ours.begin());
 }
 
 pb::ItemVote vote_of(const Item& item, const Vote& vote) {
@@ -25,6 +38,7 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   const Deviation from_value = deviation(vote, item.value, judgement.tolerance);
   pb::ItemVote out;
   out.set_machine(vote.machine);
+  out.set_owner(vote.owner);
   out.set_numeric_class(vote.numeric_class);
   out.set_gave_value(vote.digest == item.value.digest);
   out.set_agrees(judgement.agrees);
@@ -33,6 +47,9 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_same_bits(from_value.same_bits);
   out.set_difference(from_value.largest);
   out.set_allowed(from_value.allowed);
+  if (const auto token = first_different_token(vote, item.value)) {
+    out.set_first_different_token(*token);
+  }
   if (out.same_bits()) return out;
   for (const pb::Response& response : vote.responses) {
     out.add_loglikelihoods(response.loglikelihood());
@@ -42,15 +59,13 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
 
 }  // namespace
 
-eval::ItemScore score_of(const Item& item) {
-  std::vector<eval::Response> responses;
-  for (const auto& value : item.value.responses) {
-    responses.push_back({value.loglikelihood(), value.is_greedy()});
+bool is_tie(const Item& item, const eval::Scoring& scoring) {
+  const eval::Metric* main = scoring.main();
+  if (main == nullptr) return false;
+  const eval::Measure metric = main->measure;
+  if (metric != eval::Measure::kAccuracy && metric != eval::Measure::kAccuracyPerLength) {
+    return false;
   }
-  return eval::score_item(*item.item, responses);
-}
-
-bool is_tie(const Item& item, std::string_view metric) {
   struct Choice {
     double value, allowed;
   };
@@ -68,10 +83,20 @@ bool is_tie(const Item& item, std::string_view metric) {
   return order[0].value - order[1].value <= std::max(order[0].allowed, order[1].allowed);
 }
 
-pb::ItemResult item_result(const Item& item, std::string_view metric, size_t wanted) {
+pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
+  const std::vector<double> values =
+      eval::judge(scoring, *item.item, to_responses(item.value.responses));
   pb::ItemResult out;
-  out.set_marks(marks_of(item, metric, wanted));
+  out.set_marks(marks_of(item, scoring, eval::is_right(scoring, values), wanted));
   out.mutable_responses()->Add(item.value.responses.begin(), item.value.responses.end());
+  out.mutable_values()->Add(values.begin(), values.end());
+  out.set_request_digest(item.requests.digest());
+  out.set_tolerance(item.value.tolerance);
+  if (item.is_reused) {
+    out.mutable_reused_from()->set_votes(static_cast<uint32_t>(item.votes_at_settling));
+    out.mutable_reused_from()->set_numeric_class(item.value.numeric_class);
+    return out;
+  }
   for (const Vote& vote : item.votes.all()) *out.add_votes() = vote_of(item, vote);
   std::stable_partition(out.mutable_votes()->begin(), out.mutable_votes()->end(),
                         [](const pb::ItemVote& vote) { return vote.gave_value(); });

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "eval/task_data.h"
 #include "wire/item_marks.h"
 
 namespace muster::roles::coordinator {
@@ -26,6 +27,13 @@ Vote vote_of(const std::string& machine, std::vector<pb::Response> responses,
   return {machine, machine, sha256(machine), its_class, std::move(responses)};
 }
 
+eval::Scoring scored_by(eval::Measure measure) {
+  return {.output = eval::Output::kMultipleChoice,
+          .metrics = {{.name = "main", .measure = measure, .is_main = true}}};
+}
+const eval::Scoring kByAcc = scored_by(eval::Measure::kAccuracy),
+                    kByAccNorm = scored_by(eval::Measure::kAccuracyPerLength);
+
 class ItemResultTest : public testing::Test {
  protected:
   ItemResultTest() {
@@ -41,7 +49,7 @@ class ItemResultTest : public testing::Test {
   void vote(const Vote& vote) { (void)items.vote(0, vote); }
   pb::ItemResult settle(const Vote& value, size_t votes = 2, bool trusted_alone = false) {
     items.settle(0, value, votes, trusted_alone);
-    return item_result(items[0], "acc", 2);
+    return item_result(items[0], kByAcc, 2);
   }
   Items items{2, [](const Item&) { return 2; }};
 };
@@ -97,7 +105,7 @@ TEST_F(ItemResultTest, MarksSayWhatBecameOfIt) {
     Rng rng(1);
     its.freeze(tasks, rng);
     its.settle(0, vote_of("a", row.value), row.votes, row.trusted_alone);
-    EXPECT_EQ(item_result(its[0], "acc", 2).marks(), mark::kSettled | row.marks) << row.name;
+    EXPECT_EQ(item_result(its[0], kByAcc, 2).marks(), mark::kSettled | row.marks) << row.name;
   }
 }
 
@@ -123,8 +131,8 @@ TEST_F(ItemResultTest, MarksAreByTheMainMetric) {
     Rng rng(1);
     its.freeze(tasks, rng);
     its.settle(0, vote_of("a", row.value), 2, false);
-    EXPECT_EQ(item_result(its[0], "acc", 2).marks(), mark::kSettled | row.by_acc) << row.name;
-    EXPECT_EQ(item_result(its[0], "acc_norm_raw", 2).marks(), mark::kSettled | row.by_acc_norm)
+    EXPECT_EQ(item_result(its[0], kByAcc, 2).marks(), mark::kSettled | row.by_acc) << row.name;
+    EXPECT_EQ(item_result(its[0], kByAccNorm, 2).marks(), mark::kSettled | row.by_acc_norm)
         << row.name;
   }
 }
@@ -145,6 +153,36 @@ TEST_F(ItemResultTest, WithinAClassThatIsExactOnlyEqualBitsAgree) {
   const pb::ItemResult result = settle(value);
   EXPECT_FALSE(result.votes(1).agrees());
   EXPECT_EQ(result.votes(1).allowed(), 0);
+}
+
+TEST_F(ItemResultTest, HasWhatALaterJobNeedsToReuseIt) {
+  Vote value = vote_of("a", answer(-1, -2));
+  value.owner = "lab";
+  value.tolerance = 0.25;
+  vote(value);
+  const pb::ItemResult result = settle(value);
+  EXPECT_EQ(result.request_digest(), items[0].requests.digest());
+  EXPECT_EQ(result.tolerance(), 0.25);
+  EXPECT_EQ(result.votes(0).owner(), "lab");
+  ASSERT_EQ(result.values_size(), 1);
+  EXPECT_EQ(result.values(0), 1);
+  EXPECT_FALSE(result.has_reused_from());
+}
+
+TEST_F(ItemResultTest, AReusedItemNamesNoMachine) {
+  vote(vote_of("b", answer(-7, -2)));
+  items.reuse(0, vote_of("", answer(-1, -2)), 3);
+  const pb::ItemResult result = item_result(items[0], kByAcc, 2);
+  EXPECT_EQ(result.reused_from().votes(), 3u);
+  EXPECT_EQ(result.votes_size(), 0);
+  EXPECT_EQ(result.marks(), mark::kSettled | mark::kRight);
+}
+
+TEST_F(ItemResultTest, AnUnscoredItemIsNeitherRightNorATie) {
+  items.settle(0, vote_of("a", answer(-1, -1)), 2);
+  const pb::ItemResult result = item_result(items[0], eval::Scoring{}, 2);
+  EXPECT_EQ(result.marks(), mark::kSettled);
+  EXPECT_EQ(result.values_size(), 0);
 }
 
 }  // namespace

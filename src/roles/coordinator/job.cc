@@ -8,6 +8,7 @@
 #include "roles/coordinator/allocation.h"
 #include "roles/coordinator/job_result.h"
 #include "roles/coordinator/model_note.h"
+#include "roles/coordinator/reuse.h"
 #include "roles/coordinator/voters.h"
 #include "roles/coordinator/waiting.h"
 #include "wire/envelope.h"
@@ -59,14 +60,29 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now)
   if (is_taken_over()) machines_.expect_others(now + kServerGrace);
 }
 
-void Job::start(Effects& effects) {
-  effects.run.push_back(FreezeRequests{run_key(row_), row_.request()});
+void Job::start(Effects& effects) { ask_compute(effects); }
+
+void Job::ask_compute(Effects& effects) const {
+  if (phase_ == Phase::kFreezing) effects.run.push_back(FreezeRequests{run_key(row_), row_});
+  if (phase_ == Phase::kEvaluating) effects.run.push_back(evaluation_of(row_, tasks_, items_));
 }
 
-void Job::on_frozen(Instant, const RequestsFrozen& frozen, Effects& effects) {
+void Job::on_compute_failed(Instant now, const Error& error, Effects& effects) {
+  if (error.code != Code::kTryLater) return give_up(error, effects);
+  if (retry_.reason() != error.message) {
+    effects.warn("job " + short_id(key_.job()) + " is waiting: " + error.message,
+                 {.job = key_.job()});
+  }
+  retry_.on_failure(now, error.message);
+}
+
+void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects) {
   if (phase_ != Phase::kFreezing) return;
-  if (!frozen.tasks) return give_up(frozen.tasks.error(), effects);
-  items_.freeze(*frozen.tasks, rng_);
+  if (!frozen.tasks) return on_compute_failed(now, frozen.tasks.error(), effects);
+  retry_ = {};
+  tasks_ = *frozen.tasks;
+  reusable_ = frozen.reusable;
+  items_.freeze(tasks_, rng_);
   // Whoever was quarantined before there were items: their votes do not count either.
   for (const std::string& machine : standings_.quarantined()) {
     for (const Item& item : items_) (void)items_.distrust(item.index(), machine);
@@ -88,6 +104,7 @@ void Job::on_frozen(Instant, const RequestsFrozen& frozen, Effects& effects) {
   *commit.mutable_commit_frozen()->mutable_key() = key_;
   commit.mutable_commit_frozen()->set_digest(items_.digest());
   commit.mutable_commit_frozen()->set_items(static_cast<int64_t>(items_.size()));
+  commit.mutable_commit_frozen()->set_manifest(frozen.manifest);
   request_.say(std::move(commit));
 }
 
@@ -161,7 +178,9 @@ void Job::on_overtaken(const pb::JobKey& assigned, uint64_t epoch) {
 }
 
 void Job::advance(Instant now, Effects& effects) {
-  if (phase_ == Phase::kSealing) report(now, effects);
+  if (retry_.take_due(now, effects)) ask_compute(effects);
+  const bool waits_for_data = phase_ == Phase::kFreezing && !retry_.reason().empty();
+  if (waits_for_data || phase_ == Phase::kSealing) report(now, effects);
   if (phase_ == Phase::kReading || phase_ == Phase::kRunning) {
     journal_.ask_due(now, effects);
     report(now, effects);
@@ -179,10 +198,7 @@ void Job::advance(Instant now, Effects& effects) {
   }
   const bool complete = items_.acknowledged() == items_.size() && chunks_.all_kept() &&
                         !standings_.has_open_charges();
-  if (phase_ == Phase::kRunning && complete) {
-    const double seconds = to_seconds(now - started_);
-    finish(job_result(row_, items_, seconds, model_note(situation())), effects);
-  }
+  if (phase_ == Phase::kRunning && complete) begin_evaluating(now, effects);
   if (phase_ == Phase::kFailing) wait_for_news(now, effects);
   if (phase_ != Phase::kFailing) request_.send_due(now, effects);
 }
@@ -267,6 +283,18 @@ void Job::begin_running(Instant now, Effects& effects) {
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
+  reuse(effects);
+}
+
+void Job::reuse(Effects& effects) {
+  const auto answers = std::exchange(reusable_, nullptr);
+  if (answers == nullptr) return;
+  const ReuseRules rules{.votes = redundancy(), .distinct_owners = owners_.are_many()};
+  const size_t reused = reuse_answers(*answers, rules, standings_, items_);
+  if (reused == 0) return;
+  effects.note("job " + short_id(key_.job()) + ": reusing the answers to " +
+                   std::to_string(reused) + " of " + std::to_string(items_.size()) + " items",
+               {.job = key_.job()});
 }
 
 // A row that was restored from an older copy may lack the class of what was settled since.
@@ -287,17 +315,26 @@ void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, E
 
 // ---- What the server is told.
 
-void Job::finish(pb::JobResult result, Effects& effects) {
+void Job::begin_evaluating(Instant now, Effects& effects) {
   effects.note(
       "job " + short_id(key_.job()) + ": all " + std::to_string(items_.size()) + " items settled",
       {.job = key_.job()});
-  end(Phase::kFinishing);
+  end(Phase::kEvaluating);
+  *finish_.mutable_key() = key_;
+  *finish_.mutable_result() =
+      job_result(row_, items_, to_seconds(now - started_), model_note(situation()));
+  for (pb::Tally& tally : standings_.tallies(kMostTallies))
+    *finish_.add_tallies() = std::move(tally);
+  ask_compute(effects);
+}
+
+void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {
+  if (phase_ != Phase::kEvaluating) return;
+  if (!evaluated.metrics) return on_compute_failed(now, evaluated.metrics.error(), effects);
+  add_metrics(*evaluated.metrics, *finish_.mutable_result());
+  phase_ = Phase::kFinishing;
   pb::Envelope finish = envelope_to_server();
-  *finish.mutable_finish()->mutable_key() = key_;
-  *finish.mutable_finish()->mutable_result() = std::move(result);
-  for (pb::Tally& tally : standings_.tallies(kMostTallies)) {
-    *finish.mutable_finish()->add_tallies() = std::move(tally);
-  }
+  *finish.mutable_finish() = std::move(finish_);
   request_.say(std::move(finish));
 }
 
@@ -313,7 +350,7 @@ void Job::give_up(const Error& error, Effects& effects) {
 
 // For the first reason that there is; what is over fails no more.
 void Job::give_up_if(const std::optional<Error>& error, Effects& effects) {
-  if (error && phase_ < Phase::kFailing) give_up(*error, effects);
+  if (error && phase_ < Phase::kEvaluating) give_up(*error, effects);
 }
 
 void Job::end(Phase next) {
@@ -340,7 +377,8 @@ void Job::on_finished() {
 // lost.
 void Job::report(Instant now, Effects& effects) {
   if (!report_.begin(now, effects)) return;
-  if (const std::string pace = pace_reported_ ? "" : pace_note(situation(), redundancy());
+  if (const std::string pace =
+          pace_reported_ || phase_ == Phase::kFreezing ? "" : pace_note(situation(), redundancy());
       !pace.empty()) {
     pace_reported_ = true;
     report_.note_event(now, "", pace);
@@ -348,12 +386,14 @@ void Job::report(Instant now, Effects& effects) {
   pb::Envelope progress = envelope_to_server();
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;
-  said.set_settled(static_cast<int64_t>(items_.acknowledged() + items_.provisional()));
-  said.set_total(static_cast<int64_t>(items_.size()));
+  const bool has_items = phase_ != Phase::kFreezing;
+  said.set_settled(has_items ? static_cast<int64_t>(items_.acknowledged() + items_.provisional())
+                             : row_.settled_items());
+  said.set_total(has_items ? static_cast<int64_t>(items_.size()) : row_.total_items());
   said.set_reason(waiting_reason(now));
   report_.add_events(now, said);
   effects.send.push_back({std::move(progress)});
-  ask_for_workers(now, effects);
+  if (has_items) ask_for_workers(now, effects);
 }
 
 void Job::ask_for_workers(Instant now, Effects& effects) const {
@@ -369,7 +409,7 @@ void Job::ask_for_workers(Instant now, Effects& effects) const {
 }
 
 std::string Job::waiting_reason(Instant now) const {
-  if (phase_ == Phase::kFreezing) return "building the requests";
+  if (phase_ == Phase::kFreezing) return retry_.reason();
   if (!journal_.has_stores()) return "no storage node is there to keep the answers";
   if (journal_.is_cut_off(now)) return "no storage node answers";
   if (phase_ == Phase::kSealing) return "waiting for the storage nodes to seal the run";

@@ -14,6 +14,7 @@
 #include "roles/coordinator/owners.h"
 #include "roles/coordinator/reference_classes.h"
 #include "roles/coordinator/report.h"
+#include "roles/coordinator/retry.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/situation.h"
 #include "roles/coordinator/standings.h"
@@ -28,13 +29,14 @@ namespace muster::roles::coordinator {
 
 // Drives one job under one epoch, from its row to its result.
 //
-//   freezing    FreezeRequests was asked for.
+//   freezing    FreezeRequests was asked for, and is asked for again while the data is unreachable.
 //   committing  CommitFrozen is repeated until the server has the digest in the job's row.
 //   sealing     a seal is on its way to the whole view: coordinators of lower epochs write no more.
 //   reading     records that other epochs left are read from the view, and the server says whose
 //               votes count; what they settled is adopted and written again under this epoch.
 //   running     machines are made ready, leases granted, answers read from the view, items settled;
 //               what came of them is said to the server, as it comes and until it has kept it all.
+//   evaluating  all items are settled and kept; Evaluate was asked for.
 //   failing     nothing is granted or settled any more; Finish waits until the server has kept what
 //               came of the items, for kNewsWait at most.
 //   finishing   Finish is repeated until the server answers; then over().
@@ -54,6 +56,7 @@ class Job {
   // What there is to do first.
   void start(Effects& effects);
   void on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects);
+  void on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects);
   // A message that names this job, or comes from the storage view.
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_pool_state(Instant now, const pb::PoolState& state);
@@ -82,6 +85,7 @@ class Job {
     kSealing,
     kReading,
     kRunning,
+    kEvaluating,
     kFailing,
     kFinishing,
     kOver
@@ -100,7 +104,10 @@ class Job {
   [[nodiscard]] bool classes_are_known(Instant now, Effects& effects);
   void on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects);
   void run(Instant now, Effects& effects);
-  void finish(pb::JobResult result, Effects& effects);
+  void reuse(Effects& effects);
+  void begin_evaluating(Instant now, Effects& effects);
+  void ask_compute(Effects& effects) const;
+  void on_compute_failed(Instant now, const Error& error, Effects& effects);
   void give_up(const Error& error, Effects& effects);
   void give_up_if(const std::optional<Error>& error, Effects& effects);
   void end(Phase next);
@@ -124,6 +131,11 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   bool pace_reported_ = false;
+
+  std::shared_ptr<const FrozenTasks> tasks_;
+  std::shared_ptr<const std::vector<ReusableAnswer>> reusable_;  // Until the job runs.
+  Retry retry_;                                                  // Of FreezeRequests or Evaluate.
+  pb::Finish finish_;  // While evaluating: complete but for the metrics.
 
   Items items_;
   ItemChunks chunks_;

@@ -1,30 +1,21 @@
 #include "roles/coordinator/job_result.h"
 
 #include <algorithm>
+#include <span>
 
-#include "eval/metric.h"
-#include "eval/task.h"
+#include "base/check.h"
+#include "eval/task_data.h"
 #include "roles/coordinator/item_result.h"
+#include "wire/run_key.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
-void add_metrics(const std::vector<eval::ItemScore>& scores, pb::TaskResult& out) {
-  for (const eval::MetricValue& metric : eval::aggregate(scores)) {
-    auto* added = out.add_metrics();
-    added->set_name(metric.name);
-    added->set_value(metric.value);
-    if (metric.stderr_value) added->set_stderr(*metric.stderr_value);
-  }
-}
-
-void add_tolerance(const Items& items, size_t task, pb::TaskResult& out) {
-  const std::string& metric = eval::main_metric_of(out.task());
+void add_tolerance(std::span<const Item> items, const eval::Scoring& scoring, pb::TaskResult& out) {
   std::vector<double> tolerances;
   for (const Item& item : items) {
-    if (item.task != task) continue;
     if (item.value.tolerance > 0) tolerances.push_back(item.value.tolerance);
-    if (is_tie(item, metric)) out.set_ties(out.ties() + 1);
+    if (is_tie(item, scoring)) out.set_ties(out.ties() + 1);
   }
   if (tolerances.empty()) return;
   std::sort(tolerances.begin(), tolerances.end());
@@ -48,45 +39,79 @@ void add_note(const std::string& note, pb::TaskResult& out) {
   if (!note.empty()) out.set_note(out.note() + (out.note().empty() ? "" : "; ") + note);
 }
 
-pb::TaskResult task_result(const Items& items, size_t index, uint32_t wanted_votes) {
-  const FrozenTask& task = items.tasks()[index];
+// The reference classes come first, in their order. Reused answers can be of others.
+void add_classes(std::span<const Item> items, const VotingRules& rules, pb::TaskResult& out) {
+  std::set<std::string> classes;
+  for (const Item& item : items) classes.insert(item.value.numeric_class);
+  for (const std::string& name : rules.classes) {
+    if (classes.erase(name) > 0) out.add_numeric_classes(name);
+  }
+  for (const std::string& name : classes) {
+    if (static_cast<size_t>(out.numeric_classes_size()) == Items::kMostClasses) return;
+    out.add_numeric_classes(name);
+  }
+}
+
+void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out) {
+  uint32_t least = UINT32_MAX;
+  for (const Item& item : items) {
+    const auto votes = static_cast<uint32_t>(item.votes_at_settling);
+    least = std::min(least, votes);
+    if (votes < wanted) out.set_items_below(out.items_below() + 1);
+    if (item.is_reused) out.set_reused(out.reused() + 1);
+  }
+  out.set_wanted_votes(wanted);
+  out.set_least_votes(least);
+}
+
+pb::TaskResult describe_task(const FrozenTask& task) {
   pb::TaskResult out;
   out.set_task(task.task);
+  out.set_alias(task.alias);
   out.set_version(task.version);
   out.set_num_fewshot(task.num_fewshot);
   out.set_documents(task.documents);
-  out.set_note(task.note);
-  out.set_task_digest(items.task_digest(index));
   out.set_items(static_cast<int64_t>(task.items.size()));
-  out.set_wanted_votes(wanted_votes);
-  std::vector<eval::ItemScore> scores;
-  uint32_t least = UINT32_MAX;
-  std::set<std::string> classes;
-  for (const Item& item : items) {
-    if (item.task != index) continue;
-    classes.insert(item.value.numeric_class);
-    scores.push_back(score_of(item));
-    const auto votes = static_cast<uint32_t>(item.votes_at_settling);
-    least = std::min(least, votes);
-    if (votes < wanted_votes) out.set_items_below(out.items_below() + 1);
-  }
-  out.set_least_votes(least);
-  for (const std::string& name : items.rules().classes) {
-    if (classes.contains(name)) out.add_numeric_classes(name);
-  }
-  add_metrics(scores, out);
-  add_tolerance(items, index, out);
+  out.set_note(task.note);
+  out.set_output_type(std::string(eval::to_string(task.scoring.output)));
   return out;
 }
 
 }  // namespace
 
+Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
+                       const Items& items) {
+  auto responses = std::make_shared<SettledResponses>(tasks->size());
+  for (const Item& item : items) (*responses)[item.task].push_back(item.value.responses);
+  const auto& groups = row.request().groups();
+  return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}};
+}
+
+void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result) {
+  MUSTER_CHECK(evaluated.tasks_size() == result.tasks_size());
+  for (int i = 0; i < result.tasks_size(); ++i) {
+    pb::TaskResult& task = *result.mutable_tasks(i);
+    *task.mutable_metrics() = evaluated.tasks(i).metrics();
+    task.set_documents_digest(evaluated.tasks(i).documents_digest());
+    add_note(evaluated.tasks(i).note(), task);
+  }
+  *result.mutable_groups() = evaluated.groups();
+}
+
 pb::JobResult job_result(const pb::JobRow& row, const Items& items, double seconds,
                          const std::string& note) {
   pb::JobResult out;
-  for (size_t task = 0; task < items.tasks().size(); ++task) {
-    pb::TaskResult& added = *out.add_tasks();
-    added = task_result(items, task, row.request().redundancy());
+  auto first = items.begin();
+  for (size_t index = 0; index < items.tasks().size(); ++index) {
+    const FrozenTask& task = items.tasks()[index];
+    const std::span<const Item> own(first, task.items.size());
+    first += static_cast<std::ptrdiff_t>(own.size());
+    pb::TaskResult& added = *out.add_tasks() = describe_task(task);
+    added.set_task_digest(items.task_digest(index));
+    added.set_uploaded(!row.request().manifest().empty());
+    add_votes(own, row.request().redundancy(), added);
+    add_classes(own, items.rules(), added);
+    add_tolerance(own, task.scoring, added);
     add_note(note_on_ties(added, row.model().dtype()), added);
     add_note(note, added);
   }

@@ -6,12 +6,19 @@
 
 namespace muster::roles::coordinator {
 
-// What a job whose items are all settled comes to: for each task its metrics, with their standard
-// errors, of how many votes they are and of which classes. Sums go in item order. Pure.
+// The command that computes the metrics of a job whose items are all settled.
+Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
+                       const Items& items);
+
+// What a job whose items are all settled comes to, without its metrics: for each task of how many
+// votes it is and of which classes. Pure.
 //
 //   seconds  the job took under this coordinator
 //   note     on the model (model_note.h); each task has it behind its own
 pb::JobResult job_result(const pb::JobRow& row, const Items& items, double seconds,
                          const std::string& note);
+
+// Adds the metrics, notes and groups of an Evaluated event, which has the same tasks (checked).
+void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result);
 
 }  // namespace muster::roles::coordinator

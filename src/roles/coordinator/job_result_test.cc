@@ -5,7 +5,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "eval/metric.h"
+#include "eval/task_data.h"
+#include "roles/coordinator/reuse.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -24,7 +25,6 @@ class JobResultTest : public testing::Test {
 
   // Tasks of so many items each.
   void freeze(const std::vector<size_t>& sizes) {
-    auto tasks = std::make_shared<FrozenTasks>();
     for (size_t size : sizes) {
       FrozenTask& task = tasks->emplace_back();
       task.task = "task " + std::to_string(tasks->size());
@@ -32,6 +32,8 @@ class JobResultTest : public testing::Test {
       task.num_fewshot = static_cast<int32_t>(tasks->size());
       task.documents = 1000 + static_cast<int64_t>(tasks->size());
       task.note = "note " + std::to_string(tasks->size());
+      task.scoring = {.output = eval::Output::kMultipleChoice,
+                      .metrics = {{.name = "acc", .is_main = true}}};
       for (size_t i = 0; i < size; ++i) {
         eval::Item& item = task.items.emplace_back();
         item.requests = {{"question", " right"}, {"question", " wrong"}};
@@ -51,6 +53,7 @@ class JobResultTest : public testing::Test {
   pb::JobResult result(const std::string& note = "") { return job_result(row, items, 12.5, note); }
 
   pb::JobRow row;
+  std::shared_ptr<FrozenTasks> tasks = std::make_shared<FrozenTasks>();
   Items items{2, [](const Item&) { return 2; }};
 };
 
@@ -61,12 +64,7 @@ TEST_F(JobResultTest, EachTaskHasItsOwnItems) {
   const pb::JobResult out = result();
   ASSERT_EQ(out.tasks_size(), 2);
   EXPECT_EQ(out.tasks(0).items(), 4);
-  EXPECT_EQ(out.tasks(0).metrics(0).name(), "acc");
-  EXPECT_EQ(out.tasks(0).metrics(0).value(), 0.25);
-  EXPECT_EQ(out.tasks(0).metrics(0).stderr(), 0.25);
-  EXPECT_EQ(out.tasks(0).metrics(1).name(), "acc_norm_raw");
   EXPECT_EQ(out.tasks(1).items(), 2);
-  EXPECT_EQ(out.tasks(1).metrics(0).value(), 1);
   EXPECT_EQ(out.tasks(1).task(), "task 2");
   EXPECT_EQ(out.tasks(1).version(), "v2");
   EXPECT_EQ(out.tasks(1).num_fewshot(), 2);
@@ -85,24 +83,67 @@ TEST_F(JobResultTest, EachTaskHasWhatIsOddAboutTheModel) {
   EXPECT_EQ(out.tasks(1).note(), "note 2; an odd head");
 }
 
-TEST_F(JobResultTest, OneItemHasNoStandardError) {
-  freeze({1});
-  settle(0, true);
-  EXPECT_FALSE(result().tasks(0).metrics(0).has_stderr());
+// The last bits of a sum depend on its order.
+TEST_F(JobResultTest, ResponsesAreEvaluatedInItemOrderWhicheverSettledFirst) {
+  freeze({3, 1});
+  for (uint32_t i = 4; i-- > 0;) settle(i, i == 0);
+  const Evaluate evaluate = evaluation_of(row, tasks, items);
+  std::vector<std::vector<double>> firsts;
+  for (const auto& task : *evaluate.responses) {
+    firsts.emplace_back();
+    for (const auto& item : task) firsts.back().push_back(item.at(0).loglikelihood());
+  }
+  EXPECT_EQ(firsts, (std::vector<std::vector<double>>{{-1, -3, -3}, {-3}}));
 }
 
-// The last bits of a sum depend on its order: this row of scores is one for which they do.
-TEST_F(JobResultTest, SumsGoInItemOrderWhicheverSettledFirst) {
-  std::vector<double> scores;
-  Rng rng(1);
-  const auto reversed = [&] { return std::vector<double>(scores.rbegin(), scores.rend()); };
-  do {
-    scores.clear();
-    for (int i = 0; i < 50; ++i) scores.push_back(rng.below(3) == 0 ? 1 : 0);
-  } while (eval::mean_stderr(scores) == eval::mean_stderr(reversed()));
-  freeze({scores.size()});
-  for (uint32_t i = 50; i-- > 0;) settle(i, scores[i] == 1);
-  EXPECT_EQ(result().tasks(0).metrics(0).stderr(), *eval::mean_stderr(scores));
+TEST_F(JobResultTest, TakesMetricsNotesAndGroupsFromTheEvaluation) {
+  freeze({1});
+  settle(0, true);
+  pb::JobResult evaluated, out = result();
+  evaluated.add_tasks()->add_metrics()->set_value(0.25);
+  evaluated.mutable_tasks(0)->set_note("no estimate");
+  evaluated.add_groups()->set_group("all");
+  add_metrics(evaluated, out);
+  EXPECT_EQ(out.tasks(0).metrics(0).value(), 0.25);
+  EXPECT_EQ(out.tasks(0).note(), "note 1; no estimate");
+  EXPECT_EQ(out.groups(0).group(), "all");
+}
+
+TEST_F(JobResultTest, ReusesOnlyAnswersThatThisJobWouldAccept) {
+  freeze({6});
+  // Each voter is a machine's name, whose first letter is its owner.
+  const auto earlier = [&](uint32_t item, const std::vector<std::string>& voters) {
+    ReusableAnswer reusable{.item = item};
+    reusable.result.set_request_digest(items[item].requests.digest());
+    for (const pb::Response& response : answer(true)) *reusable.result.add_responses() = response;
+    for (const std::string& machine : voters) {
+      pb::ItemVote& vote = *reusable.result.add_votes();
+      vote.set_machine(machine);
+      vote.set_owner(machine.substr(0, 1));
+      vote.set_numeric_class("C");
+    }
+    return reusable;
+  };
+  std::vector<ReusableAnswer> answers = {earlier(0, {"a1", "b1"}),       earlier(1, {"a1", "a2"}),
+                                         earlier(2, {"a1", "b1", "q1"}), earlier(3, {"a1", "b1"}),
+                                         earlier(4, {"a1", "b1"}),       earlier(5, {"a1"})};
+  answers[3].result.set_request_digest("of other requests");
+  settle(4, false);
+  Standings standings({});
+  standings.set_quarantined({"q1"});
+
+  EXPECT_EQ(reuse_answers(answers, {.votes = 3}, standings, items), 0u);
+  EXPECT_EQ(reuse_answers(answers, {.votes = 2, .distinct_owners = true}, standings, items), 1u);
+  EXPECT_TRUE(items[0].is_reused);
+  EXPECT_EQ(reuse_answers(answers, {.votes = 2}, standings, items), 1u);
+  EXPECT_TRUE(items[1].is_reused);
+  EXPECT_FALSE(items[4].is_reused);
+
+  for (const uint32_t open : {2u, 3u, 5u}) settle(open, true);
+  const pb::TaskResult task = result().tasks(0);
+  EXPECT_EQ(task.reused(), 2);
+  ASSERT_EQ(task.numeric_classes_size(), 2);
+  EXPECT_EQ(task.numeric_classes(1), "C");
 }
 
 TEST_F(JobResultTest, SaysOfHowManyVotesItIs) {

@@ -1,0 +1,42 @@
+#include "roles/coordinator/reuse.h"
+
+#include <set>
+#include <string>
+
+namespace muster::roles::coordinator {
+namespace {
+
+// How many of the earlier votes count under the rules; 0 if a voter is quarantined.
+size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
+                      const Standings& standings) {
+  std::set<std::string> voters;
+  for (const pb::ItemVote& vote : result.votes()) {
+    if (standings.is_quarantined(vote.machine())) return 0;
+    voters.insert(rules.distinct_owners ? vote.owner() : vote.machine());
+  }
+  return voters.size();
+}
+
+}  // namespace
+
+size_t reuse_answers(const std::vector<ReusableAnswer>& answers, const ReuseRules& rules,
+                     const Standings& standings, Items& items) {
+  size_t reused = 0;
+  for (const auto& [index, result] : answers) {
+    if (index >= items.size() || items[index].is_settled()) continue;
+    const pb::ItemRequests& requests = items[index].requests;
+    const bool fits = result.request_digest() == requests.digest() &&
+                      result.responses_size() == requests.requests_size();
+    const size_t votes = reusable_votes(result, rules, standings);
+    if (!fits || votes == 0 || votes < rules.votes) continue;
+    Vote value;
+    value.numeric_class = result.votes(0).numeric_class();
+    value.responses = {result.responses().begin(), result.responses().end()};
+    value.tolerance = result.tolerance();
+    items.reuse(index, std::move(value), votes);
+    ++reused;
+  }
+  return reused;
+}
+
+}  // namespace muster::roles::coordinator

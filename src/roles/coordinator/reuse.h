@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "roles/coordinator/items.h"
+#include "roles/coordinator/standings.h"
+
+namespace muster::roles::coordinator {
+
+// What this job would demand of votes that it collected itself.
+struct ReuseRules {
+  size_t votes = 2;
+  bool distinct_owners = false;
+};
+
+// Settles each open item whose earlier answer meets the rules and has no quarantined voter.
+// Returns how many it settled.
+size_t reuse_answers(const std::vector<ReusableAnswer>& answers, const ReuseRules& rules,
+                     const Standings& standings, Items& items);
+
+}  // namespace muster::roles::coordinator
