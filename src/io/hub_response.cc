@@ -77,9 +77,10 @@ Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalCo
   }
   if (code == "GatedRepo") return gated_error(what);
   if (is_repository_unknown(head) && !context.is_pinned) {
-    return {Code::kUnsupported, what +
-                                    ": the Hub has no such model; check the name. If the model " +
-                                    "is private, " + kAccessAdvice};
+    // Without a token, the Hub answers 401 for a mistyped name and for a private model alike.
+    return {is_denied ? Code::kPermission : Code::kUnsupported,
+            what + ": the Hub has no such model; check the name. If the model is private, " +
+                kAccessAdvice};
   }
   if (is_denied || is_repository_unknown(head)) {
     return {Code::kPermission, what + ": the Hub denies access (" + status +

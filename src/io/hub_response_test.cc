@@ -44,10 +44,11 @@ TEST(HubResponse, RefusalsNameTheirCause) {
   };
   const HttpHead unknown{401, {{"x-error-code", "RepoNotFound"}}};
   const Case cases[] = {
-      {unknown, {}, Code::kUnsupported, "no such model; check the name"},
+      {unknown, {}, Code::kPermission, "no such model; check the name"},
+      {{404, unknown.headers}, {}, Code::kUnsupported, "no such model; check the name"},
       {{401, {{"x-error-message", "Invalid username or password."}}},
        {},
-       Code::kUnsupported,
+       Code::kPermission,
        "no such model"},
       {unknown, {.is_pinned = true}, Code::kPermission, "HF_TOKEN"},
       {{404, unknown.headers}, {.is_pinned = true}, Code::kPermission, "HF_TOKEN"},

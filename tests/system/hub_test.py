@@ -75,12 +75,12 @@ class Hub(HubPoolTest):
 
     def test_mistyped_gated_and_unusable_models(self):
         self.start_pool([], env=self.env)
-        self.assert_fails(self.run_tiny("lab/none"), 78, "no such model; check the name")
+        self.assert_fails(self.run_tiny("lab/none"), 77, "no such model; check the name")
         self.assert_fails(self.run_tiny("lab/tiny@v9"), 78, "no such revision")
         self.hub.others["lab/bare"] = {"config.json": b"{}", LARGE: b""}
         self.assert_fails(self.run_tiny("lab/bare"), 78, "lab/bare: it has no tokenizer", "tokenizer=")
         self.hub.token = "hf_right"
-        self.assert_fails(self.run_tiny(), 78, "If the model is private", "HF_TOKEN")
+        self.assert_fails(self.run_tiny(), 77, "If the model is private", "HF_TOKEN")
         self.hub.access = "gated"
         self.assert_fails(self.run_tiny(), 77, "is gated", "HF_TOKEN", "--share_weights")
 
