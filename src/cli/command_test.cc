@@ -6,9 +6,9 @@
 
 #include <utility>
 
+#include "base/suggestion.h"
 #include "cli/help.h"
 #include "cli/run_command.h"
-#include "cli/suggestion.h"
 
 namespace muster::cli {
 namespace {

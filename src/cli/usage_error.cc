@@ -1,7 +1,7 @@
 #include "cli/usage_error.h"
 
+#include "base/suggestion.h"
 #include "cli/help.h"
-#include "cli/suggestion.h"
 
 namespace muster::cli {
 namespace {

@@ -1,9 +1,9 @@
-#include "cli/suggestion.h"
+#include "base/suggestion.h"
 
 #include <algorithm>
 #include <string_view>
 
-namespace muster::cli {
+namespace muster {
 namespace {
 
 // Branches four ways per edit, which is cheap for the two edits that are allowed.
@@ -36,4 +36,4 @@ std::string suggest(const std::string& typed, const std::vector<std::string>& na
   return "";
 }
 
-}  // namespace muster::cli
+}  // namespace muster
