@@ -72,6 +72,8 @@ TEST(ModelArgs, ArgumentsThatChangeScoresAreApplied) {
       {"subfolder=a(1,2)", R"x(subfolder: "a(1,2)")x"},
       {"pretrained=ada's,max_length=64", "max_length: 64"},
       {"add_bos_token=True", "add_bos_token: true"},
+      {"prefix_token_id=0", "prefix_token_id: 0"},
+      {"prefix_token_id=None", ""},
       {R"({"add_bos_token": false, "max_length": 8})", "max_length: 8 add_bos_token: false"},
       {"tokenizer=None,peft=None,max_length=None,add_bos_token=None,subfolder=", ""},
   };
@@ -87,7 +89,7 @@ TEST(ModelArgs, HarmlessArgumentsGetOneNote) {
   const Words cases = CLI::detail::split(
       "dtype=auto backend=causal truncation=True logits_cache=False device=cuda:0 batch_size=8 "
       "max_batch_size=8 trust_remote_code=True use_fast_tokenizer=True softmax_dtype=float32 "
-      "mixed_precision_dtype=None prefix_token_id=None parallelize=True max_memory_per_gpu=1GB "
+      "mixed_precision_dtype=None parallelize=True max_memory_per_gpu=1GB "
       "max_cpu_memory=1GB offload_folder=x tp_plan=auto delta=None autogptq=False gptqmodel=false "
       "think_end_token=1 enable_thinking=False chat_template_args={} load_in_8bit=False "
       "attn_implementation=eager token=hf_secret",
@@ -109,7 +111,7 @@ TEST(ModelArgs, AnythingElseIsRefusedWithAdvice) {
       {"softmax_dtype=bfloat16", "remove it"},
       {"mixed_precision_dtype=float16", "dtype="},
       {"use_fast_tokenizer=False", "remove it"},
-      {"prefix_token_id=0", "remove it"},
+      {"prefix_token_id=-1", "whole number"},
       {"delta=lab/d", "add the delta"},
       {"autogptq=model.safetensors", "does not quantize"},
       {"gptqmodel=True", "does not quantize"},

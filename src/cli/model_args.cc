@@ -64,7 +64,6 @@ const std::map<std::string_view, FixedModelArg>& fixed_model_args() {
       {"mixed_precision_dtype", {{}, "remove it and choose the precision with dtype="}},
       {"use_fast_tokenizer", {{"true"}, "muster uses the model's default tokenizer; remove it"}},
       {"use_safetensors", {{"true"}, "muster prefers safetensors files; remove it"}},
-      {"prefix_token_id", {{}, "muster uses the tokenizer's BOS or EOS token; remove it"}},
       {"delta", {{}, "add the delta to the weights, save the model and pass that directory"}},
       {"torch_dtype", {{}, "write dtype= instead"}},
       {"autogptq", {{"false"}, kQuantized}},
@@ -103,15 +102,27 @@ Status apply_dtype(const KeyValue& arg, ModelArgs& out) {
   return {};
 }
 
+std::optional<uint32_t> whole_number(const KeyValue& arg) {
+  int32_t number = 0;
+  const char* end = arg.value.data() + arg.value.size();
+  const auto [rest, error] = std::from_chars(arg.value.data(), end, number);
+  if (error != std::errc() || rest != end || number < 0) return {};
+  return static_cast<uint32_t>(number);
+}
+
 Status apply_max_length(const KeyValue& arg, ModelArgs& out) {
   if (arg.is_none()) return {};
-  int32_t tokens = 0;
-  const char* end = arg.value.data() + arg.value.size();
-  const auto [rest, error] = std::from_chars(arg.value.data(), end, tokens);
-  if (error != std::errc() || rest != end || tokens < 0) {
-    return refuse_value(arg, "give a whole number of tokens, such as 2048");
-  }
-  out.options.set_max_length(static_cast<uint32_t>(tokens));
+  const auto tokens = whole_number(arg);
+  if (!tokens) return refuse_value(arg, "give a whole number of tokens, such as 2048");
+  out.options.set_max_length(*tokens);
+  return {};
+}
+
+Status apply_prefix_token_id(const KeyValue& arg, ModelArgs& out) {
+  if (arg.is_none()) return {};
+  const auto token = whole_number(arg);
+  if (!token) return refuse_value(arg, "give a token's id as a whole number, such as 0");
+  out.options.set_prefix_token_id(*token);
   return {};
 }
 
@@ -163,6 +174,7 @@ Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
   if (arg.key == "dtype") return apply_dtype(arg, out);
   if (arg.key == "max_length") return apply_max_length(arg, out);
   if (arg.key == "add_bos_token") return apply_add_bos_token(arg, out);
+  if (arg.key == "prefix_token_id") return apply_prefix_token_id(arg, out);
   if (std::string* field = text_field(arg.key, out)) return apply_text(arg, *field);
   if (const auto found = fixed_model_args().find(arg.key); found != fixed_model_args().end()) {
     return apply_fixed(arg, found->second, out);
@@ -173,8 +185,8 @@ Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
                 "'" + arg.key +
                     "' is not supported and could change the scores; remove it, or save the model "
                     "with this setting and pass that directory. muster applies pretrained, "
-                    "revision, dtype, tokenizer, peft, gguf_file, subfolder, max_length and "
-                    "add_bos_token");
+                    "revision, dtype, tokenizer, peft, gguf_file, subfolder, max_length, "
+                    "add_bos_token and prefix_token_id");
   }
   note_no_effect(arg, harmless->second, out);
   return {};

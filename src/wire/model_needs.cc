@@ -29,7 +29,8 @@ std::string resolve_dtype(std::string_view requested, uint64_t parameters,
 
 bool has_options(const pb::ModelOptions& options) {
   return !options.subfolder().empty() || !options.gguf_file().empty() || options.max_length() > 0 ||
-         options.has_add_bos_token() || options.has_tokenizer() || options.has_adapter();
+         options.has_add_bos_token() || options.has_tokenizer() || options.has_adapter() ||
+         options.has_prefix_token_id();
 }
 
 std::string options_digest(const pb::ModelOptions& options) {
@@ -44,6 +45,7 @@ std::string options_digest(const pb::ModelOptions& options) {
     hasher.add_field(part->path());
     hasher.add_field(part->commit());
   }
+  if (options.has_prefix_token_id()) hasher.add_field(std::to_string(options.prefix_token_id()));
   return to_hex(hasher.finish());
 }
 
@@ -56,6 +58,7 @@ std::string load_key(const pb::ModelPin& model) {
 
 std::string transformers_reason(const pb::ModelPin& model) {
   const pb::ModelOptions& options = model.options();
+  if (options.has_prefix_token_id()) return "the job uses prefix_token_id=";
   const char* option = options.has_adapter()          ? "peft"
                        : !options.gguf_file().empty() ? "gguf_file"
                        : options.has_tokenizer()      ? "tokenizer"
