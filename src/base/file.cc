@@ -137,6 +137,12 @@ Status read_pieces(const Path& path, const Sink& sink) {
   return read_all(input.file.fd, path, sink);
 }
 
+Status read_input_pieces(const Path& path, const Sink& sink) {
+  if (path == "-") return read_all(STDIN_FILENO, "standard input", sink);
+  MUSTER_TRY(const Readable input, open_to_read(path, false));
+  return read_all(input.file.fd, path, sink);
+}
+
 Status write_file_atomically(const Path& path, std::string_view bytes, FileAccess access) {
   return write_file_atomically(
       path, [&](const Sink& sink) { return sink(bytes); }, access);

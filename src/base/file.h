@@ -44,6 +44,9 @@ using Sink = std::function<Status(std::string_view)>;
 // meanwhile: what comes is then neither the old bytes nor the new.
 Status read_pieces(const Path& path, const Sink& sink);
 
+// The same for an input that a user names, which may be a pipe or a device. "-" is standard input.
+Status read_input_pieces(const Path& path, const Sink& sink);
+
 // Who may read and write a file that is new.
 enum class FileAccess { kOwner, kUmask };  // 0600; 0666 less the umask.
 

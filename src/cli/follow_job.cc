@@ -27,6 +27,12 @@ class JobFollower {
   JobFollower(client::PoolClient& pool, const JobOutput& output) : pool_(pool), output_(output) {}
 
   Status run(const pb::JobRequest& request) {
+    MUSTER_TRY_STATUS(wait(request));
+    return conclude();
+  }
+
+  // Returns the row of a job that has succeeded.
+  Result<pb::JobRow> wait(const pb::JobRequest& request) {
     interruptible = &pool_;
     const auto reply = pool_.submit(request);
     if (reply) announce(*reply);
@@ -36,9 +42,11 @@ class JobFollower {
     pool_.on_unchanged = nullptr;
     view_.clear();
     const bool is_left = reply && !followed && followed.error().code == Code::kInterrupted;
-    if (is_left) return detached(reply->job());
-    MUSTER_TRY_STATUS(followed);
-    return conclude();
+    MUSTER_TRY_STATUS(is_left ? detached(reply->job()) : followed);
+    if (row_.state() == pb::JOB_STATE_DONE) return row_;
+    const std::string state(wire::to_word(row_.state()));
+    if (output_.json) print(Json{{"type", "done"}, {"state", state}, {"reason", row_.reason()}});
+    return fail(Code::kFailed, "job " + row_.job() + " " + state + ": " + row_.reason());
   }
 
  private:
@@ -109,11 +117,6 @@ class JobFollower {
   }
 
   Status conclude() {
-    if (row_.state() != pb::JOB_STATE_DONE) {
-      const std::string state(wire::to_word(row_.state()));
-      if (output_.json) print(Json{{"type", "done"}, {"state", state}, {"reason", row_.reason()}});
-      return fail(Code::kFailed, "job " + row_.job() + " " + state + ": " + row_.reason());
-    }
     // Write the files before the table, because stdout may be a closed pipe.
     const Status written = output_.output_path.empty() ? Status() : write_files();
     if (output_.json) {
@@ -187,6 +190,12 @@ void watch_for_interrupt() {
 Status submit_and_follow(client::PoolClient& pool, const pb::JobRequest& request,
                          const JobOutput& output) {
   return JobFollower(pool, output).run(request);
+}
+
+Result<pb::JobRow> submit_and_wait(client::PoolClient& pool, const pb::JobRequest& request,
+                                   bool json) {
+  const JobOutput output{.json = json};
+  return JobFollower(pool, output).wait(request);
 }
 
 }  // namespace muster::cli

@@ -26,4 +26,8 @@ void watch_for_interrupt();
 Status submit_and_follow(client::PoolClient& pool, const pb::JobRequest& request,
                          const JobOutput& output);
 
+// The same without the results: it returns the row of the finished job instead.
+Result<pb::JobRow> submit_and_wait(client::PoolClient& pool, const pb::JobRequest& request,
+                                   bool json);
+
 }  // namespace muster::cli

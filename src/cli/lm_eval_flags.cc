@@ -104,27 +104,6 @@ void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags
   if (flag.takes == Takes::kManyValues) option->expected(1, -1)->allow_extra_args();
 }
 
-void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
-  command
-      .add_option("--llm_name", flags.llm_name,
-                  "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory")
-      ->type_name("MODEL")
-      ->check(line_of_text(kMostModelBytes))
-      ->group(kModelGroup);
-  command.add_option("-M,--model", flags.model, "lm-eval's backend: hf, huggingface or hf-auto")
-      ->type_name("BACKEND")
-      ->take_last()
-      ->group(kModelGroup);
-  command
-      .add_option("-a,--model_args", flags.model_args,
-                  "lm-eval's model arguments, as KEY=VALUE pairs or a JSON object: pretrained, "
-                  "revision, dtype, tokenizer, peft, gguf_file, subfolder, max_length and "
-                  "add_bos_token")
-      ->type_name("ARGS")
-      ->check(line_of_text(4 * kMostModelBytes))
-      ->group(kModelGroup);
-}
-
 void add_task_flags(CLI::App& command, client::RunOptions& run) {
   run.tasks = {"tinyMMLU", "tinyHellaswag"};
   command.add_option("-t,--tasks", run.tasks, "The tasks, separated by commas or spaces")
@@ -237,6 +216,27 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
 }
 
 }  // namespace
+
+void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
+  command
+      .add_option("--llm_name", flags.llm_name,
+                  "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory")
+      ->type_name("MODEL")
+      ->check(line_of_text(kMostModelBytes))
+      ->group(kModelGroup);
+  command.add_option("-M,--model", flags.model, "lm-eval's backend: hf, huggingface or hf-auto")
+      ->type_name("BACKEND")
+      ->take_last()
+      ->group(kModelGroup);
+  command
+      .add_option("-a,--model_args", flags.model_args,
+                  "lm-eval's model arguments, as KEY=VALUE pairs or a JSON object: pretrained, "
+                  "revision, dtype, tokenizer, peft, gguf_file, subfolder, max_length, "
+                  "add_bos_token and prefix_token_id")
+      ->type_name("ARGS")
+      ->check(line_of_text(4 * kMostModelBytes))
+      ->group(kModelGroup);
+}
 
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
   add_model_flags(command, flags);

@@ -23,6 +23,8 @@ struct LmEvalFlags {
   std::map<std::string, std::string> others;
 };
 
+// Declares --llm_name, --model and --model_args alone. `flags` must outlive `command`.
+void add_model_flags(CLI::App& command, LmEvalFlags& flags);
 // Declares the flags that are applied. Parsing stores --tasks, --limit and --num_fewshot in `run`
 // and the rest in `flags`; both must outlive `command`.
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run);
