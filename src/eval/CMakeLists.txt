@@ -1,5 +1,5 @@
 add_subdirectory(statistics)
-muster_library(eval DEPS muster_base LIBS utf8proc)
+muster_library(eval DEPS muster_base LIBS onig utf8proc)
 # The bundle's files are inside the program, so that a coordinator needs no data folder.
 set(bundle "${CMAKE_SOURCE_DIR}/data")
 set_source_files_properties(bundle.cc PROPERTIES

@@ -10,6 +10,8 @@
 
 namespace muster::eval {
 
+constexpr size_t kIrtAnchors = 100;  // The items of a tiny data set.
+
 // tinyBenchmarks' item response model of one benchmark, which it calls a scenario. The anchors are
 // the items of the tiny data set, in its order.
 //

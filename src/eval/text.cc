@@ -2,6 +2,8 @@
 
 #include <utf8proc.h>
 
+#include <algorithm>
+
 namespace muster::eval {
 namespace {
 
@@ -32,6 +34,21 @@ void append(std::string& out, int32_t code_point) {
   out.append(reinterpret_cast<char*>(bytes), static_cast<size_t>(size));
 }
 
+// Whether a cased letter comes first, apart from the marks that Unicode's case rules ignore.
+template <typename Iterator>
+bool starts_with_cased(Iterator begin, Iterator end) {
+  const Iterator first = std::find_if(begin, end, [](char32_t c) {
+    const auto category = utf8proc_category(static_cast<int32_t>(c));
+    return category != UTF8PROC_CATEGORY_MN && category != UTF8PROC_CATEGORY_ME &&
+           category != UTF8PROC_CATEGORY_CF && category != UTF8PROC_CATEGORY_LM &&
+           category != UTF8PROC_CATEGORY_SK &&
+           std::u32string_view(U"'.:\u00b7\u2018\u2019").find(c) == std::u32string_view::npos;
+  });
+  if (first == end) return false;
+  const auto category = utf8proc_category(static_cast<int32_t>(*first));
+  return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_LT;
+}
+
 }  // namespace
 
 std::string strip(std::string_view text) {
@@ -49,6 +66,26 @@ std::string capitalize(std::string_view text) {
   for_each_character(text, [&](int32_t c, size_t at, size_t) {
     append(out, at == 0 ? utf8proc_totitle(c) : utf8proc_tolower(c));
   });
+  return out;
+}
+
+std::string lower(std::string_view text) {
+  constexpr char32_t kDottedI = 0x130, kSigma = 0x3a3;
+  std::u32string all;
+  for_each_character(text, [&](int32_t c, size_t, size_t) {
+    all += c < 0 ? U'\ufffd' : static_cast<char32_t>(c);
+  });
+  std::string out;
+  for (auto at = all.begin(); at != all.end(); ++at) {
+    if (*at == kDottedI) {
+      out += "i\u0307";
+    } else if (*at == kSigma && starts_with_cased(std::make_reverse_iterator(at), all.rend()) &&
+               !starts_with_cased(at + 1, all.end())) {
+      out += "\u03c2";  // Sigma at the end of a word.
+    } else {
+      append(out, utf8proc_tolower(static_cast<int32_t>(*at)));
+    }
+  }
   return out;
 }
 

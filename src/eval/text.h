@@ -13,6 +13,8 @@ std::string strip(std::string_view text);
 // The first character in title case, the rest in lower case: str.capitalize(), by the simple case
 // mappings (one character to one).
 std::string capitalize(std::string_view text);
+// All characters in lower case: str.lower().
+std::string lower(std::string_view text);
 // Number of code points: len(str).
 int64_t length(std::string_view text);
 // Every occurrence of `from` replaced in one pass from the left: str.replace().
