@@ -108,6 +108,18 @@ Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector
   return chosen;
 }
 
+// The owners of the storage nodes that are connected.
+std::set<std::string> storage_owners(const Situation& pool) {
+  std::set<std::string> owners;
+  for (const auto* stores : {&pool.view.view().members(), &pool.view.view().joiners()}) {
+    for (const pb::Member& store : *stores) {
+      const Nodes::Node* node = pool.nodes.find(store.machine());
+      if (node != nullptr) owners.insert(owner_of(store.machine(), node->hello.owner()));
+    }
+  }
+  return owners;
+}
+
 }  // namespace
 
 bool may_change_lending(const Event& event) {
@@ -153,12 +165,14 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   pb::Lend lend;
   *lend.mutable_key() = key_of(job);
   const auto& lent = pool.loans.lent(job.job());
+  const std::set<std::string> storing = storage_owners(pool);
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();
     loan->set_machine(machine);
     const pb::Hello& hello = pool.nodes.find(machine)->hello;
     loan->set_owner(owner_of(machine, hello.owner()));
     loan->set_native_only(!has_engine(hello.abilities(), kTransformersEngine));
+    loan->set_reads_answers(storing.contains(loan->owner()));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {
