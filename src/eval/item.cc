@@ -1,12 +1,52 @@
 #include "eval/item.h"
 
+#include <algorithm>
+#include <bit>
+#include <string_view>
+
 namespace muster::eval {
+namespace {
+
+// It is not UTF-8, so no context of a plain log-likelihood item can equal it.
+constexpr std::string_view kKindsTag = "\xff request kinds 1";
+
+std::string setting_text(double value) { return std::to_string(std::bit_cast<uint64_t>(value)); }
+std::string setting_text(uint32_t value) { return std::to_string(value); }
+std::string setting_text(bool value) { return value ? "true" : "false"; }
+
+template <typename T>
+void add_setting(const std::optional<T>& setting, Hasher& hasher) {
+  hasher.add_field(setting ? setting_text(*setting) : "");
+}
+
+void add_generation(const Generation& generation, Hasher& hasher) {
+  hasher.add_field(std::to_string(generation.until.size()));
+  for (const std::string& stop : generation.until) hasher.add_field(stop);
+  hasher.add_field(std::to_string(generation.max_tokens));
+  add_setting(generation.do_sample, hasher);
+  add_setting(generation.temperature, hasher);
+  add_setting(generation.top_k, hasher);
+  add_setting(generation.top_p, hasher);
+  add_setting(generation.repetition_penalty, hasher);
+  hasher.add_field(std::to_string(generation.end_tokens.size()));
+  for (const uint32_t token : generation.end_tokens) hasher.add_field(std::to_string(token));
+  hasher.add_field(std::to_string(generation.seed));
+  hasher.add_field(std::to_string(generation.repeat));
+}
+
+}  // namespace
 
 Digest request_digest(const std::vector<Request>& requests) {
+  const bool is_plain = std::all_of(requests.begin(), requests.end(), [](const Request& request) {
+    return request.kind == Kind::kLoglikelihood;
+  });
   Hasher hasher;
+  if (!is_plain) hasher.add_field(kKindsTag);
   for (const Request& request : requests) {
+    if (!is_plain) hasher.add_field(std::to_string(static_cast<int>(request.kind)));
     hasher.add_field(request.context);
     hasher.add_field(request.continuation);
+    if (request.kind == Kind::kGenerate) add_generation(request.generation, hasher);
   }
   return hasher.finish_sha256();
 }

@@ -106,6 +106,9 @@ std::string option_args(const pb::ModelOptions& options) {
   if (options.has_add_bos_token()) {
     args += options.add_bos_token() ? ",add_bos_token=True" : ",add_bos_token=False";
   }
+  if (options.has_prefix_token_id()) {
+    args += ",prefix_token_id=" + std::to_string(options.prefix_token_id());
+  }
   return args;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/printable.h"
+#include "wire/generation_limits.h"
 #include "wire/join.h"
 #include "wire/most_asked.h"
 
@@ -32,6 +33,8 @@ constexpr size_t kTasks = 256, kRuns = 16'384, kAssignments = 64, kItems = 64;
 constexpr size_t kTokens = 1000, kUses = 1000;
 constexpr size_t kSharedFiles = 256;                // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
+constexpr size_t kDrafts = 16;                      // Of one item: one per vote at most.
+constexpr size_t kMetrics = 8, kGroups = 64, kGenKwargs = 4096, kKinds = 8;
 
 constexpr Bound name(const char* field) { return {field, kName}; }
 constexpr Bound names(const char* field, size_t count) { return {field, kName, count}; }
@@ -48,6 +51,10 @@ const std::vector<Bound> kBounds = {
     name("GrantTerms.machine"),
     name("GrantTerms.owner"),
     list("GrantTerms.items", kMostLeaseItems),
+    list("GrantTerms.drafts", kMostLeaseItems),
+    list("GrantedDrafts.hashes", kDrafts),
+    {"Response.text", kMaxGeneratedBytes},
+    list("Response.token_ids", kMaxGeneratedTokens),
     binary("Answer.request_digest"),
     {"Answer.numeric_class", kClass},
     name("Answer.model_digest"),
@@ -60,10 +67,18 @@ const std::vector<Bound> kBounds = {
     {"Request.continuation", kPrompt},
     binary("ItemRequests.digest"),
     list("ItemRequests.requests", kTasks),
+    list("ItemRequests.drafts", kDrafts),
+    list("Draft.token_ids", kMaxGeneratedTokens),
+    {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
+    list("Generation.end_tokens", kMaxEndTokens),
     // Jobs.
     {"JobRequest.model", kModel},
     names("JobRequest.tasks", kTasks),
     name("JobRequest.username"),
+    binary("JobRequest.manifest"),
+    list("JobRequest.kinds", kKinds),
+    {"JobRequest.gen_kwargs", kGenKwargs},
+    names("JobRequest.groups", kGroups),
     {"ModelPin.name", kModel},
     {"ModelPin.path", kPath},
     name("ModelPin.commit"),
@@ -71,6 +86,7 @@ const std::vector<Bound> kBounds = {
     {"ModelPin.revision", kClass},
     {"ModelPin.typed_name", kPath},
     text("ModelPin.native_obstacle"),
+    text("ModelPin.generation_obstacle"),
     {"JobRequest.typed_name", kPath},
     {"ModelPart.name", kModel},
     {"ModelPart.path", kPath},
@@ -86,10 +102,22 @@ const std::vector<Bound> kBounds = {
     name("Metric.name"),
     name("TaskResult.task"),
     name("TaskResult.version"),
-    list("TaskResult.metrics", 8),
+    list("TaskResult.metrics", kMetrics),
     text("TaskResult.note"),
     {"TaskResult.numeric_classes", kClass, kClasses},
     binary("TaskResult.task_digest"),
+    name("TaskResult.output_type"),
+    text("TaskResult.alias"),
+    binary("TaskResult.documents_digest"),
+    name("GroupResult.group"),
+    text("GroupResult.alias"),
+    name("GroupResult.version"),
+    names("GroupResult.children", kTasks),
+    list("GroupResult.metrics", kMetrics),
+    binary("ItemResult.request_digest"),
+    list("ItemResult.values", kMetrics),
+    {"ReusedFrom.numeric_class", kClass},
+    name("ItemVote.owner"),
     list("ItemResult.responses", kTasks),
     list("ItemResult.votes", kStores),
     name("ItemVote.machine"),
@@ -104,10 +132,12 @@ const std::vector<Bound> kBounds = {
     list("JobResult.tasks", kTasks),
     {"JobResult.numeric_classes", kClass, kClasses},
     text("JobResult.note"),
+    list("JobResult.groups", kGroups),
     name("Assignment.coordinator"),
     name("JobRow.job"),
     text("JobRow.reason"),
     binary("JobRow.frozen_digest"),
+    binary("JobRow.manifest"),
     name("JobRow.coordinator"),
     list("JobRow.assignments", kAssignments),
     {"JobRow.numeric_classes", kClass, kClasses},
@@ -218,6 +248,7 @@ const std::vector<Bound> kBounds = {
     {"PinModel.model", kModel},
     name("JobKey.job"),
     binary("CommitFrozen.digest"),
+    binary("CommitFrozen.manifest"),
     binary("FrozenCommitted.digest"),
     {"CommitClass.numeric_class", kClass},
     {"ClassCommitted.numeric_classes", kClass, kClasses},

@@ -49,11 +49,15 @@ std::string options_digest(const pb::ModelOptions& options) {
   return to_hex(hasher.finish());
 }
 
-std::string load_key(const pb::ModelPin& model) {
+std::string model_key(const pb::ModelPin& model) {
   std::string key = model.commit();
   if (!model.dtype().empty() && model.dtype() != "float32") key += "-" + model.dtype();
   if (has_options(model.options())) key += "-" + options_digest(model.options());
   return key;
+}
+
+std::string load_key(const pb::ModelPin& model) {
+  return model_key(model) + (model.native_obstacle().empty() ? "" : "-transformers");
 }
 
 std::string transformers_reason(const pb::ModelPin& model) {

@@ -32,8 +32,12 @@ bool has_options(const pb::ModelOptions& options);
 // that the jobs of release 1 keep their ids.
 std::string options_digest(const pb::ModelOptions& options);
 
-// Identifies what an engine has loaded: two pins with the same key give the same answers. For a
-// float32 model without options this is its commit.
+// Two pins with the same key give the same answers. For a float32 model without options this is its
+// commit.
+std::string model_key(const pb::ModelPin& model);
+
+// Identifies what an engine has loaded. A pin with a native obstacle has its own key, so that a
+// worker whose native engine holds the same model loads it again.
 std::string load_key(const pb::ModelPin& model);
 
 // Why only the transformers engine can run the model; empty if the native engine may be able to.

@@ -26,6 +26,9 @@ std::string join_options(const pb::ModelOptions& options,
   if (!options.gguf_file().empty()) add("gguf_file", options.gguf_file());
   if (options.max_length() > 0) add("max_length", std::to_string(options.max_length()));
   if (options.has_add_bos_token()) add("add_bos_token", options.add_bos_token() ? "True" : "False");
+  if (options.has_prefix_token_id()) {
+    add("prefix_token_id", std::to_string(options.prefix_token_id()));
+  }
   return text;
 }
 
