@@ -22,8 +22,8 @@ Json load_message(const pb::ModelPin& pin, const ModelFolders& folders);
 // One element of a `score` message's items.
 Json item_message(const roles::ScoreItem& item);
 
-// The scores in a `scores` message. kFailed unless it has `expected` results, all finite.
-Result<roles::Scores> read_scores(const Json& message, size_t expected);
+// The scores in a `scores` message. kFailed unless it has one valid result for each request.
+Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& item);
 
 // The error in a `failed` message. It can become a job's public failure reason, so the folders in
 // its text are reduced to their last component.

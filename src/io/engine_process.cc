@@ -305,7 +305,8 @@ void EngineProcess::on_message(const Json& message) {
   std::unique_lock lock(mutex_);
   const auto found = items_.find(id);
   const bool is_pending = found != items_.end() && found->second.is_sent;
-  const size_t requests = is_pending ? found->second.item.requests.size() : 0;
+  pb::ItemRequests requests;
+  if (is_pending && type != "progress") requests = found->second.item.requests;
   if (is_pending) progress_at_ = Clock::now();
   lock.unlock();
   if (type == "progress") return report_progress(id);

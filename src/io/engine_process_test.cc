@@ -71,7 +71,10 @@ class EngineProcessTest : public ::testing::Test {
   void score(uint64_t id) { score_all({id}); }
   void score_all(const std::vector<uint64_t>& ids) {
     roles::ScoreItems items;
-    for (const uint64_t id : ids) items.items.push_back({id, {{"a", "b"}}});
+    pb::ItemRequests requests;
+    requests.add_requests()->set_context("a");
+    requests.mutable_requests(0)->set_continuation("b");
+    for (const uint64_t id : ids) items.items.push_back({id, requests});
     engine->score(pb::ROLE_WORKER, items);
   }
   void withdraw(uint64_t id) { engine->stop_scoring({{id}}); }

@@ -22,7 +22,7 @@ constexpr Duration kProgressEvery = seconds(1);
 
 // Names what was scored, whatever the grant called it.
 std::string digest_of(const pb::ItemRequests& item) {
-  return std::string(eval::request_digest(unpack_requests<eval::Request>(item)).view());
+  return std::string(eval::request_digest(unpack_requests(item.requests())).view());
 }
 
 }  // namespace
@@ -236,7 +236,9 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   if (!is_mine(grant.key()) || leases_.contains(id) || leases_.size() >= kMaxLeases) return;
   if (grant.items().empty() || static_cast<size_t>(grant.items_size()) > kMostLeaseItems) return;
   Lease lease{grant.key(), grant.terms(), {}, {}};
-  for (const pb::ItemRequests& item : grant.items()) lease.items.emplace(next_item_id_++, item);
+  for (const pb::ItemRequests& item : grant.items()) {
+    lease.items.emplace(next_item_id_++, item).first->second.set_digest(digest_of(item));
+  }
   effects.note(
       "lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) + " items",
       {.job = lease.key.job(), .lease = name_of(id)});
@@ -292,7 +294,7 @@ void Worker::score_next(Effects& effects) {
     queued_.pop_front();
     ScoreItems score;
     for (const auto& [item_id, item] : leases_.at(in_engine_.back()).items) {
-      score.items.push_back({item_id, unpack_requests<ScoreItem::Request>(item)});
+      score.items.push_back({item_id, item});
     }
     effects.run.push_back(std::move(score));
   }
@@ -339,7 +341,7 @@ void Worker::store_answer(const LeaseId& id, const Lease& lease, const pb::ItemR
   record.set_epoch(lease.key.epoch());
   auto* answer = record.mutable_answer();
   answer->set_item(item.item());
-  answer->set_request_digest(digest_of(item));
+  answer->set_request_digest(item.digest());
   *answer->mutable_grant() = lease.terms;
   answer->set_numeric_class(numeric_class_);
   answer->set_model_digest(scores.model_digest);
