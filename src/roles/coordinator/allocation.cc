@@ -56,6 +56,8 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
                              });
   if (answers_alone) return 0;
   if (item.needs_lot()) return item.chosen == machine ? at_it.size() + 1 : 0;
+  if (item.generates() && item.votes.size() == 0) return s.is_reference(machine) ? 1 : 0;
+  if (has_better_checker(s, machine, item)) return 0;
   const bool keep = item.votes.lacks_candidate() && !s.is_reference(machine) &&
                     std::none_of(at_it.begin(), at_it.end(),
                                  [&](const std::string& other) { return s.is_reference(other); });
@@ -81,8 +83,7 @@ std::optional<Lease> next_shard(const Situation& s, const std::string& machine, 
                                  lease.bytes + item.bytes > kMaxShardBytes ||
                                  !item.failures.empty());  // It is tried alone.
     if (full) return false;
-    lease.items.push_back(i);
-    lease.bytes += item.bytes;
+    lease.add(item);
     return item.failures.empty();
   });
   if (lease.items.empty()) return std::nullopt;
@@ -94,7 +95,7 @@ std::optional<LeaseId> lease_to_copy(const Situation& s, const std::string& mach
   const std::pair<const LeaseId, Lease>* oldest = nullptr;
   for (const auto& entry : s.leases.all()) {
     if (oldest != nullptr && entry.second.granted >= oldest->second.granted) continue;
-    if (may_copy(s, machine, entry.second)) oldest = &entry;
+    if (!entry.second.is_exclusive && may_copy(s, machine, entry.second)) oldest = &entry;
   }
   if (oldest == nullptr) return std::nullopt;
   return oldest->first;
@@ -104,8 +105,7 @@ std::optional<Lease> copy_of(const Situation& s, const Lease& original, const st
                              Instant now) {
   Lease copy = begin_lease(machine, now);
   copy.is_copy = true;
-  copy.items = left_of(s, original);
-  for (uint32_t i : copy.items) copy.bytes += s.items[i].bytes;
+  for (uint32_t i : left_of(s, original)) copy.add(s.items[i]);
   if (copy.items.empty()) return std::nullopt;
   copy.latest = s.machines.latest_end(now, machine, copy.bytes);
   return copy;

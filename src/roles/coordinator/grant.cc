@@ -2,13 +2,29 @@
 
 #include <algorithm>
 
+#include "roles/coordinator/drafts.h"
 #include "roles/grants.h"
 #include "wire/envelope.h"
 
 namespace muster::roles::coordinator {
+namespace {
+
+// A draft has only the tokens. Its checker must compute their log-probability to agree.
+void add_drafts(const Item& item, pb::ItemRequests& requests, pb::GrantTerms& terms) {
+  if (item.votes.size() == 0) return;
+  pb::GrantedDrafts& granted = *terms.add_drafts();
+  granted.set_item(item.index());
+  for (const Vote* vote : drafts_of(item)) {
+    *requests.add_drafts()->mutable_token_ids() = vote->responses.front().token_ids();
+    granted.add_hashes(vote->text);
+  }
+}
+
+}  // namespace
 
 pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lease,
-                      const std::string& owner, const Items& items, const Keys& keys) {
+                      const std::string& owner, const Items& items, const Keys& keys,
+                      bool reads_answers) {
   pb::Envelope envelope = envelope_to(address(pb::ROLE_WORKER, lease.machine));
   pb::Grant& grant = *envelope.mutable_grant();
   *grant.mutable_key() = key;
@@ -18,8 +34,14 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
   terms.set_machine(lease.machine);
   terms.set_owner(owner);
   terms.mutable_items()->Add(lease.items.begin(), lease.items.end());
+  for (uint32_t i : lease.items) {
+    pb::ItemRequests& requests = *grant.add_items();
+    requests = items[i].requests;
+    if (!items[i].generates()) continue;
+    terms.set_reads_answers(reads_answers);
+    add_drafts(items[i], requests, terms);
+  }
   *grant.mutable_terms() = sign_grant(key, terms, keys);
-  for (uint32_t i : lease.items) *grant.add_items() = items[i].requests;
   return envelope;
 }
 

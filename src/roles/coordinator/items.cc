@@ -1,6 +1,9 @@
 #include "roles/coordinator/items.h"
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "wire/generation_limits.h"
 #include "wire/item_requests.h"
 
 namespace muster::roles::coordinator {
@@ -14,7 +17,7 @@ pb::ItemRequests to_requests(uint32_t index, const eval::Item& item) {
   pb::ItemRequests out;
   out.set_item(index);
   out.set_digest(std::string(eval::request_digest(item.requests).view()));
-  pack_requests(item.requests, out);
+  pack_requests(item.requests, *out.mutable_requests());
   return out;
 }
 
@@ -22,8 +25,34 @@ size_t text_bytes(const pb::ItemRequests& requests) {
   size_t bytes = 1;
   for (const auto& request : requests.requests()) {
     bytes += request.context().size() + request.continuation().size();
+    for (const std::string& stop : request.generation().until()) bytes += stop.size();
   }
   return bytes;
+}
+
+void measure_work(Item& item) {
+  for (const pb::Request& request : item.requests.requests()) {
+    item.is_long |= request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD;
+    item.max_tokens = std::max(item.max_tokens, request.generation().max_tokens());
+  }
+  item.bytes = text_bytes(item.requests) + kGeneratedTokenCost * item.max_tokens;
+}
+
+// What the item asks for that no grant or record can carry; empty if there is nothing.
+std::string excess_of(const pb::ItemRequests& item) {
+  if (const size_t bytes = text_bytes(item); bytes > kMostRequestBytes) {
+    return "asks for " + std::to_string(bytes >> 10) + " KiB of text; an item may have 256 KiB";
+  }
+  for (const pb::Request& request : item.requests()) {
+    if (request.kind() != pb::REQUEST_KIND_GENERATE) continue;
+    if (item.requests_size() > 1) return "has other requests beside a generation";
+    const uint32_t tokens = request.generation().max_tokens();
+    if (tokens == 0 || tokens > kMaxGeneratedTokens) {
+      return "asks for " + std::to_string(tokens) + " tokens; max_gen_toks must be 1 to 4096";
+    }
+  }
+  const Status within = check_bounds(item);
+  return within ? "" : "cannot be sent: " + within.error().message;
 }
 
 void put(Items::Indices& items, uint32_t index, bool in) {
@@ -53,7 +82,7 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
     for (const eval::Item& item : (*tasks_)[task].items) {
       Item state{.item = &item, .task = task};
       state.requests = to_requests(static_cast<uint32_t>(items_.size()), item);
-      state.bytes = text_bytes(state.requests);
+      measure_work(state);
       state.is_check = rng.below(kOneInChecked) == 0;
       digests.push_back(eval::request_digest(item.requests));
       items_.push_back(std::move(state));
@@ -68,9 +97,8 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
 std::string Items::too_large() const {
   if (items_.size() > kMostItems) return "the job has more than a million items; use --limit";
   for (const Item& item : items_) {
-    if (item.bytes <= kMostRequestBytes) continue;
-    return name_of(item) + " asks for " + std::to_string(item.bytes >> 10) +
-           " KiB of text; an item may have 256 KiB";
+    const std::string excess = excess_of(item.requests);
+    if (!excess.empty()) return name_of(item).append(" ").append(excess);
   }
   return "";
 }
@@ -133,6 +161,13 @@ void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone)
   item.trusted_alone = trusted_alone;
   ++settled_;
   refresh(item);
+}
+
+void Items::reuse(uint32_t index, Vote value, size_t votes) {
+  items_[index].is_reused = true;
+  items_[index].votes = {};
+  settle(index, std::move(value), votes);
+  acknowledge(index);
 }
 
 void Items::acknowledge(uint32_t index) {

@@ -23,6 +23,8 @@ struct Item {
 
   [[nodiscard]] uint32_t index() const { return requests.item(); }
   [[nodiscard]] bool is_settled() const { return votes_at_settling > 0; }
+  // Its only request is for generated text.
+  [[nodiscard]] bool generates() const { return max_tokens > 0; }
   [[nodiscard]] bool excludes(const std::string& machine) const;
   [[nodiscard]] std::set<std::string> excluded() const;
   // Its next voter is drawn by lot: some answers do not agree, or an attempt has failed.
@@ -35,7 +37,9 @@ struct Item {
   const eval::Item* item = nullptr;
   size_t task = 0;
   pb::ItemRequests requests;
-  size_t bytes = 0;  // Of text: the measure of work.
+  size_t bytes = 0;  // The measure of work: its text, plus 64 per token that may be generated.
+  uint32_t max_tokens = 0;  // That may be generated.
+  bool is_long = false;     // It has a rolling or generate request, which takes many passes.
   ItemVotes votes;
   std::map<std::string, int> failures;  // By machine.
   std::string last_failure;             // What the engine said.
@@ -48,7 +52,8 @@ struct Item {
   bool by_machine = false;              // Every owner has voted: votes of machines count.
   bool trusted_alone = false;           // Settled so: one trusted answer was all it wanted.
   bool acknowledged = false;
-  std::string chosen;  // Disputed, or failed before: who is to vote next, by lot.
+  bool is_reused = false;  // An earlier job computed its value. It has no votes.
+  std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
 };
 
@@ -90,6 +95,8 @@ class Items {
   void accept_near_ties(uint32_t index);
   // Its value is found, with so many votes; once (checked).
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
+  // Settles and acknowledges an open item (checked) with an earlier job's value, without a record.
+  void reuse(uint32_t index, Vote value, size_t votes);
   // Its record is kept by all stores. A second time changes nothing.
   void acknowledge(uint32_t index);
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.

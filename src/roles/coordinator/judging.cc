@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eval/metric.h"
+#include "roles/coordinator/drafts.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -10,6 +11,26 @@ namespace {
 // Workers of release 1 measure nothing. Against them alone, a vote is excused within its own
 // measurement, up to this bound for float32, which is all that they compute in.
 constexpr double kMaxUnconfirmedTolerance = 1e-2;
+
+// Whether a vote for other tokens than the settled ones cannot be explained by a near tie.
+bool is_refuted_text(const Item& item, const Vote& vote, std::span<const Vote* const> others,
+                     double tolerance) {
+  std::vector<const Vote*> supporters;
+  for (const Vote* other : others) {
+    if (agree(item.value, *other, tolerance)) supporters.push_back(other);
+  }
+  if (supporters.size() < item.votes_at_settling) return false;
+  // A dishonest draft can lie at the edge of the tolerance, where one honest engine accepts it and
+  // another does not. The engine that accepts it reports that it would have chosen differently.
+  const auto is_own_choice = [](const Vote* one) { return one->responses.front().is_greedy(); };
+  const bool rejected_the_value = vote.rejected(supporters.front()->text) &&
+                                  std::all_of(supporters.begin(), supporters.end(), is_own_choice);
+  const bool was_rejected =
+      (!vote.took_draft() || is_own_choice(&vote)) &&
+      std::all_of(supporters.begin(), supporters.end(),
+                  [&](const Vote* supporter) { return supporter->rejected(vote.text); });
+  return rejected_the_value || was_rejected;
+}
 
 }  // namespace
 
@@ -25,6 +46,11 @@ Judgement judgement_of(const Item& item, const Vote& vote) {
   if (judgement.agrees || item.votes_at_settling < 2) return judgement;
 
   const std::span<const Vote* const> others = std::span(votes).subspan(1);
+  if (item.generates() && is_same_model(item.value, vote) &&
+      vote.text != tokens_hash(item.value.responses.front())) {
+    judgement.is_outvoted = is_refuted_text(item, vote, others, judgement.tolerance);
+    return judgement;
+  }
   const bool none_measured =
       std::none_of(others.begin(), others.end(), [](const Vote* v) { return v->tolerance > 0; });
   const double own = none_measured ? std::min(vote.tolerance, kMaxUnconfirmedTolerance) : 0;
@@ -36,7 +62,8 @@ Judgement judgement_of(const Item& item, const Vote& vote) {
 }
 
 uint64_t choices_of(const eval::Item& item, const std::vector<pb::Response>& responses) {
-  if (item.lengths.size() != responses.size()) return 0;  // It is not a multiple-choice item.
+  if (item.lengths.size() != responses.size() || responses.size() < 2)
+    return 0;  // It is not a multiple-choice item.
   std::vector<eval::Response> plain;
   plain.reserve(responses.size());
   for (const pb::Response& response : responses) {

@@ -16,7 +16,8 @@ struct Judgement {
 //
 // The value may come from a machine that used up the whole tolerance, which can put an honest vote
 // beyond it. So a vote is outvoted only if it also disagrees with every vote that supports the
-// value.
+// value. A vote for other generated tokens is outvoted only if it rejected the settled tokens as a
+// draft, or if all votes for those rejected its own.
 Judgement judgement_of(const Item& item, const Vote& vote);
 
 // What Vote::choices holds for these responses to the item.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "roles/coordinator/items.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -24,6 +25,20 @@ void take_out(std::map<Key, std::set<Value>>& sets, const Key& key, const Value&
 }
 
 }  // namespace
+
+void Lease::add(const Item& item) {
+  items.push_back(item.index());
+  bytes += item.bytes;
+  is_long |= item.is_long;
+  is_exclusive |= item.generates();
+}
+
+Duration Lease::least_time() const {
+  constexpr size_t kSlowestBytesPerSecond = 16;  // Four seconds for each generated token.
+  if (!is_long) return {};
+  const size_t longest = items.size() == 1 ? 3600 : 600;
+  return seconds(static_cast<int64_t>(std::min(longest, bytes / kSlowestBytesPerSecond)));
+}
 
 LeaseId Leases::add(Lease lease) {
   while (leases_.contains({epoch_, next_})) ++next_;
@@ -78,6 +93,19 @@ void Leases::renew(const LeaseId& id, Instant deadline) { leases_.at(id).deadlin
 void Leases::end_by(const LeaseId& id, Instant latest) {
   Lease& lease = leases_.at(id);
   lease.latest = std::min(lease.latest, latest);
+}
+
+void Leases::allow_copies(const LeaseId& id) {
+  ++changes_;
+  leases_.at(id).is_exclusive = false;
+}
+
+void Leases::remove_item(const LeaseId& id, uint32_t item) {
+  Lease& lease = leases_.at(id);
+  if (std::erase(lease.items, item) == 0) return;
+  ++changes_;
+  lease.is_measured = false;
+  if (!has_another(lease.machine, item)) take_out(holders_, item, lease.machine);
 }
 
 void Leases::note_copy(const LeaseId& id, const LeaseId& copy) { leases_.at(id).copy = copy; }

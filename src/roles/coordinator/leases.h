@@ -14,9 +14,12 @@
 
 namespace muster::roles::coordinator {
 
+struct Item;
+
 // Which machine works on which items, and until when.
 struct Lease {
   static constexpr Duration kWithoutProgress = seconds(10);
+  static constexpr Duration kExclusiveFor = seconds(30);
 
   std::string machine;
   std::vector<uint32_t> items;
@@ -26,8 +29,16 @@ struct Lease {
   bool is_copy = false;         // Of another lease: the same items on an idle machine.
   bool is_measured = true;      // How long it takes tells the machine's speed.
   std::optional<LeaseId> copy;  // The one copy that there is of it.
+  bool is_long = false;         // Some item is (Item::is_long).
+  bool is_exclusive = false;    // It generates text and may not be copied yet.
 
-  [[nodiscard]] Instant ends() const { return std::min(deadline, latest); }
+  void add(const Item& item);
+  // How long it may last in any case while it reports progress. A machine's measured speed says
+  // little about a long item.
+  [[nodiscard]] Duration least_time() const;
+  [[nodiscard]] Instant ends() const {
+    return std::min(deadline, std::max(latest, granted + least_time()));
+  }
 };
 
 // The open leases of a job. One is (epoch, number): those of an earlier epoch may go on under their
@@ -53,6 +64,9 @@ class Leases {
   // All of these are of open leases (checked).
   void renew(const LeaseId& id, Instant deadline);
   void end_by(const LeaseId& id, Instant latest);  // Only ever earlier.
+  void allow_copies(const LeaseId& id);
+  // The lease continues with its other items, if any.
+  void remove_item(const LeaseId& id, uint32_t item);
   void note_copy(const LeaseId& id, const LeaseId& copy);
   // Nothing could be heard of them until now: each has all its time again, and what it takes says
   // nothing of its machine.

@@ -7,12 +7,27 @@
 #include "roles/coordinator/grant.h"
 #include "roles/coordinator/voters.h"
 #include "wire/envelope.h"
+#include "wire/generation_limits.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 constexpr Duration kChosenFor = seconds(30);
+constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
+
+// The lease's cost without the tokens that its machine did not have to generate.
+size_t work_done(const Lease& lease, const Items& items) {
+  size_t work = lease.bytes;
+  for (uint32_t i : lease.items) {
+    const Vote* vote = items[i].generates() ? items[i].votes.find(lease.machine) : nullptr;
+    if (vote == nullptr) continue;
+    work -= kGeneratedTokenCost * items[i].max_tokens;
+    work += (vote->took_draft() ? kCheckedTokenCost : kGeneratedTokenCost) *
+            vote->responses.front().tokens();
+  }
+  return work;
+}
 
 }  // namespace
 
@@ -85,7 +100,8 @@ LeaseId Leasing::grant(Lease granted, Effects& effects) {
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
   const std::string& owner = *machines_.owner(lease.machine);
-  effects.send.push_back({grant_of(key_, id, lease, owner, items_, keys_)});
+  const bool reads_answers = machines_.reads_answers(lease.machine);
+  effects.send.push_back({grant_of(key_, id, lease, owner, items_, keys_, reads_answers)});
   effects.wake_by(lease.deadline);
   return id;
 }
@@ -106,8 +122,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
     const bool held_still =
         std::find(held.items().begin(), held.items().end(), item) != held.items().end();
     if (!may_go_on(name, item) || !held_still || items_[item].votes.has(name)) continue;
-    lease.items.push_back(item);
-    lease.bytes += items_[item].bytes;
+    lease.add(items_[item]);
   }
   const std::set<LeaseId> others = leases_.of(name);
   const bool is_latest = others.empty() || *others.rbegin() < id;
@@ -129,8 +144,15 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
     if (!all_in) continue;
     const auto ended = end(id);
-    if (ended->is_measured) machines_.note_speed(machine, ended->bytes, now - ended->granted);
+    if (!ended || !ended->is_measured) continue;
+    machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);
   }
+}
+
+void Leasing::release(Instant now, const LeaseId& id, const std::string& machine, uint32_t item) {
+  if (!leases_.of(machine).contains(id)) return;
+  leases_.remove_item(id, item);
+  close_answered(now, machine);
 }
 
 void Leasing::stop_settled(const Item& item, Effects& effects) {
@@ -160,6 +182,7 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
     leases_.end_by(id, machines_.latest_end(lease.granted, lease.machine, lease.bytes));
     if (lease.ends() <= now) over.push_back(id);
     effects.wake_by(lease.ends());
+    if (lease.is_exclusive) end_exclusivity(now, id, lease, effects);
   }
   std::vector<Expired> expired;
   for (const LeaseId& id : over) {
@@ -173,6 +196,12 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
     withdraw(id, effects);
   }
   return expired;
+}
+
+void Leasing::end_exclusivity(Instant now, const LeaseId& id, const Lease& lease,
+                              Effects& effects) {
+  const Instant due = lease.granted + Lease::kExclusiveFor;
+  now < due ? effects.wake_by(due) : leases_.allow_copies(id);
 }
 
 std::optional<Lease> Leasing::end(const LeaseId& id) {

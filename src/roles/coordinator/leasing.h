@@ -38,6 +38,9 @@ class Leasing {
              Effects& effects);
   // Answered by `machine`: whatever lease of it has all its answers has ended.
   void close_answered(Instant now, const std::string& machine);
+  // The machine answered the item under this lease, but the answer is not a vote. The lease no
+  // longer waits for it, and the machine may be asked again.
+  void release(Instant now, const LeaseId& id, const std::string& machine, uint32_t item);
   // The item is settled: whoever works on nothing else but settled items is told to stop.
   void stop_settled(const Item& item, Effects& effects);
   // The lease has come to nothing.
@@ -59,6 +62,7 @@ class Leasing {
   void copy_oldest(Instant now, const Situation& situation, const std::string& machine,
                    Effects& effects);
   LeaseId grant(Lease lease, Effects& effects);
+  void end_exclusivity(Instant now, const LeaseId& id, const Lease& lease, Effects& effects);
   std::optional<Lease> end(const LeaseId& id);
   void withdraw(const LeaseId& id, Effects& effects);
   void say_withdraw(const std::string& machine, const LeaseId& id, Effects& effects) const;

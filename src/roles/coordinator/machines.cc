@@ -58,8 +58,10 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
   std::vector<std::string> arrived;
   for (const pb::Loan& loan : lend.loans()) {
     const std::string& name = loan.machine();
-    if (!lent_.try_emplace(name).second) continue;
-    known_.try_emplace(name, Known{.owner = owner_of(name, loan.owner())});
+    const bool is_new = lent_.try_emplace(name).second;
+    if (is_new) known_.try_emplace(name, Known{.owner = owner_of(name, loan.owner())});
+    if (loan.reads_answers()) known_.at(name).reads_answers = true;
+    if (!is_new) continue;
     known_.at(name).native_only = loan.native_only();
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
@@ -234,6 +236,11 @@ const std::string* Machines::class_of(const std::string& name) const {
   const auto found = known_.find(name);
   const bool was_ready = found != known_.end() && !found->second.numeric_class.empty();
   return was_ready ? &found->second.numeric_class : nullptr;
+}
+
+bool Machines::reads_answers(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() && found->second.reads_answers;
 }
 
 bool Machines::any_was_ready() const {

@@ -47,8 +47,9 @@ class Machines {
       Instant watched{};
     };
     std::optional<Patience> patience;
-    bool native_only = false;  // It lacks the transformers engine.
-    int fruitless = 0;         // Leases that came to nothing, since an answer.
+    bool native_only = false;    // It lacks the transformers engine.
+    bool reads_answers = false;  // It is or was a storage node, or its owner has or had one.
+    int fruitless = 0;           // Leases that came to nothing, since an answer.
   };
 
   explicit Machines(uint64_t epoch) : epoch_(epoch) {}
@@ -112,6 +113,8 @@ class Machines {
   [[nodiscard]] const std::string* owner(const std::string& machine) const;
   // Null: it was never ready.
   [[nodiscard]] const std::string* class_of(const std::string& machine) const;
+  // As in Known; false if it was never lent.
+  [[nodiscard]] bool reads_answers(const std::string& machine) const;
   [[nodiscard]] bool any_was_ready() const;
   // Lent, and it may be given a lease once it is free.
   [[nodiscard]] bool may_work(const std::string& machine) const;

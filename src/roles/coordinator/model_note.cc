@@ -4,11 +4,13 @@
 #include <map>
 #include <set>
 
+#include "roles/coordinator/judging.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
+namespace {
 
-std::string model_note(const Situation& s) {
+std::string note_of_machines(const Situation& s) {
   struct Heard {
     std::string first;  // Of the machines that say so.
     std::set<std::string> voices;
@@ -31,6 +33,31 @@ std::string model_note(const Situation& s) {
   });
   if (equals > 1) return "machines say different things of the model; muster why has each";
   return "machine " + short_id(most->second.first) + " says of the model: " + most->first;
+}
+
+// Whether the item needed a vote that could have been copied from storage.
+bool rests_on_a_reader(const Item& item) {
+  if (!item.generates() || item.votes_at_settling < 2) return false;
+  size_t readers = 0, others = 0;
+  for (const Vote& vote : item.votes.all()) {
+    if (judgement_of(item, vote).agrees) ++(vote.could_copy ? readers : others);
+  }
+  return readers > 0 && others < item.votes_at_settling;
+}
+
+std::string note_on_checkers(const Items& items) {
+  const auto count = std::count_if(items.begin(), items.end(), rests_on_a_reader);
+  if (count == 0) return "";
+  return std::to_string(count) + (count == 1 ? " generated text was" : " generated texts were") +
+         " checked by a storage node or a machine of its owner, which can read the first answer, "
+         "because no other machine was available";
+}
+
+}  // namespace
+
+std::string model_note(const Situation& s) {
+  const std::string machines = note_of_machines(s), checkers = note_on_checkers(s.items);
+  return machines + (machines.empty() || checkers.empty() ? "" : "; ") + checkers;
 }
 
 }  // namespace muster::roles::coordinator

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "base/probe.h"
+#include "roles/coordinator/drafts.h"
 #include "roles/coordinator/judging.h"
 #include "roles/coordinator/voters.h"
+#include "wire/generation_limits.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -19,6 +21,29 @@ bool is_finite(const pb::Answer& answer) {
   return std::all_of(answer.responses().begin(), answer.responses().end(), [](const auto& r) {
     return std::isfinite(r.loglikelihood()) && std::isfinite(r.margin());
   });
+}
+
+// Whether each response has the form that its kind of request calls for.
+bool has_right_kind(const Item& item, const pb::Answer& answer) {
+  return std::all_of(answer.responses().begin(), answer.responses().end(), [&](const auto& r) {
+    return item.generates() ? is_valid_generation(r, item.max_tokens)
+                            : r.text().empty() && r.token_ids().empty();
+  });
+}
+
+// The journal has verified them.
+pb::GrantTerms terms_of(const pb::Answer& answer) {
+  pb::Record record;
+  return record.ParseFromString(answer.grant().body()) ? record.grant() : pb::GrantTerms();
+}
+
+// Whether a valid answer is ignored. Its machine is neither credited nor charged.
+bool is_no_vote(const Item& item, const Vote& vote) {
+  if (item.is_reused) return true;
+  if (!item.generates() || item.is_settled() || item.votes.has(vote.machine)) return false;
+  const bool missed = missed_a_draft(item, vote);
+  if (missed) MUSTER_PROBE("a text is generated without an earlier one as a draft");
+  return missed;
 }
 
 // Of no machine.
@@ -42,7 +67,7 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   const Item& item = parts_.items[answer.item()];
   const bool fits = answer.request_digest() == item.requests.digest() &&
                     answer.responses_size() == item.requests.requests_size() && is_finite(answer);
-  if (!fits) {
+  if (!fits || !has_right_kind(item, answer)) {
     effects.warn("an answer of " + short_id(opened.machine) + " does not fit its requests; dropped",
                  {.job = key_.job(), .machine = opened.machine});
     return false;
@@ -59,6 +84,12 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
             running_ && !has_lease};
   vote.tolerance = answer.tolerance();
   vote.choices = choices_of(*item.item, vote.responses);
+  if (item.generates()) describe_generation(item, terms_of(answer), vote);
+  if (is_no_vote(item, vote)) {
+    const LeaseId lease{opened.record.epoch(), terms_of(answer).lease()};
+    parts_.leasing.release(now, lease, opened.machine, item.index());
+    return true;
+  }
   if (vote.is_late) MUSTER_PROBE("an answer comes when its machine's turn is over");
   if (item.is_settled()) judge(now, item, vote, effects);
   if (parts_.items.vote(item.index(), std::move(vote)) != ItemVotes::Added::kNew) return true;
@@ -205,7 +236,8 @@ void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& e
 
 void Settling::credit(const Item& item, const Vote& vote) {
   // Whoever stores answers could have copied them; an answer before all others is its own.
-  const bool earns_trust = item.is_first(vote.machine) || !parts_.journal.was_store(vote.machine);
+  const bool earns_trust =
+      item.is_first(vote.machine) || (!parts_.journal.was_store(vote.machine) && !vote.could_copy);
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }

@@ -44,6 +44,10 @@ size_t turn_of(const Situation& s, const std::string& machine, const Item& item)
   return two_agree ? asked_of(s, *s.machines.owner(machine), item) : 1;
 }
 
+bool could_copy_text(const Situation& s, const std::string& machine, const Item& item) {
+  return item.generates() && item.votes.size() > 0 && s.machines.reads_answers(machine);
+}
+
 // All the owner's machines have failed on the item.
 bool is_excluded(const Situation& s, const std::string& owner, const Item& item) {
   const auto& lent = s.machines.lent();
@@ -75,6 +79,16 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
   });
 }
 
+bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
+  if (!could_copy_text(s, machine, item)) return false;
+  const auto& lent = s.machines.lent();
+  return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
+    const std::string& other = entry.first;
+    return !s.machines.reads_answers(other) && entry.second.failures == 0 &&
+           s.machines.has_claim(other) && may_be_drawn(s, other, item);
+  });
+}
+
 bool may_be_drawn(const Situation& s, const std::string& machine, const Item& item) {
   return s.machines.may_work(machine) && may_vote(s, machine, item);
 }
@@ -84,7 +98,7 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
   size_t first = SIZE_MAX;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!may_be_drawn(s, name, item)) continue;
-    const size_t turn = turn_of(s, name, item);
+    const size_t turn = 2 * turn_of(s, name, item) + (could_copy_text(s, name, item) ? 1 : 0);
     if (turn > first) continue;
     if (turn < first) names.clear();
     first = turn;

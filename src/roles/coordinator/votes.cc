@@ -9,23 +9,41 @@
 namespace muster::roles::coordinator {
 namespace {
 
+bool is_generation(const pb::Response& response) { return response.token_ids_size() > 0; }
+
+std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b) {
+  const auto &x = a.token_ids(), &y = b.token_ids();
+  const auto [in_x, in_y] = std::mismatch(x.begin(), x.end(), y.begin(), y.end());
+  if (in_x == x.end() && in_y == y.end()) return std::nullopt;
+  return static_cast<uint32_t>(in_x - x.begin());
+}
+
+bool has_same_tokens(const pb::Response& a, const pb::Response& b) {
+  return a.tokens() == b.tokens() && a.text() == b.text() && !first_different_token(a, b);
+}
+
 bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance) {
-  if (a.tokens() != b.tokens()) return false;
+  if (!has_same_tokens(a, b)) return false;
   const double allowed = allowed_difference(a, tolerance);
   const bool near = std::fabs(a.loglikelihood() - b.loglikelihood()) <= allowed;
   const bool tied = std::max(a.margin(), b.margin()) <= allowed;  // By both, else one could say so.
-  return near && (a.is_greedy() == b.is_greedy() || tied);
+  return near && (is_generation(a) || a.is_greedy() == b.is_greedy() || tied);
 }
 
 bool agree_exactly(const pb::Response& a, const pb::Response& b) {
-  return a.tokens() == b.tokens() && a.loglikelihood() == b.loglikelihood() &&
-         a.is_greedy() == b.is_greedy() && a.margin() == b.margin();
+  return has_same_tokens(a, b) && a.loglikelihood() == b.loglikelihood() &&
+         (is_generation(a) || (a.is_greedy() == b.is_greedy() && a.margin() == b.margin()));
 }
 
-// Whoever does not say what it loaded is of a version that cannot.
-bool is_same_model(const Vote& a, const Vote& b) {
-  const bool both_say = !a.model_digest.empty() && !b.model_digest.empty();
-  return !both_say || a.model_digest == b.model_digest;
+std::string generation_difference(const pb::Response& odd, const pb::Response& others) {
+  if (const auto token = first_different_token(odd, others)) {
+    return "its text differs from token " + std::to_string(*token) + " on";
+  }
+  if (odd.text() != others.text()) return "its text does not match its tokens";
+  char text[128];
+  std::snprintf(text, sizeof text, "the same text with log-likelihood %.9g, others %.9g",
+                odd.loglikelihood(), others.loglikelihood());
+  return text;
 }
 
 std::set<std::string> owners_of(const ItemVotes::Candidate& votes) {
@@ -50,6 +68,20 @@ size_t count_owners(
 
 }  // namespace
 
+bool Vote::took_draft() const {
+  return std::find(drafts.begin(), drafts.end(), text) != drafts.end();
+}
+
+bool Vote::rejected(uint64_t other_text) const {
+  const auto taken = std::find(drafts.begin(), drafts.end(), text);
+  return std::find(drafts.begin(), taken, other_text) != taken;
+}
+
+bool is_same_model(const Vote& a, const Vote& b) {
+  const bool both_say = !a.model_digest.empty() && !b.model_digest.empty();
+  return !both_say || a.model_digest == b.model_digest;
+}
+
 bool is_approximate(const std::string& numeric_class) {
   return numeric_class.starts_with("approximate");
 }
@@ -73,6 +105,7 @@ Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
     if (i > 0 && by <= out.largest) continue;
     out.largest = by;
     out.allowed = exactly ? 0 : allowed_difference(b[i], tolerance);
+    out.first_different_token = first_different_token(a[i], b[i]);
   }
   return out;
 }
@@ -88,6 +121,7 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
   }
   const auto &odd = odd_vote.responses, &others = other_votes.responses;
   if (odd.size() != others.size()) return "another number of answers";
+  if (odd.size() == 1 && is_generation(odd[0])) return generation_difference(odd[0], others[0]);
   size_t most = 0;
   double largest = -1;
   for (size_t i = 0; i < odd.size(); ++i) {
@@ -109,6 +143,7 @@ ItemVotes::Added ItemVotes::add(Vote vote, const VotingRules& rules) {
   if (machines_.contains(vote.machine)) return Added::kRepeat;
   const bool gives_a_value = lacks_candidate() && rules.may_give(vote.numeric_class);
   if (votes_.size() >= kMostKept && !gives_a_value) return Added::kTooMany;
+  vote.arrival = static_cast<uint32_t>(machines_.size());
   machines_.insert(vote.machine);
   const auto place = std::find_if(votes_.begin(), votes_.end(),
                                   [&](const Vote& v) { return v.digest > vote.digest; });
@@ -156,6 +191,12 @@ bool ItemVotes::has_pair_with_same_choices() const {
     }
   }
   return false;
+}
+
+const Vote* ItemVotes::find(const std::string& machine) const {
+  const auto found = std::find_if(votes_.begin(), votes_.end(),
+                                  [&](const Vote& vote) { return vote.machine == machine; });
+  return found == votes_.end() ? nullptr : &*found;
 }
 
 bool ItemVotes::has_owner(const std::string& owner) const {

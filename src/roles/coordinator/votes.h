@@ -22,7 +22,20 @@ struct Vote {
   bool is_late = false;  // Its machine's turn was over: it could have waited to see who else votes.
   double tolerance = 0;  // As its engine measured it; 0: not measured.
   uint64_t choices = 0;  // Identifies the choices that the metrics take from its responses.
+  uint32_t arrival = 0;  // Its position among the item's votes, in the order they came.
+
+  // The members below describe a generation. Texts are named by tokens_hash() (drafts.h).
+  uint64_t text = 0;
+  std::vector<uint64_t> drafts;  // That its machine was given, in order.
+  bool could_copy = false;  // Its machine could read an earlier answer with this text in storage.
+
+  [[nodiscard]] bool took_draft() const;
+  // It had that text as a draft and passed over it. An engine stops at the draft that it accepts.
+  [[nodiscard]] bool rejected(uint64_t other_text) const;
 };
+
+// A vote without a model digest, from a worker that cannot report one, matches any model.
+bool is_same_model(const Vote& a, const Vote& b);
 
 // A class that does not promise equal bits says so in its name.
 bool is_approximate(const std::string& numeric_class);
@@ -30,7 +43,8 @@ bool is_approximate(const std::string& numeric_class);
 // Whether two answers to the same requests say the same, of the same model as it was loaded: from
 // bytes that differ none agree, though the numbers may be close. Within a class that is not
 // approximate: bit for bit. Else every log-likelihood within tolerance x (1 + tokens), and every
-// greedy flag equal unless it is nearer to a tie than that.
+// greedy flag equal unless it is nearer to a tie than that. Two generations must also have the same
+// tokens and text; their greedy flags are not compared.
 bool agree(const Vote& a, const Vote& b, double tolerance = kMinTolerance);
 
 // How far one answer is from another to the same requests. Nats.
@@ -38,6 +52,7 @@ struct Deviation {
   bool same_bits = false;  // In everything that agree() looks at in two of one class.
   double largest = 0;      // Of the log-likelihoods.
   double allowed = 0;      // For that one; 0: only equal bits agree.
+  std::optional<uint32_t> first_different_token;  // Of two generations; none if all are equal.
 };
 Deviation deviation(const Vote& vote, const Vote& value, double tolerance);
 
@@ -102,6 +117,7 @@ class ItemVotes {
   // That the votes are compared with.
   [[nodiscard]] double tolerance() const { return tolerance_; }
   [[nodiscard]] bool has(const std::string& machine) const { return machines_.contains(machine); }
+  [[nodiscard]] const Vote* find(const std::string& machine) const;  // Null: none that counts.
   [[nodiscard]] bool has_owner(const std::string& owner) const;
   // Of the machines that agree with an answer that most agree with; a set for each such answer.
   [[nodiscard]] std::set<std::set<std::string>> leading_owners() const;
