@@ -3,23 +3,15 @@
 
 #include <algorithm>
 
-#include "eval/metric.h"
-#include "eval/task.h"
+#include "eval/evaluate.h"
 #include "roles/coordinator/votes.h"
 #include "sim/stand_in_tasks.h"
 #include "wire/item_marks.h"
+#include "wire/item_requests.h"
 #include "wire/short_id.h"
 
 namespace muster::sim {
 namespace {
-
-std::vector<Question> questions_of(const eval::Item& item) {
-  std::vector<Question> questions;
-  for (const auto& request : item.requests) {
-    questions.emplace_back(request.context, request.continuation);
-  }
-  return questions;
-}
 
 using ItemKey = std::tuple<std::string, uint32_t, uint32_t>;  // {job, run, item}
 
@@ -48,6 +40,7 @@ class JobItems {
   [[nodiscard]] size_t size() const { return items_.size(); }
   [[nodiscard]] const eval::Item& item(size_t i) const { return *items_[i].second; }
   [[nodiscard]] size_t task(size_t i) const { return items_[i].first; }
+  [[nodiscard]] const roles::FrozenTasks& tasks() const { return *tasks_; }
 
  private:
   std::shared_ptr<const roles::FrozenTasks> tasks_;
@@ -256,7 +249,7 @@ class NumbersAreRight final : public Checker {
       known_.try_emplace(key, 1, known);
     }
     const JobItems items(row.request());
-    std::vector<std::vector<eval::ItemScore>> scores(row.result().tasks_size());
+    std::vector<std::vector<std::vector<eval::Response>>> answers(row.result().tasks_size());
     for (size_t i = 0; i < items.size(); ++i) {
       const auto key = ItemKey(row.job(), row.run(), static_cast<uint32_t>(i));
       auto found = known_.find(key);
@@ -272,24 +265,20 @@ class NumbersAreRight final : public Checker {
       }
       // A machine that swaps choices can move a value by one tolerance beyond the honest noise.
       const double noise = plan_.noise * (has_swapper(plan_) ? 1 + 2 * kMaxHonestClaim : 1);
-      if (!is_allowed(settled.numeric_class(), value, questions_of(items.item(i)), noise) &&
+      if (!is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
           !only_liars_voted(settled)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
-      std::vector<eval::Response> responses;
-      for (const auto& response : value) {
-        responses.push_back({response.loglikelihood(), response.is_greedy()});
-      }
-      if (items.task(i) >= scores.size()) return wrong("the result lacks a task");
-      scores[items.task(i)].push_back(eval::score_item(items.item(i), responses));
+      if (items.task(i) >= answers.size()) return wrong("the result lacks a task");
+      answers[items.task(i)].push_back(wire::to_responses(value));
     }
-    for (size_t task = 0; task < scores.size(); ++task) {
-      const auto metrics = eval::aggregate(scores[task]);
+    for (size_t task = 0; task < answers.size(); ++task) {
+      const auto metrics = eval::evaluate(items.tasks()[task], answers[task]).scores;
       const auto& told = row.result().tasks(static_cast<int>(task));
       for (size_t m = 0; m < metrics.size(); ++m) {
         if (told.metrics_size() <= static_cast<int>(m) ||
             told.metrics(static_cast<int>(m)).value() != metrics[m].value) {
-          return wrong("job " + row.job() + ": " + metrics[m].name +
+          return wrong("job " + row.job() + ": " + metrics[m].metric.key() +
                        " is not what its settled items give");
         }
       }
@@ -387,9 +376,8 @@ class ItemsAreKept final : public Checker {
     }
     for (size_t i = 0; i < items.size(); ++i) {
       const ItemKey key(save->row.job(), save->row.run(), static_cast<uint32_t>(i));
-      const std::string& task = save->row.request().tasks(static_cast<int>(items.task(i)));
-      const std::string& metric = eval::main_metric_of(task);
-      if (!is_as_settled({save->row.epoch(), key}, *kept[i], items.item(i), metric)) return;
+      const eval::Scoring& scoring = items.tasks()[items.task(i)].scoring;
+      if (!is_as_settled({save->row.epoch(), key}, *kept[i], items.item(i), scoring)) return;
     }
   }
 
@@ -411,7 +399,7 @@ class ItemsAreKept final : public Checker {
   }
   using OfEpoch = std::pair<uint64_t, ItemKey>;
   bool is_as_settled(const OfEpoch& by, const pb::ItemResult& kept, const eval::Item& item,
-                     const std::string& metric) {
+                     const eval::Scoring& scoring) {
     const ItemKey& key = by.second;
     const auto found = settled_.find(by);
     if (found == settled_.end()) {
@@ -419,14 +407,13 @@ class ItemsAreKept final : public Checker {
       return false;
     }
     const pb::Settled& settled = found->second->record.settled();
-    std::vector<eval::Response> responses;
     bool is_same = kept.responses_size() == settled.responses_size();
     for (int i = 0; is_same && i < kept.responses_size(); ++i) {
       const pb::Response& response = kept.responses(i);
       is_same = response.SerializeAsString() == settled.responses(i).SerializeAsString();
-      responses.push_back({response.loglikelihood(), response.is_greedy()});
     }
-    const bool is_right = is_same && eval::score_item(item, responses).by(metric) == 1;
+    const auto responses = wire::to_responses(kept.responses());
+    const bool is_right = is_same && eval::is_right(scoring, eval::judge(scoring, item, responses));
     const uint32_t right = is_right ? wire::item_mark::kRight : 0;
     is_same &= (kept.marks() & (wire::item_mark::kSettled | wire::item_mark::kRight)) ==
                (wire::item_mark::kSettled | right);

@@ -4,6 +4,7 @@
 
 #include "roles/grants.h"
 #include "sim/stand_in_model.h"
+#include "wire/item_requests.h"
 #include "wire/keys.h"
 
 namespace muster::sim {
@@ -30,12 +31,7 @@ pb::Record wrong_answer(const OverheardRun& run, const pb::ItemRequests& item) {
   answer.set_item(item.item());
   answer.set_request_digest(item.digest());
   answer.set_numeric_class(run.numeric_class);
-  std::vector<Question> questions;
-  std::string context;
-  for (const pb::Request& request : item.requests()) {
-    if (request.has_context()) context = request.context();
-    questions.emplace_back(context, request.continuation());
-  }
+  const std::vector<Question> questions = wire::unpack_requests(item.requests());
   for (pb::Response& response : answers_of({.name = run.numeric_class}, questions, 0)) {
     response.set_loglikelihood(response.loglikelihood() - kLie);
     *answer.add_responses() = response;

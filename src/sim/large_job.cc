@@ -8,6 +8,7 @@
 #include "base/probe.h"
 #include "eval/item.h"
 #include "roles/outbox.h"
+#include "sim/stand_in_tasks.h"
 #include "sim/world.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
@@ -27,7 +28,7 @@ constexpr Duration kLongestWait = seconds(4 * 3600);
 
 Result<std::shared_ptr<const roles::FrozenTasks>> long_items(const pb::JobRequest& request) {
   auto tasks = std::make_shared<roles::FrozenTasks>();
-  tasks->push_back({.task = "tinyMMLU", .version = "0"});
+  tasks->push_back({.task = "tinyMMLU", .version = "0", .scoring = choice_scoring()});
   for (int64_t doc = 0; doc < static_cast<int64_t>(request.limit()); ++doc) {
     eval::Item item{.doc_id = doc, .gold = doc % kChoices};
     std::string context = request.model() + " " + std::to_string(doc) + " ";

@@ -8,6 +8,7 @@
 #include "sim/collusion.h"
 #include "sim/intruder.h"
 #include "sim/overheard.h"
+#include "sim/stand_in_tasks.h"
 #include "sim/world.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
@@ -21,7 +22,7 @@ constexpr Duration kLongestJob = seconds(3600);
 
 Result<std::shared_ptr<const roles::FrozenTasks>> one_long_task(const pb::JobRequest& request) {
   auto tasks = std::make_shared<roles::FrozenTasks>();
-  tasks->push_back({.task = "tinyMMLU", .version = "0"});
+  tasks->push_back({.task = "tinyMMLU", .version = "0", .scoring = choice_scoring()});
   for (int64_t doc = 0; doc < static_cast<int64_t>(request.limit()); ++doc) {
     eval::Item item{.doc_id = doc};
     item.requests.push_back({request.model() + std::to_string(doc), " yes"});

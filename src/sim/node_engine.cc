@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/probe.h"
 #include "sim/process.h"
+#include "wire/item_requests.h"
 #include "wire/model_needs.h"
 
 namespace muster::sim {
@@ -75,9 +76,10 @@ std::string NodeEngine::model_digest() const {
 }
 
 Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
-  if (item.requests.empty()) return roles::Scores{{}, model_digest()};
-  const auto& [first_context, first_continuation] = item.requests.front();
-  const uint64_t question = mix(first_continuation, mix(first_context));
+  const std::vector<Question> questions = wire::unpack_requests(item.requests.requests());
+  if (questions.empty()) return roles::Scores{{}, model_digest()};
+  const std::string& first_context = questions.front().context;
+  const uint64_t question = mix(questions.front().continuation, mix(first_context));
   const bool crashes =
       node_.engine.crashes_on_some && node_.engine.lie.empty() && question % 32 == 1;
   if (node_.engine.failing || crashes) {
@@ -87,7 +89,7 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   if (node_.engine.objects_to_items && question % 2 == 0) {
     return fail(Code::kUnsupported, "the request is longer than the model's context");
   }
-  auto responses = answers_of(node_.engine.model_class, item.requests, world_.rng.next());
+  auto responses = answers_of(node_.engine.model_class, questions, world_.rng.next());
   if (node_.engine.lie == kSwapsChoices) {
     swap_best_choices(responses);
   } else if (!node_.engine.lie.empty() && node_.engine.lie != kOtherWeights) {

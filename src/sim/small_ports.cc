@@ -1,6 +1,7 @@
 #include "sim/small_ports.h"
 
 #include "base/digest.h"
+#include "host/evaluate_job.h"
 #include "sim/process.h"
 
 namespace muster::sim {
@@ -16,8 +17,16 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
         static_cast<int64_t>(world_.rng.below(static_cast<uint64_t>(world_.freezing.count()))));
   }
   world_.in_process_after(node_, takes, [this, owner, freeze](Process& process) {
+    process.driver().deliver(
+        node_.local(world_.now()), owner,
+        roles::RequestsFrozen{freeze.run, world_.freeze(freeze.row.request())});
+  });
+}
+
+void NodeCompute::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
+  world_.in_process_after(node_, {}, [this, owner, evaluate](Process& process) {
     process.driver().deliver(node_.local(world_.now()), owner,
-                             roles::RequestsFrozen{freeze.run, world_.freeze(freeze.request)});
+                             roles::Evaluated{evaluate.run, host::evaluate_job(evaluate)});
   });
 }
 

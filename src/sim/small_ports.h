@@ -23,6 +23,7 @@ class NodeCompute final : public host::Compute {
  public:
   NodeCompute(World& world, Node& node) : world_(world), node_(node) {}
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
+  void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
 
  private:
   World& world_;

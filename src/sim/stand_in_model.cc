@@ -21,7 +21,7 @@ struct Truth {
 };
 
 Truth truth_of(const Question& question) {
-  const uint64_t hash = mix(question.second, mix(question.first));
+  const uint64_t hash = mix(question.continuation, mix(question.context));
   return {.loglikelihood = -static_cast<double>(hash % 60'000) / 1000.0,
           .tokens = 1 + static_cast<uint32_t>((hash >> 20) % 5),
           .is_greedy = ((hash >> 32) & 3) == 0,
@@ -39,7 +39,7 @@ std::vector<pb::Response> answers_of(const ModelClass& model_class,
   const uint64_t own = mix(model_class.name, is_approximate(model_class.name) ? draw : 0);
   for (const Question& question : questions) {
     const Truth truth = truth_of(question);
-    const uint64_t noise = mix(question.second, own ^ mix(question.first));
+    const uint64_t noise = mix(question.continuation, own ^ mix(question.context));
     pb::Response& response = responses.emplace_back();
     response.set_tokens(truth.tokens);
     const double moved =

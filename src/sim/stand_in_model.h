@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "eval/item.h"
 #include "roles/role.h"
 
 namespace muster::sim {
@@ -18,7 +19,7 @@ struct ModelClass {
   double claimed = 0;  // The tolerance that this machine reports with its answers.
 };
 
-using Question = std::pair<std::string, std::string>;  // {context, continuation}
+using Question = eval::Request;
 
 // `draw` makes the runs of an approximate class differ; others ignore it.
 std::vector<pb::Response> answers_of(const ModelClass& model_class,

@@ -2,11 +2,18 @@
 
 #include <memory>
 
+#include "eval/task_data.h"
 #include "roles/role.h"
 
 namespace muster::sim {
 
 // The items of a job as the simulator freezes them: those of its tasks by number, with short texts.
 Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRequest& request);
+
+// The real items of the bundled tasks, without few-shot examples. It reads no data set.
+Result<std::shared_ptr<const roles::FrozenTasks>> bundled_tasks(const pb::JobRequest& request);
+
+// The metrics acc, which is the main one, and acc_norm_raw.
+eval::Scoring choice_scoring();
 
 }  // namespace muster::sim

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "host/frozen_tasks.h"
 #include "sim/process.h"
+#include "sim/stand_in_tasks.h"
 #include "wire/authority.h"
 #include "wire/envelope.h"
 #include "wire/keys.h"
@@ -47,7 +47,7 @@ Instant Node::goes_off(Instant due) const {
 }
 
 World::World(uint64_t seed, Observer& observer)
-    : rng(seed), freeze(host::freeze_tasks), observer_(observer) {}
+    : rng(seed), freeze(bundled_tasks), observer_(observer) {}
 World::~World() = default;
 
 Node& World::add(const std::string& name, pb::RoleFlag flag, const std::string& key_of) {

@@ -4,12 +4,13 @@
 #include <cmath>
 
 #include "base/check.h"
-#include "eval/metric.h"
-#include "eval/task.h"
+#include "eval/evaluate.h"
+#include "eval/task_data.h"
 #include "roles/server/job_row.h"
 #include "roles/server/server.h"
 #include "sim/process.h"
 #include "wire/envelope.h"
+#include "wire/item_requests.h"
 #include "wire/job_state.h"
 #include "wire/keys.h"
 #include "wire/pool_role.h"
@@ -389,20 +390,16 @@ std::string Stage::outcome() const {
 
 bool Stage::result_equals_alone() const {
   const pb::JobRow job = row();
+  const auto frozen = *pool_.freeze(job.request());
+  size_t index = 0;
   for (const auto& task : job.result().tasks()) {
-    std::vector<eval::ItemScore> scores;
-    const auto items =
-        *eval::build_items(**eval::find_task(task.task()), {job.request().limit(), std::nullopt});
-    for (const auto& item : items) {
-      std::vector<sim::Question> questions;
-      for (const auto& request : item.requests)
-        questions.emplace_back(request.context, request.continuation);
-      std::vector<eval::Response> responses;
-      for (const auto& r : sim::answers_of({.exact = true}, questions, 0))
-        responses.push_back({r.loglikelihood(), r.is_greedy()});
-      scores.push_back(eval::score_item(item, responses));
+    const roles::FrozenTask& data = frozen->at(index++);
+    std::vector<std::vector<eval::Response>> answers;
+    answers.reserve(data.items.size());
+    for (const eval::Item& item : data.items) {
+      answers.push_back(wire::to_responses(sim::answers_of({.exact = true}, item.requests, 0)));
     }
-    const auto metrics = eval::aggregate(scores);
+    const auto metrics = eval::evaluate(data, answers).scores;
     for (size_t i = 0; i < metrics.size(); ++i) {
       if (metrics[i].value != task.metrics(static_cast<int>(i)).value()) return false;
     }
