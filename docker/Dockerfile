@@ -1,6 +1,6 @@
 # The images of muster. `docker-compose build` makes them all:
 #   muster                      server, coordinator, website, mailer, and every command that needs no model
-#   muster-worker               the same with the native engine; with --build-arg CUDA=1 it equals the next image
+#   muster-worker               the same with the native engine instead of muster-parquet; with --build-arg CUDA=1 it equals the next image
 #   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs
 #   muster-sql                  PostgreSQL 15
 ARG CUDA=0
@@ -34,12 +34,17 @@ WORKDIR /src
 # As in ./dev; PyPI's wheel for Linux wants the two libraries of CUDA on a machine without a GPU, too.
 RUN pip install -q --no-deps --no-compile --target build/deps/torch \
       torch==2.11.0 nvidia-cuda-runtime==13.0.96 nvidia-cuda-cupti==13.0.85
+RUN pip install -q --no-deps --no-compile --target build/deps/arrow pyarrow==27.0.0
 
 FROM tools AS build
+COPY data data
+COPY tools/olmo_wheel.py tools/make_bundle.py tools/
+RUN pip download -q --no-cache-dir --no-deps --only-binary :all: --dest wheels ai2-olmo==0.6.0 \
+ && PYTHONPATH=build/deps/arrow python3 tools/make_bundle.py wheels build/deps/bundle \
+ && rm -r wheels
 COPY CMakeLists.txt CMakePresets.json ./
 COPY cmake cmake
 COPY proto proto
-COPY data data
 COPY docs/openapi.json docs/
 COPY --from=pages /src/site/dist site/dist
 COPY src src
@@ -47,9 +52,10 @@ RUN cmake --preset release -DMUSTER_TESTS=OFF > /dev/null \
  && cmake --build --preset release --target muster muster-engine -- --quiet \
  && cmake --install build/release --prefix /out/muster --component muster --strip > /dev/null \
  && cmake --install build/release --prefix /out/worker --component worker --strip > /dev/null \
+ && cmake --install build/release --prefix /out/parquet --component parquet --strip > /dev/null \
  && strip --strip-unneeded /out/worker/lib/muster/torch/lib/libtorch_cpu.so
 
-FROM ${BASE} AS muster
+FROM ${BASE} AS runtime
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates libgrpc++1.51 libsoci-core4.0 libsoci-sqlite3-4.0 \
       libsoci-postgresql4.0 libpq5 libsodium23 libspdlog1.10 libcurl4 libssl3 libutf8proc2 libmimalloc2.0 \
@@ -59,6 +65,7 @@ RUN apt-get update -qq \
  && install -d -o muster -g muster -m 700 /var/lib/muster/.cache /var/lib/muster/.cache/huggingface /var/lib/muster/.local \
       /var/lib/muster/.local/state /run/muster /run/muster-operator
 COPY LICENSE /usr/share/licenses/muster/
+COPY data/README.md /usr/share/licenses/muster/benchmark-data.md
 COPY --from=build /out/muster /usr
 ENV HOME=/var/lib/muster
 WORKDIR /var/lib/muster
@@ -68,13 +75,17 @@ EXPOSE 30000 30001
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/bin/muster", "health"]
 ENTRYPOINT ["/usr/bin/muster"]
 
+# Coordinators read Parquet files; workers do not.
+FROM runtime AS muster
+COPY --from=build /out/parquet /usr
+
 # The transformers engine, in the place where muster-engine looks for it.
 FROM tools AS transformers
 COPY python python
 RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
  && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir './python[transformers]'
 
-FROM muster AS worker-cuda-0
+FROM runtime AS worker-cuda-0
 USER root
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libonig5 > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*

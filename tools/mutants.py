@@ -50,6 +50,9 @@ def patch(name, *flags):
 
 
 def build():
+    if not os.path.lexists(f"{COPY}/build/deps"):  # It has the bundle.
+        os.makedirs(f"{COPY}/build", exist_ok=True)
+        os.symlink(os.path.abspath("build/deps"), f"{COPY}/build/deps")
     if not os.path.exists(f"{COPY}/build/release/build.ninja"):
         subprocess.run(["cmake", "--preset", "release", "-DMUSTER_SIM_ONLY=ON", "-DCMAKE_UNITY_BUILD=OFF"], cwd=COPY, check=True,
                        stdout=subprocess.DEVNULL)

@@ -64,7 +64,7 @@ export function model_at(name: string): number {
 
 // ---- tasks and items
 interface Row { question: string; choices: string[]; gold: number; subject: string }
-const kData = path.resolve(import.meta.dirname, '../../data');
+const kData = path.resolve(import.meta.dirname, '../../build/deps/bundle');
 function rows_of(file: string): Row[] {
   const lines = fs.readFileSync(path.join(kData, file), 'utf8').trim().split('\n').map((line) => JSON.parse(line) as Record<string, unknown>);
   return lines.map((row) => ({

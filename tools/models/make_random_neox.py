@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """Makes a small GPT-NeoX with random weights and the real Pythia tokenizer, for the parity tests.
 
-    make_random_neox.py TOKENIZER_JSON_GZ OUT_DIR
+    make_random_neox.py TOKENIZER_JSON OUT_DIR
 
 The same bytes on every machine: weights come from the raw 64-bit outputs of PCG64, not from a
 distribution whose code may change. Needs numpy.
 """
-import gzip
 import json
 import os
 import struct
@@ -69,7 +68,7 @@ def main():
     text += b" " * (-len(text) % 64 + 56)
     with open(os.path.join(out_dir, "model.safetensors"), "wb") as out:
         out.write(struct.pack("<Q", len(text)) + text + b"".join(blobs))
-    with gzip.open(sys.argv[1]) as tokenizer, open(os.path.join(out_dir, "tokenizer.json"), "wb") as out:
+    with open(sys.argv[1], "rb") as tokenizer, open(os.path.join(out_dir, "tokenizer.json"), "wb") as out:
         out.write(tokenizer.read())
     for name, content in (("tokenizer_config.json",
                            {"tokenizer_class": "PreTrainedTokenizerFast", "bos_token": "<|endoftext|>",
