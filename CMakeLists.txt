@@ -13,6 +13,7 @@ if(MUSTER_SANITIZE OR MUSTER_SIM_ONLY)
   set(MUSTER_WHOLE OFF)
 endif()
 set(MUSTER_TORCH "${CMAKE_SOURCE_DIR}/build/deps/torch/torch" CACHE PATH "The unpacked torch wheel")
+set(MUSTER_ARROW "${CMAKE_SOURCE_DIR}/build/deps/arrow/pyarrow" CACHE PATH "The unpacked pyarrow wheel")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# package.sh BUILD FOLDER COMPONENT...: what is installed of the build's components (muster, worker), with the shared
-# libraries that it wants. It runs wherever the folder is put, on a Linux whose glibc is no older than this one's.
+# package.sh BUILD FOLDER COMPONENT...: what is installed of the build's components (muster, worker, parquet), with the
+# shared libraries that it wants. It runs wherever the folder is put, on a Linux whose glibc is no older than this one's.
 set -euo pipefail
 build=$1 folder=$2
 rm -rf "$folder"

@@ -12,16 +12,36 @@ if(MUSTER_WHOLE)
   add_executable(muster-engine-torch muster_engine_torch.cc)
   target_link_libraries(muster-engine-torch PRIVATE muster_engine_program CLI11::CLI11)
   add_dependencies(muster-engine muster-engine-torch)
+
+  # Arrow C++ comes from the pyarrow wheel, whose libraries carry their version in their names.
+  file(GLOB arrow_libraries "${MUSTER_ARROW}/libarrow.so.*" "${MUSTER_ARROW}/libparquet.so.*")
+  if(NOT arrow_libraries)
+    message(FATAL_ERROR "${MUSTER_ARROW} is missing; run ./dev build, which installs it")
+  endif()
+  add_executable(muster-parquet muster_parquet.cc)
+  target_include_directories(muster-parquet PRIVATE "${CMAKE_SOURCE_DIR}/src")
+  target_include_directories(muster-parquet SYSTEM PRIVATE "${MUSTER_ARROW}/include")
+  target_link_libraries(muster-parquet PRIVATE ${arrow_libraries})
+  target_compile_options(muster-parquet PRIVATE -O1)  # Its time limit holds in every build.
+  add_dependencies(muster muster-parquet)
+
   # ./dev package puts their libraries beside them. Those are found by this, and so is what they want themselves, which
   # the newer DT_RUNPATH would not say.
   set(beside "$ORIGIN/../lib/muster")
   set_target_properties(muster PROPERTIES INSTALL_RPATH "${beside}" BUILD_WITH_INSTALL_RPATH ON)
   set_target_properties(muster-engine PROPERTIES INSTALL_RPATH "${beside}")
   set_target_properties(muster-engine-torch PROPERTIES INSTALL_RPATH "${beside}/torch/lib;${beside}")
-  foreach(program muster muster-engine muster-engine-torch)
+  # The real path still leads to the wheel if build/deps is a link.
+  file(REAL_PATH "${MUSTER_ARROW}" arrow_folder)
+  set_target_properties(muster-parquet PROPERTIES BUILD_RPATH "${arrow_folder}" INSTALL_RPATH "${beside}/arrow;${beside}")
+  foreach(program muster muster-engine muster-engine-torch muster-parquet)
     target_link_options(${program} PRIVATE -Wl,--disable-new-dtags)
   endforeach()
 
   install(TARGETS muster COMPONENT muster)
   install(TARGETS muster-engine muster-engine-torch COMPONENT worker)
+  install(TARGETS muster-parquet COMPONENT parquet)
+  install(FILES ${arrow_libraries} DESTINATION lib/muster/arrow COMPONENT parquet)
+  file(GLOB arrow_licences "${MUSTER_ARROW}-*.dist-info/licenses/*")
+  install(FILES ${arrow_licences} DESTINATION share/licenses/muster/arrow COMPONENT parquet)
 endif()

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstdint>
+
+// What the program muster-parquet and its caller agree on.
+namespace muster::host::parquet_limits {
+
+// For one file. The program checks them itself.
+inline constexpr int64_t kMaxRows = 1'000'000;
+inline constexpr int64_t kMaxValues = 10'000'000;  // Lists and structs count, and so do their parts.
+inline constexpr int64_t kMaxRowBytes = int64_t{16} << 20;      // As JSON.
+inline constexpr int64_t kMaxOutputBytes = int64_t{256} << 20;  // As JSON.
+inline constexpr int64_t kMaxMemoryBytes = int64_t{768} << 20;
+inline constexpr int kMaxCpuSeconds = 20;
+inline constexpr int kMaxSeconds = 120;
+
+// Exit codes. The reason is one line on stderr.
+inline constexpr int kInvalidFile = 65;
+inline constexpr int kOverLimit = 78;
+
+}  // namespace muster::host::parquet_limits
