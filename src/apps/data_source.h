@@ -7,7 +7,7 @@
 
 namespace muster::apps {
 
-// The paths that the flags name. kNotFound if one does not exist.
+// The paths that the flags name, and MUSTER_IRT_URL. kNotFound if one does not exist.
 Result<io::DataSettings> data_settings(const cli::DataFlags& flags);
 
 // The cli::OpenDataSource of `muster requests`. It uses the Hub settings of the environment.

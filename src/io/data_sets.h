@@ -12,18 +12,20 @@
 #include "io/hub_cache.h"
 #include "io/hub_client.h"
 #include "io/hub_settings.h"
+#include "io/irt_file.h"
 
 namespace muster::io {
 
 // Local copies of benchmark data. Either path may be empty.
 struct DataSettings {
   Path data_dir;  // Has a folder OWNER/NAME for each data set, laid out like its Hub repository.
-  Path irt_file;  // tinyBenchmarks.pkl.
+  Path irt_file;  // tinyBenchmarks.pkl. If empty, it is looked for at the top of `data_dir`.
+  IrtOrigin irt_origin;
 };
 
 // The data of built-in tasks: from DataSettings::data_dir if it has the split, otherwise from the
-// Hub through the Hub's cache. A split consists of the Parquet files of its folder whose path names
-// it, in name order. Thread-safe; downloads run one at a time.
+// Hub through the Hub's cache. io/split_files.h decides which files make up a split. Thread-safe;
+// downloads run one at a time.
 class DataSets final : public eval::DataSource {
  public:
   DataSets(const HubSettings& hub, DataSettings settings);
@@ -34,39 +36,37 @@ class DataSets final : public eval::DataSource {
   // kDataLoss if a local file has another SHA-256; kTryLater if the download fails.
   Result<std::string> irt_file() override;
 
-  // Checks that read() can find the splits, with the same errors. It downloads no file and waits
-  // out no rate limit.
+  // Checks that read() can find the splits. It downloads no file and waits out no rate limit. Every
+  // refusal by the Hub is a host::data_unavailable_error(), since a mirror may serve only models.
   [[nodiscard]] Status check(std::span<const eval::Split> splits) const;
 
   // Makes running and later calls that need the network return kInterrupted soon.
   void stop() { stopped_ = true; }
 
  private:
-  // The files of a split in a repository on the Hub.
-  struct Listed {
+  // The files of a split in the cache.
+  struct Snapshot {
     HubCommit at;
-    Json tree;
-    std::vector<HubFile> files;
-  };
-  // Files on this machine.
-  struct Located {
-    std::vector<Path> files;
-    std::string commit;
+    std::vector<HubFile> files;  // A hash is empty if it is not known.
   };
 
-  [[nodiscard]] Result<std::vector<Path>> local_files(const eval::Split& split) const;
-  [[nodiscard]] std::optional<Located> cached_files(const eval::Split& split) const;
-  [[nodiscard]] Result<Listed> list(const eval::Split& split, const HubCall& call) const;
-  Result<Located> download(const eval::Split& split);
-  Result<Located> hub_files(const eval::Split& split);
-  Result<std::string> download_irt_file();
-  [[nodiscard]] Fetch fetch() const;
+  [[nodiscard]] Result<std::vector<std::string>> local_files(const eval::Split& split) const;
+  [[nodiscard]] Result<eval::Rows> read_local(const eval::Split& split,
+                                              const std::vector<std::string>& paths) const;
+  Result<eval::Rows> read_hub(const eval::Split& split);
+  Result<Snapshot> obtain(const eval::Split& split);
+  Result<Snapshot> download(const eval::Split& split);
+  [[nodiscard]] std::optional<Snapshot> cached(const eval::Split& split) const;
+  [[nodiscard]] Result<HubCommit> resolve(const eval::Split& split, const HubCall& call) const;
+  [[nodiscard]] Result<Json> list_at_once(const eval::Split& split) const;
+  [[nodiscard]] HubCall hub_call(std::chrono::seconds max_wait) const;
 
-  const HubSettings hub_;
+  const bool offline_;
   const DataSettings settings_;
   const HubClient client_;
   std::mutex download_mutex_;  // Guards the cache's methods that are not const.
   HubCache cache_;
+  IrtFile irt_;
   std::atomic<bool> stopped_ = false;
 };
 

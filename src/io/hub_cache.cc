@@ -23,7 +23,8 @@ void write_if_possible(const Path& path, const std::string& text) {
 
 std::string in_cache(const Path& path) {
   const std::string text = path.string();
-  return text.substr(std::min(text.size(), text.rfind("models--")));
+  const size_t top = std::min(text.rfind("models--"), text.rfind("datasets--"));
+  return text.substr(std::min(text.size(), top));
 }
 
 std::string random_suffix() {
@@ -33,7 +34,7 @@ std::string random_suffix() {
 }
 
 Path HubCache::top(const std::string& name) const {
-  std::string folder = "models--" + name;
+  std::string folder = plural_of(type_) + "--" + name;
   if (const size_t slash = folder.find('/'); slash != std::string::npos) {
     folder.replace(slash, 1, "--");
   }

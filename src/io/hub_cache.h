@@ -19,7 +19,8 @@ std::string in_cache(const Path& path);
 std::string random_suffix();
 
 // The Hub's cache, in huggingface_hub's layout: models--ORG--NAME/{blobs,refs,snapshots}, with
-// blobs named by hash, snapshots as links, and .locks beside. Other tools share it.
+// blobs named by hash, snapshots as links, and .locks beside. Other tools share it. The folders of
+// data sets begin with datasets--.
 //
 // muster adds models--ORG--NAME/.muster/, which keeps the listing of each snapshot that was found
 // complete. A snapshot from another tool may be partial.
@@ -28,7 +29,8 @@ std::string random_suffix();
 // is no error: a complete cache need not be writable.
 class HubCache {
  public:
-  HubCache(Path root, bool no_links) : root_(std::move(root)), no_links_(no_links) {}
+  HubCache(Path root, bool no_links, RepositoryType type = RepositoryType::kModel)
+      : root_(std::move(root)), no_links_(no_links), type_(type) {}
 
   [[nodiscard]] Path snapshot(const HubCommit& at) const;
   [[nodiscard]] Path blob(const std::string& name, const HubFile& file) const;
@@ -58,6 +60,7 @@ class HubCache {
 
   Path root_;
   bool no_links_;
+  RepositoryType type_;
   std::set<std::string> verified_;  // Hash and state of the files whose bytes were right.
 };
 

@@ -71,7 +71,7 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
 }
 
 Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) const {
-  RefusalContext context{.is_pinned = call.is_pinned};
+  RefusalContext context{.is_pinned = call.is_pinned, .is_data_set = type_ == RepositoryType::kDataSet};
   while (true) {
     const std::string token = context.token_rejection ? "" : settings_.current_token();
     MUSTER_TRY(HttpHead head, send(request, token, call));
@@ -104,8 +104,7 @@ Result<Json> HubClient::get_json(const std::string& url, const std::string& what
 
 Result<HubRevision> HubClient::revision(const std::string& name, const std::string& revision,
                                         const HubCall& call) const {
-  const std::string url =
-      settings_.endpoint + "/api/models/" + name + "/revision/" + url_encoded(revision, "");
+  const std::string url = api_url(name) + "/revision/" + url_encoded(revision, "");
   HttpHead head;
   MUSTER_TRY(const Json answer, get_json(url, name + "@" + revision, call, head));
   return read_hub_revision(name, answer);
@@ -113,11 +112,19 @@ Result<HubRevision> HubClient::revision(const std::string& name, const std::stri
 
 Result<Json> HubClient::tree(const HubCommit& at, const std::string& folder,
                              const HubCall& call) const {
+  return list(at, folder, "", call);
+}
+
+Result<Json> HubClient::whole_tree(const HubCommit& at, const HubCall& call) const {
+  return list(at, "", "?recursive=true", call);
+}
+
+Result<Json> HubClient::list(const HubCommit& at, const std::string& folder, std::string query,
+                             const HubCall& call) const {
   const std::string below = folder.empty() ? "" : "/" + folder;
-  const std::string url = settings_.endpoint + "/api/models/" + at.name + "/tree/" + at.commit +
+  const std::string url = api_url(at.name) + "/tree/" + at.commit +
                           url_encoded(below, "/");
   Json entries = Json::array();
-  std::string query;
   for (int pages = 0; pages < kMaxListingPages && entries.size() < kMaxListedEntries; ++pages) {
     HttpHead head;
     MUSTER_TRY(Json page, get_json(url + query, at.name + below, call, head));
@@ -129,8 +136,13 @@ Result<Json> HubClient::tree(const HubCommit& at, const std::string& folder,
   return fail(Code::kUnsupported, at.name + below + ": the folder has too many files to list");
 }
 
+std::string HubClient::api_url(const std::string& name) const {
+  return settings_.endpoint + "/api/" + plural_of(type_) + "/" + name;
+}
+
 std::string HubClient::file_url(const HubCommit& at, const std::string& path) const {
-  return settings_.endpoint + "/" + at.name + "/resolve/" + at.commit + "/" +
+  const char* prefix = type_ == RepositoryType::kModel ? "/" : "/datasets/";
+  return settings_.endpoint + prefix + at.name + "/resolve/" + at.commit + "/" +
          url_encoded(path, "/");
 }
 

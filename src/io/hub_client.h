@@ -31,13 +31,16 @@ Status wait_reporting(std::chrono::milliseconds duration, const std::string& why
 // http_get(). Thread-safe.
 class HubClient {
  public:
-  explicit HubClient(HubSettings settings) : settings_(std::move(settings)) {}
+  explicit HubClient(HubSettings settings, RepositoryType type = RepositoryType::kModel)
+      : settings_(std::move(settings)), type_(type) {}
 
   [[nodiscard]] Result<HubRevision> revision(const std::string& name, const std::string& revision,
                                              const HubCall& call) const;
   // The entries of one folder, from all pages.
   [[nodiscard]] Result<Json> tree(const HubCommit& at, const std::string& folder,
                                   const HubCall& call) const;
+  // The entries of all folders.
+  [[nodiscard]] Result<Json> whole_tree(const HubCommit& at, const HubCall& call) const;
   // Exactly the first `bytes` of a file.
   [[nodiscard]] Result<std::string> read_start(const HubCommit& at, const std::string& path,
                                                uint64_t bytes, const HubCall& call) const;
@@ -62,9 +65,13 @@ class HubClient {
   [[nodiscard]] Result<HttpHead> get(const Request& request, const HubCall& call) const;
   Result<Json> get_json(const std::string& url, const std::string& what, const HubCall& call,
                         HttpHead& head) const;
+  [[nodiscard]] Result<Json> list(const HubCommit& at, const std::string& folder, std::string query,
+                                  const HubCall& call) const;
+  [[nodiscard]] std::string api_url(const std::string& name) const;
   [[nodiscard]] std::string file_url(const HubCommit& at, const std::string& path) const;
 
   HubSettings settings_;
+  RepositoryType type_;
 };
 
 }  // namespace muster::io

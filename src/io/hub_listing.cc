@@ -11,6 +11,16 @@ namespace {
 
 constexpr int64_t kMostFileBytes = int64_t{1} << 40;  // Whose sums stay far below 2^64.
 
+// The name of an entry that is a file directly in the chosen folder; otherwise empty.
+std::string name_in_folder(const Json& entry, const host::FileChoice& choice) {
+  const std::string path = get_string(entry, "path").value_or(""), prefix = choice.path_of("");
+  if (get_or_null(entry, "type") == "directory" || !path.starts_with(prefix)) return "";
+  const std::string name = path.substr(prefix.size());
+  return name.find('/') == std::string::npos && eval::is_relative_path(name) ? name : "";
+}
+
+}  // namespace
+
 Result<HubFile> read_file_entry(const std::string& model, const std::string& path,
                                 const Json& entry) {
   const Json& large = get_or_null(entry, "lfs");
@@ -29,16 +39,6 @@ Result<HubFile> read_file_entry(const std::string& model, const std::string& pat
   file.bytes = static_cast<uint64_t>(bytes);
   return file;
 }
-
-// The name of an entry that is a file directly in the chosen folder; otherwise empty.
-std::string name_in_folder(const Json& entry, const host::FileChoice& choice) {
-  const std::string path = get_string(entry, "path").value_or(""), prefix = choice.path_of("");
-  if (get_or_null(entry, "type") == "directory" || !path.starts_with(prefix)) return "";
-  const std::string name = path.substr(prefix.size());
-  return name.find('/') == std::string::npos && eval::is_relative_path(name) ? name : "";
-}
-
-}  // namespace
 
 Result<HubRevision> read_hub_revision(const std::string& model, const Json& answer) {
   HubRevision revision{.commit = get_string(answer, "sha").value_or("")};

@@ -10,6 +10,13 @@
 
 namespace muster::io {
 
+enum class RepositoryType { kModel, kDataSet };
+
+// The word for the type in the Hub's URLs and in its cache.
+inline std::string plural_of(RepositoryType type) {
+  return type == RepositoryType::kModel ? "models" : "datasets";
+}
+
 // A file of a repository, as the Hub describes it.
 struct HubFile {
   std::string path;  // Within the repository; eval::is_relative_path() holds for each component.
@@ -41,6 +48,11 @@ struct HubListing {
 
 // Reads the answer to api/models/NAME/revision/REVISION. kTryLater if it has no commit.
 Result<HubRevision> read_hub_revision(const std::string& model, const Json& answer);
+
+// Reads one entry of a listing. kPermission if its hash is masked, as in a gated repository;
+// kTryLater if its size or its hash is invalid.
+Result<HubFile> read_file_entry(const std::string& model, const std::string& path,
+                                const Json& entry);
 
 // Reads the answer to api/models/NAME/tree/COMMIT/FOLDER, with all of its pages joined.
 // kUnsupported as host::check_files(); kPermission if the hashes are masked, as those of a gated

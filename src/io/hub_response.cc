@@ -31,6 +31,15 @@ bool is_repository_unknown(const HttpHead& head) {
          head.value("x-error-message").starts_with("Invalid username or password");
 }
 
+// The data sets of built-in tasks are public, so no advice about tokens applies.
+Error data_set_refusal(const HttpHead& head, const std::string& what) {
+  const bool is_lasting = head.status == 401 || head.status == 403 || head.status == 404;
+  const std::string reason = printable(head.value("x-error-message"), 150);
+  return {is_lasting ? Code::kUnsupported : Code::kTryLater,
+          what + ": the Hub answered " + std::to_string(head.status) +
+              (reason.empty() ? "" : ", " + reason)};
+}
+
 }  // namespace
 
 std::chrono::seconds rate_limit_delay(const HttpHead& head) {
@@ -65,6 +74,7 @@ Error gated_error(const std::string& what) {
 }
 
 Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context) {
+  if (context.is_data_set) return data_set_refusal(head, what);
   const std::string code = head.value("x-error-code"), status = std::to_string(head.status);
   const std::string reason = printable(head.value("x-error-message"), 150);
   const bool is_denied = head.status == 401 || head.status == 403;

@@ -27,6 +27,7 @@ struct RefusalContext {
   bool is_pinned = false;  // The repository exists, because a job is pinned to it.
   // The Hub's reason for rejecting this machine's token, if the request was repeated without it.
   std::optional<std::string> token_rejection;
+  bool is_data_set = false;
 };
 
 // The error for a status other than 200 and 206. kUnsupported: no such model, revision or file.

@@ -9,3 +9,5 @@ SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "
 # Tests use the native engine alone, whatever is installed, unless they give a process this environment.
 WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
 os.environ["MUSTER_TRANSFORMERS_ENGINE"] = ""
+# No coordinator of a test downloads tinyBenchmarks.pkl.
+os.environ["MUSTER_IRT_URL"] = "none"
