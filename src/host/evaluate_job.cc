@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/documents_digest.h"
 #include "eval/evaluate.h"
 #include "host/group_results.h"
 #include "wire/item_requests.h"
@@ -36,6 +37,7 @@ Result<pb::TaskResult> evaluate_task(const eval::TaskData& task,
   }
   pb::TaskResult result;
   result.set_task(task.task);
+  result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
   if (task.scoring.metrics.empty()) return result;
   std::vector<std::vector<eval::Response>> responses;
   responses.reserve(settled.size());

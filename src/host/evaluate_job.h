@@ -6,8 +6,8 @@
 namespace muster::host {
 
 // Carries out an Evaluate command. The result has the groups, and for each task, in order, only
-// `task`, `metrics` and `note`. The note says why a metric is missing; it does not repeat the
-// task's own note. Every value is finite. A bootstrap can take seconds.
+// `task`, `metrics`, `documents_digest` and `note`. The note says why a metric is missing; it does
+// not repeat the task's own note. Every value is finite. A bootstrap can take seconds.
 //
 // kDataLoss if the responses do not match the items. kUnsupported for an unknown group.
 Result<pb::JobResult> evaluate_job(const roles::Evaluate& command);
