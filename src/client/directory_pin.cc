@@ -118,6 +118,7 @@ Result<PinnedPart> pin_part_directory(const std::string& typed, const pb::ModelO
   pinned.part.set_path(pin.path());
   pinned.part.set_commit(pin.commit());
   pinned.part.set_bytes(pin.bytes());
+  pinned.part.set_has_pickle(pinned.has_pickle);
   return pinned;
 }
 

@@ -123,6 +123,7 @@ Result<pb::ModelPin> pin_shared_files(const LocalModel& local, SharedFileList& l
   if (pin.options().has_adapter()) {
     MUSTER_TRY_STATUS(list.add(wire::kSharedAdapter, host::FileSet::kAdapter, local.adapter,
                                *pin.mutable_options()->mutable_adapter()));
+    pin.mutable_options()->mutable_adapter()->clear_has_pickle();
   }
   pin.set_has_pickle(false);
   if (list.new_obstacle()) pin.set_native_obstacle(*list.new_obstacle());
