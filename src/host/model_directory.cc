@@ -101,6 +101,11 @@ Result<ModelReader> open_directory(const Path& directory, const FileChoice& choi
       if (error) return fail(file_error(folder / name, error));
     }
   }
+  if (names.contains(kGenerationConfig)) {
+    std::error_code error;
+    const uint64_t bytes = std::filesystem::file_size(folder / kGenerationConfig, error);
+    reader.generation_config_bytes = error ? 0 : bytes;
+  }
   reader.read_start = [folder](const std::string& name, uint64_t bytes) {
     return read_start_of(folder / name, bytes);
   };

@@ -57,6 +57,16 @@ std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {
   return layout.has(model_file::kTokenizer) ? "" : "it has no tokenizer.json";
 }
 
+GenerationDefaults generation_of(const ModelReader& reader, const Json& config) {
+  if (!reader.generation_config_bytes) return generation_of_model_config(config);
+  const uint64_t bytes = std::min<uint64_t>(*reader.generation_config_bytes, kMaxConfigBytes);
+  const auto text = bytes == 0 ? std::string() : reader.read_start(kGenerationConfig, bytes);
+  if (!text) return {.obstacle = "its generation_config.json could not be read"};
+  const auto parsed = parse_model_config(*text);
+  if (!parsed) return {.obstacle = "its generation_config.json is not a valid JSON object"};
+  return read_generation_config(*parsed);
+}
+
 Result<std::vector<std::string>> weight_files_of(const ModelReader& reader) {
   const ModelLayout& layout = reader.layout;
   if (!layout.is_sharded()) return std::vector<std::string>{layout.weights};
@@ -118,6 +128,8 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   pin.set_dtype(wire::resolve_dtype(requested.dtype(), parameters, checkpoint_dtype));
   pin.set_native_obstacle(native_obstacle);
   pin.set_has_pickle(has_pickle);
+  if (generation.generation.ByteSizeLong() > 0) *pin.mutable_generation() = generation.generation;
+  pin.set_generation_obstacle(generation.obstacle);
 }
 
 Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders headers) {
@@ -127,7 +139,8 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
   MUSTER_TRY(const auto weights, weight_files_of(reader));
   ModelSummary summary{.checkpoint_dtype = checkpoint_dtype_of(config),
                        .native_obstacle = native_obstacle_of(config, layout),
-                       .has_pickle = layout.format == WeightFormat::kPickle};
+                       .has_pickle = layout.format == WeightFormat::kPickle,
+                       .generation = generation_of(reader, config)};
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);
   for (const std::string& name : layout.files) summary.bytes += reader.sizes.at(name);

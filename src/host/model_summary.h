@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
+#include "host/generation_config.h"
 #include "host/model_layout.h"
 #include "wire/pb.h"
 
@@ -18,6 +20,9 @@ struct ModelReader {
   // Returns the first `bytes` of a file, at least 1 and at most its size. Called from several
   // threads at once.
   std::function<Result<std::string>(const std::string& name, uint64_t bytes)> read_start;
+  // Set if the folder has a generation_config.json, which is no part of the layout. 0 if its size
+  // is not known.
+  std::optional<uint64_t> generation_config_bytes;
 };
 
 // What a pin states about a model besides its identity.
@@ -29,6 +34,7 @@ struct ModelSummary {
   std::string checkpoint_dtype;  // As config.json names it; may be empty.
   std::string native_obstacle;   // As far as config.json and the file names show.
   bool has_pickle = false;
+  GenerationDefaults generation;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;
@@ -39,7 +45,8 @@ struct ModelSummary {
 enum class ReadHeaders { kIfNeeded, kAlways };
 
 // Reads config.json, the index and the headers of the weights; never the weights themselves.
-// kDataLoss or kUnsupported names the file that cannot work. The reader's errors pass through.
+// kDataLoss or kUnsupported names the file that cannot work. The reader's errors pass through,
+// except that a generation_config.json that cannot be used only sets the generation's obstacle.
 Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders headers);
 
 }  // namespace muster::host

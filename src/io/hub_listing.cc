@@ -4,6 +4,7 @@
 
 #include "base/hex.h"
 #include "eval/model_name.h"
+#include "host/generation_config.h"
 #include "io/hub_response.h"
 
 namespace muster::io {
@@ -71,6 +72,10 @@ Result<HubListing> read_hub_tree(const std::string& model, const Json& tree,
     for (const std::string& name : *some) {
       MUSTER_TRY(listing.files[name], read_file_entry(model, choice.path_of(name), *entries[name]));
     }
+  }
+  if (const auto entry = entries.find(host::kGenerationConfig); entry != entries.end()) {
+    const auto file = read_file_entry(model, entry->first, *entry->second);
+    listing.generation_config_bytes = file ? file->bytes : 0;
   }
   return listing;
 }

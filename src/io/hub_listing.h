@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/json.h"
@@ -43,7 +44,8 @@ struct HubRevision {
 // What a job uses of one folder of a repository.
 struct HubListing {
   host::ModelLayout layout;
-  std::map<std::string, HubFile> files;  // By name: every file and shard of the layout.
+  std::map<std::string, HubFile> files;             // By name: every file and shard of the layout.
+  std::optional<uint64_t> generation_config_bytes;  // As in host::ModelReader.
 };
 
 // Reads the answer to api/models/NAME/revision/REVISION. kTryLater if it has no commit.

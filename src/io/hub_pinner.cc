@@ -19,6 +19,12 @@ Result<host::ModelSummary> summarize_set(const host::ModelReader& reader, host::
   return summary;
 }
 
+host::GenerationDefaults uncached_generation() {
+  return {.obstacle =
+              "its generation settings are not in the coordinator's cache; fetch the model there "
+              "with 'hf download'"};
+}
+
 std::string memory_key(const HubCommit& at, const host::FileChoice& choice) {
   return Json{at.name, at.commit, choice.set, choice.folder, choice.gguf, choice.needs_tokenizer}
       .dump();
@@ -33,7 +39,8 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
   const HubCommit at{asked.name, revision.commit};
   MUSTER_TRY(const Json tree, client_.tree(at, choice.folder, call));
   MUSTER_TRY(const HubListing listing, read_hub_tree(at.name, tree, choice));
-  host::ModelReader reader{.layout = listing.layout};
+  host::ModelReader reader{.layout = listing.layout,
+                           .generation_config_bytes = listing.generation_config_bytes};
   for (const auto& [name, file] : listing.files) reader.sizes[name] = file.bytes;
   reader.read_start = [&](const std::string& name, uint64_t bytes) {
     return client_.read_start(at, choice.path_of(name), bytes, call);
@@ -56,8 +63,14 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
 Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
                                                   const host::FileChoice& choice) const {
   MUSTER_TRY(const auto reader, host::open_directory(cache_.snapshot(at), choice));
-  MUSTER_TRY(const auto summary, summarize_set(reader, choice.set));
-  return Found{at.commit, summary};
+  MUSTER_TRY(auto summary, summarize_set(reader, choice.set));
+  // Workers do not fetch generation_config.json, so only the listing shows whether there is one.
+  const std::optional<Json> tree = cache_.kept_tree(at, choice.folder);
+  if (tree && !reader.generation_config_bytes && choice.gguf.empty()) {
+    const auto listing = read_hub_tree(at.name, *tree, choice);
+    if (listing && listing->generation_config_bytes) summary.generation = uncached_generation();
+  }
+  return Found{at.commit, std::move(summary)};
 }
 
 Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
@@ -69,7 +82,8 @@ Result<HubPinner::Found> HubPinner::find_offline(const eval::ModelName& asked,
                                      ": not in the cache, and HF_HUB_OFFLINE is set");
   }
   // The workers may have a snapshot that this machine lacks.
-  Found found = find_in_cache({asked.name, *commit}, choice).value_or(Found{*commit});
+  Found found = find_in_cache({asked.name, *commit}, choice)
+                    .value_or(Found{*commit, {.generation = uncached_generation()}});
   found.fits_release_1 = true;  // Offline, release 1 has no size limit.
   return found;
 }
@@ -118,7 +132,10 @@ Status HubPinner::pin_part(host::FileSet set, const std::string& default_revisio
   const bool is_adapter = set == host::FileSet::kAdapter;
   pb::ModelOptions& options = *pin.mutable_options();
   pb::ModelPart& part = is_adapter ? *options.mutable_adapter() : *options.mutable_tokenizer();
-  if (!part.path().empty()) return {};  // The client has pinned the directory.
+  if (!part.path().empty()) {  // The client has pinned the directory.
+    if (part.has_pickle()) pin.set_has_pickle(true);
+    return {};
+  }
   const std::string revision = part.revision().empty() ? default_revision : part.revision();
   MUSTER_TRY(const auto asked, eval::parse_model_name(part.name() + "@" + revision));
   MUSTER_TRY(const auto choice, host::file_choice(options, set));

@@ -15,8 +15,8 @@
 namespace muster::io {
 
 // Resolves the Hub repositories of a request to commits and describes the model; see Hub::pin().
-// It reads listings, config.json and the headers of the weights, and stores none of them.
-// Thread-safe.
+// It reads listings, config.json, generation_config.json and the headers of the weights, and
+// stores none of them. Thread-safe.
 class HubPinner {
  public:
   // `client` and `cache` outlive the object.
