@@ -1,5 +1,6 @@
 #include "apps/commands.h"
 #include "apps/daemon.h"
+#include "apps/data_source.h"
 #include "apps/hardware.h"
 #include "apps/node.h"
 #include "cli/server_address.h"
@@ -14,17 +15,21 @@ struct CoordinatorOptions {
   DaemonFlags daemon;
   cli::ServerAddress server;
   DrainFlag drain;
+  cli::DataFlags data;
 };
 
 Status coordinate(const CoordinatorOptions& options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
+  MUSTER_TRY(auto local_data, data_settings(options.data));
+  io::DataSets data(hub, std::move(local_data));
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
   io::Freezer freezer(node->loop());
   const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
-  io::ModelLookup lookup(node->loop(), hub);
+  io::ModelLookup lookup(node->loop(), hub, data);
   const io::StopSignal::Ending ending_lookup(node->signal(), "a model lookup on the Hub");
+  const io::DataSets::Stopper stop_downloads(data);
   std::vector<Node::Hosted> roles;
   roles.push_back({pb::ROLE_COORDINATOR, std::make_unique<roles::coordinator::Coordinator>(
                                              node->keys(), io::random_seed())});
@@ -45,6 +50,8 @@ void add_coordinator_command(CLI::App& app, cli::Commands& commands) {
       "Start a coordinator, which assigns items to workers and compares their answers");
   cli::add_server_flags(*command, options->server);
   add_drain_flag(*command, options->drain);
+  cli::add_data_dir_flag(*command, options->data);
+  cli::add_irt_file_flag(*command, options->data);
   add_daemon_flags(*command, options->daemon);
   command->footer("Example:\n  muster coordinator --ip 127.0.0.1 --port 30000");
   commands["coordinator"] = [options] {

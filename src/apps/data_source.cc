@@ -26,7 +26,8 @@ Result<std::unique_ptr<eval::DataSource>> open_data_source(const cli::DataFlags&
   MUSTER_TRY(const auto hub, io::HubSettings::from_environment());
   MUSTER_TRY(auto settings, data_settings(flags));
   settings.irt_origin.url.clear();  // Requests do not depend on that file.
-  return std::unique_ptr<eval::DataSource>(std::make_unique<io::DataSets>(hub, std::move(settings)));
+  return std::unique_ptr<eval::DataSource>(
+      std::make_unique<io::DataSets>(hub, std::move(settings)));
 }
 
 }  // namespace muster::apps

@@ -96,7 +96,8 @@ class RowPrinter {
     add_value(rows, index);
     add("\n");
     bytes_ += static_cast<int64_t>(line_.size());
-    if (bytes_ > limits::kMaxOutputBytes) refuse_above(limits::kMaxOutputBytes >> 20, "MiB of text");
+    if (bytes_ > limits::kMaxOutputBytes)
+      refuse_above(limits::kMaxOutputBytes >> 20, "MiB of text");
     std::fwrite(line_.data(), 1, line_.size(), stdout);
   }
 

@@ -7,7 +7,8 @@ namespace muster::host::parquet_limits {
 
 // For one file. The program checks them itself.
 inline constexpr int64_t kMaxRows = 1'000'000;
-inline constexpr int64_t kMaxValues = 10'000'000;  // Lists and structs count, and so do their parts.
+inline constexpr int64_t kMaxValues =
+    10'000'000;  // Lists and structs count, and so do their parts.
 inline constexpr int64_t kMaxRowBytes = int64_t{16} << 20;      // As JSON.
 inline constexpr int64_t kMaxOutputBytes = int64_t{256} << 20;  // As JSON.
 inline constexpr int64_t kMaxMemoryBytes = int64_t{768} << 20;

@@ -15,8 +15,8 @@ namespace muster::host {
 // The program muster-parquet, which is installed beside this one, reads the file under limits on
 // memory, time and output (host/parquet_limits.h). Messages do not name the file. Thread-safe.
 //
-// kNotFound: there is no such file. kUnsupported: the file exceeds a limit, or muster-parquet is not
-// installed. kDataLoss: it is not a valid Parquet file.
+// kNotFound: there is no such file. kUnsupported: the file exceeds a limit, or muster-parquet is
+// not installed. kDataLoss: it is not a valid Parquet file.
 Result<std::vector<Json>> read_parquet(const Path& path);
 
 }  // namespace muster::host

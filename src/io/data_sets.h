@@ -40,8 +40,18 @@ class DataSets final : public eval::DataSource {
   // refusal by the Hub is a host::data_unavailable_error(), since a mirror may serve only models.
   [[nodiscard]] Status check(std::span<const eval::Split> splits) const;
 
-  // Makes running and later calls that need the network return kInterrupted soon.
-  void stop() { stopped_ = true; }
+  // Once it is destroyed, calls that need the network return kInterrupted soon. Declare it after
+  // the objects whose threads use the data, so that their destructors do not wait for a download.
+  class Stopper {
+   public:
+    explicit Stopper(DataSets& data) : data_(data) {}
+    ~Stopper() { data_.stopped_ = true; }
+    Stopper(const Stopper&) = delete;
+    Stopper& operator=(const Stopper&) = delete;
+
+   private:
+    DataSets& data_;
+  };
 
  private:
   // The files of a split in the cache.

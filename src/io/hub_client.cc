@@ -71,7 +71,8 @@ Result<HttpHead> HubClient::send(const Request& request, const std::string& toke
 }
 
 Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) const {
-  RefusalContext context{.is_pinned = call.is_pinned, .is_data_set = type_ == RepositoryType::kDataSet};
+  RefusalContext context{.is_pinned = call.is_pinned,
+                         .is_data_set = type_ == RepositoryType::kDataSet};
   while (true) {
     const std::string token = context.token_rejection ? "" : settings_.current_token();
     MUSTER_TRY(HttpHead head, send(request, token, call));
@@ -122,8 +123,7 @@ Result<Json> HubClient::whole_tree(const HubCommit& at, const HubCall& call) con
 Result<Json> HubClient::list(const HubCommit& at, const std::string& folder, std::string query,
                              const HubCall& call) const {
   const std::string below = folder.empty() ? "" : "/" + folder;
-  const std::string url = api_url(at.name) + "/tree/" + at.commit +
-                          url_encoded(below, "/");
+  const std::string url = api_url(at.name) + "/tree/" + at.commit + url_encoded(below, "/");
   Json entries = Json::array();
   for (int pages = 0; pages < kMaxListingPages && entries.size() < kMaxListedEntries; ++pages) {
     HttpHead head;

@@ -1,6 +1,7 @@
 #include "io/model_lookup.h"
 
 #include "base/guarded.h"
+#include "host/frozen_tasks.h"
 #include "wire/failure.h"
 
 namespace muster::io {
@@ -10,8 +11,8 @@ constexpr char kBusy[] = "the Hub is slow to answer about other models; try agai
 
 }  // namespace
 
-ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings)
-    : inbox_(inbox), hub_(settings) {
+ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data)
+    : inbox_(inbox), data_(data), hub_(settings) {
   for (int i = 0; i < kThreads; ++i) threads_.emplace_back([this] { run(); });
 }
 
@@ -52,8 +53,12 @@ void ModelLookup::run() {
 Result<pb::ModelPin> ModelLookup::look_up(const Work& work) {
   const auto waited = std::chrono::steady_clock::now() - work.asked;
   if (waited > kLongestWait) return fail(Code::kTryLater, kBusy);
-  return wire::in_words(
-      guarded([&] { return hub_.pin(work.pin.request, [this] { return stopped_.load(); }); }));
+  return wire::in_words(guarded([&]() -> Result<pb::ModelPin> {
+    // An error about the model comes first, because the client retries after one about data.
+    MUSTER_TRY(pb::ModelPin pin, hub_.pin(work.pin.request, [this] { return stopped_.load(); }));
+    MUSTER_TRY_STATUS(data_.check(host::needed_splits(work.pin.request)));
+    return pin;
+  }));
 }
 
 }  // namespace muster::io

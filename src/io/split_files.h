@@ -16,8 +16,8 @@ namespace muster::io {
 // "cais/mmlu/anatomy, split test", for messages.
 std::string split_title(const eval::Split& split);
 
-// Whether `path` is a Parquet file in the split's folder, or one level below it, and the rest of the
-// path has the split's name as a word: test-00000-of-00001.parquet, piqa_test.parquet and
+// Whether `path` is a Parquet file in the split's folder, or one level below it, and the rest of
+// the path has the split's name as a word: test-00000-of-00001.parquet, piqa_test.parquet and
 // test/0.parquet belong to "test", but latest.parquet and hidden files do not.
 bool is_split_file(std::string_view path, const eval::Split& split);
 
