@@ -27,7 +27,8 @@ void add_transformers_flags(CLI::App& app, CommandLine& command) {
       {"--subfolder", "Subfolder of --model that holds the model"},
       {"--gguf_file", "GGUF file in --model that holds the model"},
       {"--max_length", "Context length in tokens"},
-      {"--add_bos_token", "Whether to start each text with the BOS token: true or false"}};
+      {"--add_bos_token", "Whether to start each text with the BOS token: true or false"},
+      {"--prefix_token_id", "Token that stands for an empty context"}};
   for (const auto& [flag, help] : kFlags) {
     const auto note_flag = [&command, name = flag](const std::string&) {
       command.transformers_flag = name;

@@ -46,8 +46,8 @@ Status check_load(const Json& message) {
     return fail(Code::kFailed, std::string("--device cuda needs the transformers engine; ") +
                                    kInstallTransformersEngine);
   }
-  for (const char* option :
-       {"tokenizer", "peft", "subfolder", "gguf_file", "max_length", "add_bos_token"}) {
+  for (const char* option : {"tokenizer", "peft", "subfolder", "gguf_file", "max_length",
+                             "add_bos_token", "prefix_token_id"}) {
     if (!message.contains(option)) continue;
     return fail(Code::kUnsupported, std::string("the native engine has no option ") + option);
   }
