@@ -61,13 +61,17 @@ Table table_of(const Json& rows) {
   return table;
 }
 
-// "mmlu, tinyHellaswag".
+// "mmlu, tinyHellaswag", "a, b, c, d and 7 more" or "the uploaded task quiz".
 std::string tasks_of(const Json& fact) {
+  constexpr size_t kMaxNamed = 4;
+  const std::vector<std::string> tasks = texts(get_or_null(fact, "tasks"));
   std::string names;
-  for (const std::string& task : texts(get_or_null(fact, "tasks"))) {
-    names += (names.empty() ? "" : ", ") + task;
+  for (size_t i = 0; i < std::min(tasks.size(), kMaxNamed); ++i) {
+    names += (i == 0 ? "" : ", ") + tasks[i];
   }
-  return names;
+  if (tasks.size() > kMaxNamed) names += " and " + std::to_string(tasks.size() - kMaxNamed) + " more";
+  if (get_or_null(fact, "uploaded") != true) return names;
+  return (tasks.size() == 1 ? "the uploaded task " : "the uploaded tasks ") + names;
 }
 Link page_of_run(const Json& fact) {
   const std::string job = text(fact, "job");

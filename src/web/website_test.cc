@@ -619,8 +619,10 @@ TEST_P(WebsiteTest, ATaskSaysWhichMetricStandsForIt) {
       if (metric["main"] == true) main[task["task"]] += metric["metric"];
     }
   }
-  EXPECT_EQ(main, (std::map<std::string, std::string>{{"tinyHellaswag", "acc_norm_raw"},
-                                                      {"tinyMMLU", "acc"}}));
+  EXPECT_EQ(main.size(), eval::tasks().size());
+  EXPECT_EQ(main["tinyHellaswag"], "acc_norm_raw");
+  EXPECT_EQ(main["tinyMMLU"], "acc");
+  EXPECT_EQ(main["wikitext"], "word_perplexity");
   EXPECT_EQ(ask("/api/v1/leaderboard?task=tinyHellaswag").json()["columns"][0]["metric"],
             "acc_norm_raw");
 }

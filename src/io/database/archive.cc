@@ -199,6 +199,27 @@ Result<std::vector<KeptChunk>> Archive::items(const std::string& job, uint32_t r
   return chunks;
 }
 
+Result<std::optional<std::string>> Archive::page(const std::string& owner,
+                                                 const std::string& digest) {
+  std::optional<std::string> packed;
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    auto read = read_page(connection.session(), owner, digest);
+    if (!read && read.error().code == Code::kNotFound) return {};
+    MUSTER_TRY(packed, std::move(read));
+    return {};
+  }));
+  return packed;
+}
+
+Result<std::optional<StoredReport>> Archive::report(const std::string& job, uint32_t run) {
+  std::optional<StoredReport> report;
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    MUSTER_TRY(report, read_report(connection.session(), job, run));
+    return {};
+  }));
+  return report;
+}
+
 template <typename Message>
 Result<std::vector<Message>> Archive::read(const Question& question) {
   std::vector<Message> messages;

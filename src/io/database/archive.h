@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "io/database/item_rows.h"
+#include "io/database/page_rows.h"
 #include "io/database/shared_connection.h"
 #include "wire/pb.h"
 
@@ -79,6 +80,10 @@ class Archive {
   // Chunks of a task's items, those that have items from `from` up to `to`, without it; in order.
   Result<std::vector<KeptChunk>> items(const std::string& job, uint32_t run,
                                        const std::string& task, uint32_t from, uint32_t to);
+  // A compressed page (page_rows.h). None: it is not stored.
+  Result<std::optional<std::string>> page(const std::string& owner, const std::string& digest);
+  // None: no metrics were reported for the run.
+  Result<std::optional<StoredReport>> report(const std::string& job, uint32_t run);
 
  private:
   // Rows of a table, as their messages.

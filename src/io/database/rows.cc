@@ -9,7 +9,9 @@
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
 #include "roles/database.h"
+#include "wire/group_scores.h"
 #include "wire/job_state.h"
+#include "wire/task_options.h"
 #include "wire/pool_role.h"
 
 namespace muster::io {
@@ -73,9 +75,13 @@ void JobRows::add(const pb::JobRow& row) {
              .ended = row.ended_at_ms()};
   bytes_ += columns.text.size();
   if (waiting_.size() == kMostRows || bytes_ >= kMostBytes) flush();
-  for (const pb::TaskResult& task : row.result().tasks()) {
+  // An upload may call its tasks anything, so its scores stay out of the table of results.
+  if (wire::is_upload(row.request())) return;
+  const auto write_results = [&](const pb::TaskResult& task) {
     for (const pb::Metric& metric : task.metrics()) write_result(sql_, row, task, metric);
-  }
+  };
+  for (const pb::TaskResult& task : row.result().tasks()) write_results(task);
+  for (const pb::TaskResult& group : wire::group_scores(row.result())) write_results(group);
 }
 
 void JobRows::flush() {

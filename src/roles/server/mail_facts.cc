@@ -3,10 +3,13 @@
 #include <algorithm>
 
 #include "base/json.h"
-#include "eval/task.h"
 #include "roles/server/standings.h"
+#include "wire/group_scores.h"
 #include "wire/job_state.h"
+#include "wire/metric_traits.h"
 #include "wire/result_table.h"
+#include "wire/task_options.h"
+#include "wire/task_selection.h"
 
 namespace muster::roles::server {
 namespace {
@@ -27,22 +30,21 @@ PostMail post(const std::string& kind, const std::string& what, const std::strin
 std::string person(const std::string& name) { return "person:" + name; }
 
 Json data_of(const pb::JobRow& row) {
-  Json tasks = Json::array();
-  for (const std::string& task : row.request().tasks()) tasks.push_back(task);
-  return {{"job", row.job()}, {"run", row.run()}, {"model", row.model().name()}, {"tasks", tasks}};
+  Json data{{"job", row.job()},
+            {"run", row.run()},
+            {"model", row.model().name()},
+            {"tasks", wire::selection_of(row.request())}};
+  if (wire::is_upload(row.request())) data["uploaded"] = true;
+  return data;
 }
 std::string run_id(const pb::JobRow& row) { return row.job() + "." + std::to_string(row.run()); }
 
-// The table that `muster run` prints, and of each task its main metric.
+// The table that `muster run` prints, and the main metric of each task or group.
 Json results_of(const pb::JobResult& result) {
   const wire::ResultTable table = wire::result_table(result);
   Json scores = Json::array();
-  for (const pb::TaskResult& task : result.tasks()) {
-    const auto& metrics = task.metrics();
-    const auto found = std::find_if(metrics.begin(), metrics.end(), [&](const pb::Metric& metric) {
-      return metric.name() == eval::main_metric_of(task.task());
-    });
-    if (found != metrics.end()) scores.push_back(wire::to_words(*found));
+  for (const pb::TaskResult& task : wire::outermost_scores(result)) {
+    if (const pb::Metric* main = wire::main_metric(task)) scores.push_back(wire::to_words(*main));
   }
   return {{"table", table.rows}, {"classes", table.legend}, {"scores", std::move(scores)}};
 }

@@ -75,8 +75,8 @@ TEST_P(AccountActsTest, AnEstimateOrdersNothing) {
   EXPECT_EQ(unknown["command"], "muster run --llm_name ORG/NAME --tasks nothing");
   const Json wrong = ask(ada, "POST", "/estimates",
                          {{"model", "https://huggingface.co/org/model"},
-                          {"tasks", {"tinyHellaswag"}},
-                          {"num_fewshot", 3}})
+                          {"tasks", {"mmlu"}},
+                          {"num_fewshot", 6}})
                          .json()["problems"];
   ASSERT_EQ(wrong.size(), 2u) << "a submit would refuse both";
   EXPECT_EQ(wrong[0]["pointer"], "/model");

@@ -10,9 +10,12 @@
 #include "web/api/find_run.h"
 #include "web/api/parameters.h"
 #include "web/api/pinned_run.h"
+#include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/http/long_text.h"
+#include "web/http/turn.h"
 #include "web/json/board_json.h"
+#include "wire/metric_traits.h"
 
 namespace muster::web {
 namespace {
@@ -48,6 +51,16 @@ Asked read_asked(Parameters& parameters) {
   return asked;
 }
 
+bool has_filter(const Board& board, const std::string& task, const std::string& filter) {
+  for (const eval::Metric& metric : catalog_metrics(task)) {
+    if (metric.filter.name == filter) return true;
+  }
+  const auto columns = columns_of(board, task);
+  return std::any_of(columns.begin(), columns.end(), [&](const auto& column) {
+    return wire::split_metric_name(column.first.metric).filter == filter;
+  });
+}
+
 tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& asked) {
   BoardQuery query{.text = asked.text, .with_partial = asked.with_partial};
   for (const std::string& task :
@@ -58,10 +71,13 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
     query.columns.push_back(main_column(board, task));
   }
   ColumnKey& first = query.columns.front();
-  if (asked.metric) first.metric = *asked.metric;
   if (asked.shots) first.shots = static_cast<int32_t>(*asked.shots);
-  if (asked.filter && *asked.filter != "none") {
-    return problem(ProblemKind::kNotFound, "No result has the filter '" + *asked.filter + "'.");
+  wire::MetricName name = wire::split_metric_name(first.metric);
+  if (asked.metric && *asked.metric != name.metric) name = {*asked.metric, "none"};
+  name.filter = asked.filter.value_or(name.filter);
+  first.metric = name.filter == "none" ? name.metric : name.metric + "," + name.filter;
+  if (name.filter != "none" && !has_filter(board, first.task, name.filter)) {
+    return problem(ProblemKind::kNotFound, "No result has the filter '" + name.filter + "'.");
   }
   return query;
 }
@@ -91,7 +107,8 @@ Json board_json(Board& board, const BoardQuery& query, std::vector<BoardRow>& sh
   return {{"revision", board.revision()},  {"columns", std::move(columns)},
           {"items", std::move(items)},     {"next", nullptr},
           {"first", before + 1},           {"matching", matching},
-          {"models", board.rows().size()}, {"pinned", nullptr}};
+          {"models", board.rows().size()}, {"pinned", nullptr},
+          {"variants", variants_json(board, query.columns.front().task)}};
 }
 
 Json place_of(const BoardRow& row) {
@@ -212,12 +229,6 @@ void write_csv(const Exported& exported, const std::string& pin, LongText& text)
     if (!pin.empty()) line += csv_versus(i < first.size() ? first[i]["versus"] : Json());
     text.add(line + end);
   }
-}
-
-// Ends with the last copy of it. Null: somebody has it.
-std::shared_ptr<void> take_turn(const std::shared_ptr<std::atomic_flag>& taken) {
-  if (taken->test_and_set()) return nullptr;
-  return {taken.get(), [taken](void*) { taken->clear(); }};
 }
 
 // One at a time: that of a large board keeps a worker for a while.

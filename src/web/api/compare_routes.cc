@@ -1,7 +1,6 @@
 // Two runs on the same items.
 #include <algorithm>
 
-#include "eval/metric.h"
 #include "results/run_comparison.h"
 #include "web/api/api.h"
 #include "web/api/cursors.h"
@@ -11,6 +10,7 @@
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
 #include "wire/item_marks.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -22,6 +22,7 @@ struct CompareQuery {
   std::string a, b, task, only;
   std::optional<std::string> cursor;
   size_t size = 0;
+  std::optional<Caller> caller;
 };
 
 CompareQuery read_compare_query(Parameters& parameters) {
@@ -60,8 +61,8 @@ Json side_json(const RunItems& run, const TaskComparison* what) {
   if (what == nullptr) return side;
   for (const pb::TaskResult& result : run.row.result().tasks()) {
     if (result.task() != what->task) continue;
-    side["score"] = what->same_items ? main_score_json(result)
-                                     : main_score_json(result, common_marks(run, *what));
+    side["score"] = what->same_items ? main_score_json(run.row, result)
+                                     : main_score_json(run.row, result, common_marks(run, *what));
   }
   return side;
 }
@@ -78,27 +79,29 @@ struct Pair {
   RunTask a, b;
 };
 
-PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t common, int64_t from) {
+Result<PickedItems> pick(const CompareQuery& query, Pair& tasks, int64_t common, int64_t from) {
   const std::string &of_a = tasks.a.marks, &of_b = tasks.b.marks;
   const size_t end = std::min({static_cast<size_t>(common), of_a.size(), of_b.size()});
-  return pick_items({from, end, query.size}, [&](size_t number) {
+  const auto is_candidate = [&](size_t number) {
     return query.only.empty() || query.only == who_is_right(of_a[number], of_b[number]);
-  });
+  };
+  return pick_items({from, end, query.size}, is_candidate, tasks.a.text);
 }
 
 tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems& a,
-                                       const RunItems& b, const Pair& tasks,
+                                       const RunItems& b, Pair& tasks,
                                        const std::vector<int64_t>& numbers) {
-  MUSTER_ANSWER(const auto of_a, results_of(sources.archive, a.row, tasks.a.task, numbers));
-  MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.task, numbers));
+  MUSTER_ANSWER(const auto of_a, results_of(sources.archive, a.row, tasks.a.name(), numbers));
+  MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.name(), numbers));
   Json items = Json::array();
   for (const int64_t number : numbers) {
-    const ItemView in_a = view_of(a.row, tasks.a, of_a, number),
-                   in_b = view_of(b.row, tasks.b, of_b, number);
+    MUSTER_ANSWER(const ItemView in_a, view_of(a.row, tasks.a, of_a, number));
+    MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, number));
     if (in_a.result == nullptr || in_b.result == nullptr) continue;
     items.push_back({{"number", number},
                      {"question", in_a.question != nullptr ? in_a.question->begins : ""},
                      {"gold", gold_label(in_a)},
+                     {"target", target_line(in_a)},
                      {"a", compare_answer_json(in_a)},
                      {"b", compare_answer_json(in_b)}});
   }
@@ -108,9 +111,9 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
 tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQuery& query,
                                       const RunItems& a, const RunItems& b,
                                       const TaskComparison& what, Json& json) {
-  Pair tasks;
-  MUSTER_ANSWER(tasks.a, find_task(sources, a.row, what.task));
-  MUSTER_ANSWER(tasks.b, find_task(sources, b.row, what.task));
+  MUSTER_ANSWER(RunTask of_a, find_task(sources, a.row, what.task, query.caller));
+  MUSTER_ANSWER(RunTask of_b, find_task(sources, b.row, what.task, query.caller));
+  Pair tasks{std::move(of_a), std::move(of_b)};
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   const std::string list =
@@ -120,8 +123,9 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     from = place.get<int64_t>();
   }
-  const PickedItems picked = pick(query, tasks, what.common, from);
+  MUSTER_ANSWER(const PickedItems picked, pick(query, tasks, what.common, from));
   MUSTER_ANSWER(json["items"], items_json(sources, a, b, tasks, picked.numbers));
+  json["text_status"] = to_string(tasks.a.text.status());
   if (picked.next) json["next"] = cursors.make(list, *picked.next);
   return {};
 }
@@ -179,10 +183,16 @@ const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::
 
 Answer compare(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"a", "b", "task", "only", "limit", "cursor"});
-  const CompareQuery query = read_compare_query(parameters);
+  CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a));
   MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b));
+  // An upload's task shares nothing with a built-in one, whatever it is called.
+  if (wire::is_upload(a.row.request()) != wire::is_upload(b.row.request())) {
+    return problem(ProblemKind::kConflict,
+                   "An uploaded job can be compared only with another uploaded job.");
+  }
+  MUSTER_ANSWER(query.caller, reader_of(sources, request, a.row));
   const auto all = results::compare_runs(a, b, are_our_questions);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
@@ -198,7 +208,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
   json["a"] = side_json(a, what);
   json["b"] = side_json(b, what);
   Reply reply = json_reply(json);
-  set_tag(request, reply);
+  set_tag(request, a.row, reply);
   return reply;
 }
 

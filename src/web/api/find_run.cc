@@ -4,8 +4,10 @@
 
 #include "io/database/person_keys.h"
 #include "web/accounts/accounts.h"
+#include "web/http/json_reply.h"
 #include "web/json/job_json.h"
 #include "wire/job_state.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -76,10 +78,26 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
   return find_run(sources, text.substr(0, dot), number);
 }
 
-void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
+tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
+                                                       const Request& request,
+                                                       const pb::JobRow& run) {
+  if (!wire::is_upload(run.request())) return std::optional<Caller>();
+  return sources.accounts.who(request);
+}
+
+Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run) {
   const bool may_know = caller && (caller->person.role == io::PersonRole::kOperator ||
                                    io::is_same_name(run.researcher(), caller->person.name));
-  if (may_know) return;
+  return may_know ? Viewer::kOwnerOrOperator : Viewer::kPublic;
+}
+
+void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
+  set_tag(request, reply);
+  if (wire::is_upload(run.request())) make_private(reply);
+}
+
+void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
+  if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
   if (run.model().has_options()) hide_option_paths(*run.mutable_model()->mutable_options());
   if (run.request().has_options()) hide_option_paths(*run.mutable_request()->mutable_options());
   if (run.model().path().empty()) return;
@@ -90,8 +108,8 @@ void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
 }
 
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
-                                         const std::string& task) {
-  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task));
+                                         const std::string& task, const std::optional<Caller>& caller) {
+  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer_of(caller, run)));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
   if (!found->is_kept && run.state() == pb::JOB_STATE_DONE) {
     return problem(

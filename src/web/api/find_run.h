@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "results/run_comparison.h"
+#include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/items/run_task.h"
 #include "web/live/pool_now.h"
@@ -29,7 +30,18 @@ tl::expected<results::RunItems, Problem> find_run_items(const ApiSources& source
 // A task of it, with what became of its items. Of a run that was done before these were kept:
 // kGone.
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
-                                         const std::string& task);
+                                         const std::string& task,
+                                         const std::optional<Caller>& caller);
+
+// Who asks, if the run is an upload. Nobody otherwise, because everybody then gets the same.
+tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
+                                                       const Request& request,
+                                                       const pb::JobRow& run);
+
+Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run);
+
+// Tags the reply. For an upload it also forbids caching, because the reply depends on who asks.
+void set_tag(const Request& request, const pb::JobRow& run, Reply& reply);
 
 // Of a model in a directory, where that lies is for its owner and for operators: to others it is
 // called as the directory is.

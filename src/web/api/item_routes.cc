@@ -1,5 +1,7 @@
 // What became of a run's items: a character each, a page of them, one whole; and its files.
 #include <algorithm>
+#include <atomic>
+#include <cctype>
 #include <charconv>
 
 #include "base/lower_case.h"
@@ -10,10 +12,13 @@
 #include "web/api/find_run.h"
 #include "web/api/parameters.h"
 #include "web/http/json_reply.h"
+#include "web/http/turn.h"
+#include "web/items/sample_text.h"
 #include "web/json/citation.h"
 #include "web/json/job_json.h"
 #include "wire/item_marks.h"
 #include "wire/job_state.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -29,7 +34,7 @@ Answer tell_marks(const ApiSources& sources, const Request& request, const Captu
   MUSTER_ANSWER_CHECK(parameters);
   const std::string event = sources.events.last();
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
-  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, *name));
+  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, *name, std::nullopt));
   Json json{{"job", job.row.job()}, {"run", job.row.run()}, {"task", *name}, {"marks", task.marks}};
   if (!wire::is_over(job.row.state())) json["event"] = event;
   Reply reply = json_reply(json);
@@ -84,29 +89,41 @@ bool is_among(const std::string& only, char its_mark) {
   return (marks & mark::kTie) != 0;
 }
 
-bool takes(const ItemQuery& query, const RunTask& task, size_t number) {
-  if (!is_among(query.only, task.marks[number])) return false;
-  const Question* question = query.text.empty() ? nullptr : task.question(number);
-  return query.text.empty() || (question != nullptr && question->has(query.text));
+bool takes(const ItemQuery& query, const RunTask& task, char its_mark) {
+  const bool needs_verdict = query.only == "right" || query.only == "wrong";
+  return (!needs_verdict || has_right_answers(task.outline.scoring)) &&
+         is_among(query.only, its_mark);
 }
 
 Json matching(const ItemQuery& query, const RunTask& task) {
   if (!query.text.empty()) return nullptr;
   return std::count_if(task.marks.begin(), task.marks.end(),
-                       [&](char its_mark) { return is_among(query.only, its_mark); });
+                       [&](char its_mark) { return takes(query, task, its_mark); });
+}
+
+tl::unexpected<Problem> text_is_private() {
+  return problem(ProblemKind::kForbidden,
+                 "The text of an uploaded job is available only to its submitter and to operators.");
+}
+
+// The task that the path names, as the caller may see it.
+tl::expected<RunTask, Problem> task_for(const ApiSources& sources, const Request& request,
+                                        const pb::JobRow& run, const Captured& captured) {
+  MUSTER_ANSWER(const auto caller, reader_of(sources, request, run));
+  return find_task(sources, run, captured.at("task"), caller);
 }
 
 tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::JobRow& run,
-                                           const RunTask& task,
-                                           const std::vector<int64_t>& numbers) {
+                                           RunTask& task, const std::vector<int64_t>& numbers) {
   std::vector<int64_t> settled;
   for (const int64_t number : numbers) {
     if (task.marks[static_cast<size_t>(number)] != wire::kOpenItem) settled.push_back(number);
   }
-  MUSTER_ANSWER(const auto results, results_of(sources.archive, run, task.task, settled));
+  MUSTER_ANSWER(const auto results, results_of(sources.archive, run, task.name(), settled));
   Json rows = Json::array();
   for (const int64_t number : numbers) {
-    rows.push_back(item_row_json(view_of(run, task, results, number)));
+    MUSTER_ANSWER(const ItemView item, view_of(run, task, results, number));
+    rows.push_back(item_row_json(item));
   }
   return rows;
 }
@@ -116,24 +133,27 @@ Answer list_items(const ApiSources& sources, const Request& request, const Captu
   const ItemQuery query = read_item_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
-  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, captured.at("task")));
+  MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
+  if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   const std::string list = "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " +
-                           task.task + " " + query.only + "\n" + query.text;
+                           task.name() + " " + query.only + "\n" + query.text;
   int64_t from = query.from;
   if (query.cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     from = place.get<int64_t>();
   }
-  const PickedItems picked = pick_items({from, task.marks.size(), query.size},
-                                        [&](size_t number) { return takes(query, task, number); });
+  const auto is_candidate = [&](size_t number) { return takes(query, task, task.marks[number]); };
+  MUSTER_ANSWER(const PickedItems picked, pick_items({from, task.marks.size(), query.size},
+                                                     is_candidate, task.text, query.text));
   MUSTER_ANSWER(Json rows, item_rows_json(sources, job.row, task, picked.numbers));
   Reply reply =
       json_reply({{"items", std::move(rows)},
                   {"next", picked.next ? Json(cursors.make(list, *picked.next)) : Json(nullptr)},
-                  {"matching", matching(query, task)}});
-  set_tag(request, reply);
+                  {"matching", matching(query, task)},
+                  {"text_status", to_string(task.text.status())}});
+  set_tag(request, job.row, reply);
   return reply;
 }
 
@@ -145,9 +165,9 @@ tl::expected<int64_t, Problem> item_number(const RunTask& task, const std::strin
   const bool is_number = error == std::errc() && end == text.data() + text.size() && number >= 0;
   if (is_number && number < static_cast<int64_t>(task.marks.size())) return number;
   if (task.marks.empty()) {
-    return problem(ProblemKind::kNotFound, "This run has no items of " + task.task + " yet.");
+    return problem(ProblemKind::kNotFound, "This run has no items of " + task.name() + " yet.");
   }
-  return problem(ProblemKind::kNotFound, task.task + " has no item '" + text +
+  return problem(ProblemKind::kNotFound, task.name() + " has no item '" + text +
                                              "' in this run. Use a number from 0 to " +
                                              std::to_string(task.marks.size() - 1) + ".");
 }
@@ -157,13 +177,14 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
   const bool whole = parameters.flag("whole");
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
-  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, captured.at("task")));
+  MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
   MUSTER_ANSWER(const int64_t number, item_number(task, captured.at("number")));
-  MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.task, {number}));
-  Json json = item_json(view_of(job.row, task, results, number), whole);
+  MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.name(), {number}));
+  MUSTER_ANSWER(const ItemView item, view_of(job.row, task, results, number));
+  Json json = item_json(item, whole);
   json.update(run_task_json(job.row, task));
   Reply reply = json_reply(json);
-  set_tag(request, reply);
+  set_tag(request, job.row, reply);
   return reply;
 }
 
@@ -194,24 +215,47 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   return reply;
 }
 
-// lm-eval's samples of a task: a line an item, in order.
-Answer tell_samples(const ApiSources& sources, const Request& request, const Captured& captured) {
+// An upload's task name may have any character; a file name in a header may not.
+std::string file_name_part(std::string name) {
+  const auto is_unsafe = [](unsigned char byte) {
+    return byte >= 0x80 || (std::isalnum(byte) == 0 && byte != '-' && byte != '.');
+  };
+  std::replace_if(name.begin(), name.end(), is_unsafe, '_');
+  return name;
+}
+
+tl::expected<void, Problem> check_text(const RunTask& task) {
+  const TextStatus status = task.text.status();
+  if (status == TextStatus::kShown) return {};
+  if (status == TextStatus::kPrivate) return text_is_private();
+  return problem(ProblemKind::kGone,
+                 status == TextStatus::kDropped
+                     ? "The text of these items is no longer stored."
+                     : "The text of these items is not available, because another release of "
+                       "muster built them.");
+}
+
+// lm-eval's samples of a task. Files from pages are written one at a time, since one takes seconds.
+Answer tell_samples(const ApiSources& sources, const Request& request, const Captured& captured,
+                    const std::shared_ptr<std::atomic_flag>& writing) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_done(sources, captured));
-  const std::string& name = captured.at("task");
-  MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, name));
-  if (!task.questions) {
-    return problem(
-        ProblemKind::kGone,
-        "The text of these items is not available, because another release of muster built them.");
+  MUSTER_ANSWER(const RunTask task, task_for(sources, request, job.row, captured));
+  MUSTER_ANSWER_DONE(check_text(task));
+  const bool is_paged = !task.outline.pages.empty();
+  const auto turn = is_paged ? take_turn(writing) : nullptr;
+  if (is_paged && !turn) {
+    return problem(ProblemKind::kUnavailable,
+                   "Another samples file is being written. Try again in a moment.");
   }
-  MUSTER_ANSWER(const auto lines, sample_lines(sources.archive, job.row, task));
-  Reply reply{.type = "application/jsonl", .body = std::make_shared<const std::string>(lines)};
-  reply.fields.emplace_back("Content-Disposition", "attachment; filename=\"samples_" + name + "_" +
-                                                       job.row.job() + "_" +
-                                                       std::to_string(job.row.run()) + ".jsonl\"");
-  set_tag(request, reply);
+  MUSTER_ANSWER(auto lines, sample_text(sources.archive, job.row, task));
+  Reply reply{.type = "application/jsonl",
+              .body = std::make_shared<const std::string>(std::move(lines))};
+  reply.fields.emplace_back("Content-Disposition",
+                            "attachment; filename=\"samples_" + file_name_part(task.name()) + "_" +
+                                job.row.job() + "_" + std::to_string(job.row.run()) + ".jsonl\"");
+  set_tag(request, job.row, reply);
   return reply;
 }
 
@@ -227,6 +271,11 @@ Answer cite_run(const ApiSources& sources, const Request& request, const Capture
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_done(sources, captured));
+  if (wire::is_upload(job.row.request())) {
+    return problem(ProblemKind::kConflict,
+                   "An uploaded job has no citation, because the pool cannot confirm what its "
+                   "tasks are.");
+  }
   MUSTER_ANSWER(const auto marks, sources.archive.marks(job.row.job(), job.row.run()));
   return json_reply(citation_json(job.row, marks, site_of(sources, request)));
 }
@@ -244,7 +293,11 @@ void add_item_routes(Routes& routes, const ApiSources& sources) {
   add("/items/{task}", list_items);
   add("/items/{task}/{number}", tell_item);
   add("/files/results.json", tell_results);
-  add("/files/samples/{task}.jsonl", tell_samples);
+  add("/files/samples/{task}.jsonl",
+      [writing = std::make_shared<std::atomic_flag>()](
+          const ApiSources& its_sources, const Request& request, const Captured& captured) {
+        return tell_samples(its_sources, request, captured, writing);
+      });
   add("/cite", cite_run);
 }
 

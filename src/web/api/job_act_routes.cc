@@ -5,6 +5,8 @@
 #include "eval/model_name.h"
 #include "eval/model_size.h"
 #include "eval/task.h"
+#include "eval/task_group.h"
+#include "host/data_notice.h"
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/body.h"
@@ -16,12 +18,13 @@
 #include "wire/job_state.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
 
 constexpr Rate kSubmits{"submit by", 30.0 / 60, 30};
-constexpr size_t kMostTasks = 64;
+constexpr size_t kMostTasks = 256;
 constexpr Length kTaskText{1, kMostTask};
 constexpr double kMostLimit = 1'000'000;
 
@@ -37,12 +40,58 @@ pb::JobRequest read_request(Body& body, size_t least) {
   if (const auto shots = body.number_if_any("num_fewshot", 0, wire::kMostShots)) {
     request.set_num_fewshot(static_cast<int32_t>(*shots));
   }
+  if (body.has("default_fewshot")) request.set_default_fewshot(body.flag("default_fewshot"));
   if (body.is_word("redundancy", "auto")) {
     request.set_adaptive(true);
   } else if (const auto votes = body.number_if_any("redundancy", 1, wire::kMostRedundancy)) {
     request.set_redundancy(static_cast<uint32_t>(*votes));
   }
   return request;
+}
+
+// Replaces groups and patterns with their tasks, as `muster run` does.
+Status expand_tasks(pb::JobRequest& request) {
+  MUSTER_TRY(const eval::Selection selection,
+             eval::select_tasks({request.tasks().begin(), request.tasks().end()}));
+  request.mutable_tasks()->Assign(selection.tasks.begin(), selection.tasks.end());
+  request.mutable_groups()->Assign(selection.groups.begin(), selection.groups.end());
+  return {};
+}
+
+// The number of few-shot examples of each task; -1 where the request cannot be met.
+std::vector<int64_t> shots_of(const pb::JobRequest& request) {
+  const eval::TaskOptions options = wire::task_options(request);
+  std::vector<int64_t> shots;
+  for (const std::string& name : request.tasks()) {
+    const auto task = eval::find_task(name);
+    shots.push_back(
+        task ? eval::resolve_fewshot(**task, options.num_fewshot, options.default_fewshot).value_or(-1)
+             : -1);
+  }
+  return shots;
+}
+
+// Clears `default_fewshot` where it changes nothing, so that an older server can take the job.
+void drop_idle_default(pb::JobRequest& request) {
+  pb::JobRequest without = request;
+  without.clear_default_fewshot();
+  if (shots_of(without) == shots_of(request)) request.clear_default_fewshot();
+}
+
+// Like `muster run`, it runs the bundled tasks without examples if the examples that lm-eval's
+// default needs are unavailable. `warning` then says so.
+Result<pb::SubmitReply> submit_or_fall_back(const PoolActs& acts, pb::Submit asked,
+                                            std::string& warning) {
+  auto reply = acts.submit(asked);
+  if (reply || !asked.request().default_fewshot() || !host::is_data_unavailable(reply.error())) {
+    return reply;
+  }
+  asked.mutable_request()->clear_default_fewshot();
+  if (wire::needs_data(asked.request())) return reply;
+  warning =
+      "The few-shot examples are unavailable, so this job runs 0-shot. Its scores differ from "
+      "those of lm-eval's default.";
+  return acts.submit(asked);
 }
 
 tl::unexpected<Problem> only_lends() {
@@ -58,7 +107,7 @@ std::string key_of(const Caller& caller, std::string_view key) {
 
 Answer submit(const ApiSources& sources, const Request& request, const Caller& caller) {
   MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "redundancy", "force"}));
+                                                "default_fewshot", "redundancy", "force"}));
   pb::Submit asked;
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
@@ -74,14 +123,19 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
   }
   if (caller.person.role == io::PersonRole::kLender) return only_lends();
   MUSTER_ANSWER_DONE(sources.accounts.spend(kSubmits, caller.person.id));
+  MUSTER_ANSWER_DONE(expand_tasks(*asked.mutable_request()));
+  drop_idle_default(*asked.mutable_request());
   asked.set_idempotency_key(key_of(caller, key));
   asked.set_acting_for(caller.person.name);
-  MUSTER_ANSWER(const pb::SubmitReply done, sources.accounts.acts().submit(asked));
-  Reply reply = json_reply(
-      {{"job", done.job()},
-       {"run", done.run()},
-       {"attached", done.attached()},
-       {"state", wire::is_over(done.state()) ? wire::to_word(done.state()) : "running"}});
+  std::string warning;
+  MUSTER_ANSWER(const pb::SubmitReply done,
+                submit_or_fall_back(sources.accounts.acts(), asked, warning));
+  Json json{{"job", done.job()},
+            {"run", done.run()},
+            {"attached", done.attached()},
+            {"state", wire::is_over(done.state()) ? wire::to_word(done.state()) : "running"}};
+  if (!warning.empty()) json["warning"] = warning;
+  Reply reply = json_reply(json);
   reply.status = done.attached() ? 200 : 201;
   reply.fields.emplace_back("Location",
                             "/api/v1/jobs/" + done.job() + "/runs/" + std::to_string(done.run()));
@@ -108,7 +162,8 @@ Answer cancel(const ApiSources& sources, const Captured& captured, const Caller&
 // ---- What a run would take.
 
 struct Work {
-  int64_t items = 0, requests = 0;
+  int64_t items = 0;
+  std::optional<int64_t> requests;  // Known only for bundled tasks.
   bool is_known = false;  // Which tasks, and that there are these.
 };
 
@@ -119,28 +174,40 @@ void check_model(const pb::JobRequest& request, Body& body) {
   if (!name) body.refuse("model", name.error().message);
 }
 
-void check_shots(const pb::JobRequest& request, const std::string& name, Body& body) {
-  if (!request.has_num_fewshot()) return;
-  const auto task = eval::find_task(name);
-  if (task && eval::resolve_fewshot(**task, request.num_fewshot())) return;
-  body.refuse("num_fewshot", name + " has a fixed number of few-shot examples. Omit this field.");
+// Expands the tasks if each name is known.
+bool check_tasks(pb::JobRequest& request, Body& body) {
+  bool are_known = request.tasks_size() > 0;
+  for (int i = 0; i < request.tasks_size(); ++i) {
+    if (eval::select_tasks({request.tasks(i)})) continue;
+    body.refuse("tasks/" + std::to_string(i),
+                "This pool has no task named '" + request.tasks(i) + "'.");
+    are_known = false;
+  }
+  return are_known && expand_tasks(request).has_value();
 }
 
-Work work_of(const pb::JobRequest& request, Body& body) {
-  Work work{.is_known = request.tasks_size() > 0};
-  for (int i = 0; i < request.tasks_size(); ++i) {
-    const TaskFacts* facts = task_facts(request.tasks(i));
-    if (facts == nullptr || facts->requests.empty()) {
-      body.refuse("tasks/" + std::to_string(i),
-                  "This pool has no task named '" + request.tasks(i) + "'.");
-      work.is_known = false;
-      continue;
-    }
-    check_shots(request, request.tasks(i), body);
-    const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-    const int64_t items = eval::limited(static_cast<int64_t>(facts->requests.size()), limit);
+void check_shots(const pb::JobRequest& request, Body& body) {
+  if (!request.has_num_fewshot()) return;
+  for (const std::string& name : request.tasks()) {
+    const auto task = eval::find_task(name);
+    if (!task) continue;
+    const auto shots = eval::resolve_fewshot(**task, request.num_fewshot());
+    if (!shots) return body.refuse("num_fewshot", shots.error().message);
+  }
+}
+
+// Of a request whose tasks are all known.
+Work work_of(const pb::JobRequest& request) {
+  Work work{.requests = 0, .is_known = true};
+  for (const std::string& task : request.tasks()) {
+    const int64_t items = items_asked(request, task);
     work.items += items;
-    if (items > 0) work.requests += facts->requests[static_cast<size_t>(items) - 1];
+    const TaskFacts* facts = task_facts(task);
+    if (facts == nullptr || !work.requests || items > std::ssize(facts->requests)) {
+      work.requests.reset();
+    } else if (items > 0) {
+      *work.requests += facts->requests[static_cast<size_t>(items) - 1];
+    }
   }
   return work;
 }
@@ -172,8 +239,14 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
     if (one.adaptive()) return 0;
     return one.redundancy() == 0 ? kUnlessAsked : one.redundancy();
   };
-  return std::equal(other.tasks().begin(), other.tasks().end(), request.tasks().begin(),
-                    request.tasks().end()) &&
+  const auto are_equal = [](const auto& a, const auto& b) {
+    return std::equal(a.begin(), a.end(), b.begin(), b.end());
+  };
+  const bool has_settings = wire::is_upload(other) || other.has_fewshot_seed() ||
+                            other.has_sampling_seed() || !other.gen_kwargs().empty();
+  return !has_settings && are_equal(other.tasks(), request.tasks()) &&
+         are_equal(other.groups(), request.groups()) &&
+         shots_of(other) == shots_of(request) &&
          other.has_limit() == request.has_limit() && other.limit() == request.limit() &&
          other.has_num_fewshot() == request.has_num_fewshot() &&
          other.num_fewshot() == request.num_fewshot() && votes(other) == votes(request);
@@ -188,6 +261,20 @@ double votes_for(int64_t items, const pb::JobRequest& request) {
   return static_cast<double>(items) * each;
 }
 
+// Whether the run's items a second say something about the request. An item that generates text
+// takes far longer than a multiple-choice item, and a reused one takes no time.
+bool shows_speed_of(const pb::JobRequest& request, const pb::JobRow& run) {
+  if (wire::is_upload(run.request())) return false;
+  for (const pb::TaskResult& task : run.result().tasks()) {
+    if (task.reused() > 0) return false;
+  }
+  for (const pb::RequestKind kind :
+       {pb::REQUEST_KIND_LOGLIKELIHOOD, pb::REQUEST_KIND_ROLLING, pb::REQUEST_KIND_GENERATE}) {
+    if (wire::has_kind(request, kind) != wire::has_kind(run.request(), kind)) return false;
+  }
+  return true;
+}
+
 // As fast as the fastest of the model's runs here: others waited, or were over before every machine
 // had begun. At best it has the machines for itself, at worst it shares them with all jobs that go
 // on now. Null: the model has had no run here that was done, or nobody could compute it.
@@ -197,7 +284,7 @@ Json seconds_of(const PoolNow& now, const Work& work, const pb::JobRequest& requ
   for (const pb::JobRow& run : runs) {
     const double seconds = run.result().seconds();
     const bool was_taken_over = run.assignments_size() > 1;  // They are of the last coordinator.
-    if (seconds <= 0 || was_taken_over) continue;
+    if (seconds <= 0 || was_taken_over || !shows_speed_of(request, run)) continue;
     fastest = std::max(fastest, votes_for(run.settled_items(), run.request()) / seconds);
   }
   if (!work.is_known || machines == 0 || fastest <= 0) return nullptr;
@@ -224,12 +311,13 @@ std::string command_for(pb::JobRequest request) {
 
 Answer estimate(const ApiSources& sources, const Request& request, const Caller&) {
   MUSTER_ANSWER(Body body,
-                Body::read(request, {"model", "tasks", "limit", "num_fewshot", "redundancy"}));
-  const pb::JobRequest asked = read_request(body, 0);
+                Body::read(request, {"model", "tasks", "limit", "num_fewshot", "default_fewshot", "redundancy"}));
+  pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));
   check_model(asked, body);  // What `body` refuses from here on is told, as an answer.
-  const Work work = work_of(asked, body);
+  const Work work = check_tasks(asked, body) ? work_of(asked) : Work();
+  check_shots(asked, body);
   MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model()));
   const pb::ModelPin* model = runs.empty() ? nullptr : &runs.front().model();
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {
@@ -258,7 +346,7 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
                      {"fits", is_known && machines > 0 ? Json(fits) : Json()},
                      {"problems", std::move(problems)},
                      {"items", work.is_known ? Json(work.items) : Json()},
-                     {"requests", work.is_known ? Json(work.requests) : Json()},
+                     {"requests", work.requests ? Json(*work.requests) : Json()},
                      {"machines", machines},
                      {"idle", idle},
                      {"seconds", seconds_of(*now, work, asked, machines, runs)},

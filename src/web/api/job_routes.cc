@@ -12,6 +12,7 @@
 #include "web/json/reason_json.h"
 #include "web/json/score_json.h"
 #include "wire/job_state.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -169,10 +170,14 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
 
 // Where the run's values stand on the board, if they are the model's there.
 void add_ranks(Board& board, const pb::JobRow& row, Json& job) {
-  for (Json& task : job["task_details"]) {
-    for (Json& score : task["scores"]) {
-      const ColumnKey column{score["task"], score["metric"], score["shots"]};
-      score["rank"] = rank_json(board.rank(column, row), board.ranked(column));
+  for (const char* list : {"task_details", "groups"}) {
+    for (Json& task : job[list]) {
+      for (Json& score : task["scores"]) {
+        std::string metric = score["metric"];
+        if (score["filter"] != "none") metric.append(",").append(score["filter"].get<std::string>());
+        const ColumnKey column{score["task"], metric, score["shots"]};
+        score["rank"] = rank_json(board.rank(column, row), board.ranked(column));
+      }
     }
   }
 }
@@ -229,6 +234,11 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   MUSTER_ANSWER(const auto items, task_items(sources.archive, job.row));
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
+  if (wire::is_upload(job.row.request())) {
+    json["is_readable"] = viewer_of(caller, job.row) == Viewer::kOwnerOrOperator;
+    MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
+    if (report) json["report"] = report_json(report->report, report->at_ms);
+  }
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;

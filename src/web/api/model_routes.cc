@@ -6,16 +6,16 @@
 #include "web/api/cursors.h"
 #include "web/api/find_run.h"
 #include "web/api/parameters.h"
+#include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/json/board_json.h"
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
-#include "wire/model_needs.h"
 
 namespace muster::web {
 namespace {
 
-constexpr size_t kMostScores = 64, kMostJobs = 50, kMostNear = 10, kMostCommits = 100;
+constexpr size_t kMostScores = 128, kMostJobs = 50, kMostNear = 10, kMostCommits = 100;
 constexpr size_t kMostHistories = 8, kMostPoints = 50;
 constexpr size_t kMostModelRuns = 1000;  // The latest, of a model: others count for nothing here.
 
@@ -106,10 +106,16 @@ Json neighbour_json(const Board& board, const ColumnKey& column, const Board::Ro
           {"run", above->cells.front()->run}};
 }
 
+// The page shows mmlu, and leaves its subjects to the run's page.
+bool is_part_of_group_score(const Board::Row& row, const ColumnKey& column) {
+  return row.full.contains({aggregate_of(column.task), column.metric, column.shots});
+}
+
 Json board_scores_json(Board& board, const Board::Row& row) {
   Json scores = Json::array();
   for (const auto& [column, cell] : row.full) {
     if (scores.size() == kMostScores) break;
+    if (is_part_of_group_score(row, column)) continue;
     const std::vector<BoardRow> alone{{.row = &row, .cells = {&cell}}};
     scores.push_back({{"column", column_json(board, column, alone, 0)},
                       {"cell", cell_json(cell)},
@@ -129,6 +135,7 @@ std::map<ColumnKey, std::vector<BoardRow>> commits_of(const Board& board,
     if (at->second.is_directory || at->first.dtype != model.dtype()) continue;
     for (const auto& [column, cell] : at->second.full) {
       if (column != main_column(board, column.task)) continue;
+      if (is_part_of_group_score(at->second, column)) continue;
       commits[column].push_back({.row = &at->second, .cells = {&cell}});
     }
   }
@@ -178,7 +185,7 @@ std::vector<pb::JobRow>::const_iterator latest_run(const std::vector<pb::JobRow>
     return row.model().commit().starts_with(commit);
   };
   const auto latest = std::find_if(rows.begin(), rows.end(), [&](const pb::JobRow& row) {
-    if (wire::has_options(row.model().options())) return false;  // It is not on the board.
+    if (!is_of_plain_model(row)) return false;  // It is not on the board.
     const auto& tasks = row.result().tasks();
     return is_its(row) && std::any_of(tasks.begin(), tasks.end(), [](const pb::TaskResult& task) {
              return task.items() >= task.documents();

@@ -5,10 +5,10 @@
 #include <limits>
 
 #include "eval/statistics/holm.h"
-#include "eval/task.h"
 #include "results/run_comparison.h"
 #include "web/api/find_run.h"
 #include "web/json/job_json.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -48,9 +48,13 @@ tl::expected<void, Problem> test_against(const ApiSources& sources, const std::s
                                          Json& board) {
   const auto pinned = find_run_items(sources, run);
   if (!pinned) return tl::make_unexpected(pinned.error());
-  const std::string task = board["columns"][0]["task"], metric = board["columns"][0]["metric"];
-  // Of an item it is kept whether it is right by this one, and by no other.
-  const bool is_by_main = metric == eval::main_metric_of(task);
+  if (wire::is_upload(pinned->row.request())) {
+    return problem(ProblemKind::kUnprocessable, "An uploaded job cannot be the baseline.");
+  }
+  const Json& column = board["columns"][0];
+  const std::string task = column["task"];
+  // Of an item it is kept whether it is right by the main metric, and by no other.
+  const bool is_by_main = column["is_tested"];
   std::vector<double> p_values;
   for (Json& row : board["items"]) {
     if (p_values.size() == kMostTested) break;

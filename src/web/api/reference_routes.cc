@@ -1,12 +1,12 @@
 #include <algorithm>
-#include <map>
 #include <string>
 
-#include "eval/metric.h"
 #include "eval/task.h"
+#include "eval/task_group.h"
 #include "web/api/api.h"
 #include "web/api/parameters.h"
 #include "web/board/board_view.h"
+#include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/json/task_facts.h"
 #include "web/pages/pages.h"
@@ -14,59 +14,59 @@
 namespace muster::web {
 namespace {
 
-Json metric_json(const eval::Task& task, const std::string& name) {
-  return {{"metric", name},
-          {"filter", "none"},
-          {"higher_is_better", true},
-          {"is_proportion", is_proportion(name)},
-          {"main", name == task.main_metric}};
-}
-
-Json metrics_json(const eval::Task& task) {
+Json metrics_json(const std::string& name) {
   Json metrics = Json::array();
-  for (const std::string& name : eval::metric_names()) metrics.push_back(metric_json(task, name));
+  for (const eval::Metric& metric : catalog_metrics(name)) {
+    metrics.push_back({{"metric", metric.name},
+                       {"filter", metric.filter.name},
+                       {"higher_is_better", metric.higher_is_better()},
+                       {"is_proportion", metric.is_proportion()},
+                       {"main", metric.is_main}});
+  }
   return metrics;
 }
 
-// What a task is, in words; one of which nothing is said goes by its name.
-const std::string& title_of(const eval::Task& task) {
-  static const std::map<std::string, std::string> titles{
-      {"tinyMMLU", "100 MMLU questions, selected to represent the full benchmark"},
-      {"tinyHellaswag", "100 HellaSwag items: choose the most plausible ending"}};
-  const auto title = titles.find(task.name);
-  return title != titles.end() ? title->second : task.name;
+int64_t models_with_results(const Board& board, const std::string& name) {
+  int64_t models = 0;
+  for (const auto& [column, count] : columns_of(board, name)) models = std::max(models, count);
+  return models;
+}
+
+Json group_json(const Board& board, const eval::Group& group) {
+  return {{"group", group.name},
+          {"children", group.children},
+          {"documents", catalog_documents(group.name)},
+          {"metrics", metrics_json(group.name)},
+          {"results", models_with_results(board, group.name)}};
 }
 
 Json task_json(const Board& board, const eval::Task& task) {
   const TaskFacts* facts = task_facts(task.name);
-  int64_t models = 0;
-  for (const auto& [column, count] : board.columns()) {
-    if (column.task == task.name) models = std::max(models, count);
-  }
   return {{"task", task.name},
-          {"title", title_of(task)},
+          {"title", task.summary},
           {"version", task.version},
           {"documents", task.documents},
           {"shots", task.default_fewshot},
           {"shots_fixed", task.fewshot_fixed},
           {"requests", facts != nullptr && !facts->requests.empty() ? Json(facts->requests.back())
                                                                     : Json(nullptr)},
-          {"output_type", "multiple_choice"},
-          {"metrics", metrics_json(task)},
+          {"output_type", eval::to_string(task.scoring.output)},
+          {"metrics", metrics_json(task.name)},
           {"chance", facts != nullptr ? Json(facts->chance) : Json(nullptr)},
           {"data", task.dataset_path},
           {"is_public", true},
-          {"results", models}};
+          {"results", models_with_results(board, task.name)}};
 }
 
 Answer list_tasks(const ApiSources& sources, const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
-  Json items = Json::array();
+  Json items = Json::array(), groups = Json::array();
   sources.board.with([&](const Board& board) {
     for (const eval::Task& task : eval::tasks()) items.push_back(task_json(board, task));
+    for (const eval::Group& group : eval::groups()) groups.push_back(group_json(board, group));
   });
-  Reply reply = json_reply({{"items", std::move(items)}});
+  Reply reply = json_reply({{"items", std::move(items)}, {"groups", std::move(groups)}});
   set_tag(request, reply);
   return reply;
 }

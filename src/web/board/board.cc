@@ -5,7 +5,12 @@
 #include "eval/statistics/coverage.h"
 #include "eval/statistics/normal_interval.h"
 #include "eval/statistics/wilson_interval.h"
+#include "eval/task.h"
+#include "web/board/catalog.h"
+#include "wire/group_scores.h"
+#include "wire/metric_traits.h"
 #include "wire/model_needs.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -22,7 +27,7 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
             .run = row.run(),
             .ended_ms = row.ended_at_ms(),
             .value = metric.value(),
-            .interval = interval_of(metric.name(), metric, task.items()),
+            .interval = interval_of(wire::traits_of(task.task(), metric), metric, task.items()),
             .items = task.items(),
             .documents = task.documents(),
             .items_below = task.items_below(),
@@ -36,14 +41,34 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
 
 }  // namespace
 
-bool is_proportion(const std::string& metric) { return metric.starts_with("acc"); }
+bool is_of_plain_model(const pb::JobRow& run) {
+  return !wire::is_upload(run.request()) && !wire::has_options(run.model().options());
+}
 
-std::optional<ScoreInterval> interval_of(const std::string& metric, const pb::Metric& value,
+std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
+  if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
+  if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
+  return why_not_default(run.request(), task);
+}
+
+std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task) {
+  const eval::TaskOptions options = wire::task_options(request);
+  if (task.num_fewshot() > 0 && options.fewshot_seed != eval::kDefaultSeed) {
+    return "The few-shot examples were chosen with another seed.";
+  }
+  const bool generates = task.output_type() == eval::to_string(eval::Output::kGenerate);
+  if (generates && (!options.gen_kwargs.empty() || options.sampling_seed != eval::kDefaultSeed)) {
+    return "The text was generated with other settings.";
+  }
+  return "";
+}
+
+std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const pb::Metric& value,
                                          int64_t items) {
   const double score = value.value();
   if (!std::isfinite(score)) return std::nullopt;
   const bool is_counted = items > 0 && items <= kMostCounted;
-  if (is_proportion(metric) && is_counted && score >= 0 && score <= 1) {
+  if (traits.is_proportion() && is_counted && score >= 0 && score <= 1) {
     const int64_t right = std::llround(score * static_cast<double>(items));
     return ScoreInterval{eval::wilson_interval(right, items, eval::kCoverage95.z),
                          eval::wilson_interval(right, items, eval::kCoverage50.z), true};
@@ -56,19 +81,35 @@ std::optional<ScoreInterval> interval_of(const std::string& metric, const pb::Me
 }
 
 void Board::add(const pb::JobRow& job) {
+  if (!is_of_plain_model(job)) return;
   const pb::ModelPin& pin = job.model();
-  // An adapter, another tokenizer or any other option changes the score, so it is not this model's.
-  if (wire::has_options(pin.options())) return;
   Row& row = rows_[{pin.name(), pin.commit(), pin.dtype()}];
   row.model = {pin.name(), pin.commit(), pin.dtype()};
   row.parameters = pin.parameters();
   row.is_directory = !pin.path().empty();
-  for (const pb::TaskResult& task : job.result().tasks()) {
+  const auto add_scores = [&](const pb::TaskResult& task) {
+    if (!why_not_ranked(job, task).empty()) return;
     for (const pb::Metric& metric : task.metrics()) {
       if (!std::isfinite(metric.value())) continue;
-      put(row, {task.task(), metric.name(), task.num_fewshot()}, cell_of(job, task, metric));
+      const ColumnKey column{task.task(), metric.name(), task.num_fewshot()};
+      traits_[column] = wire::traits_of(task.task(), metric);
+      put(row, column, cell_of(job, task, metric));
     }
+  };
+  for (const pb::TaskResult& task : job.result().tasks()) add_scores(task);
+  for (const pb::TaskResult& group : wire::group_scores(job.result())) add_scores(group);
+}
+
+pb::MetricTraits Board::traits(const ColumnKey& column) const {
+  if (const auto stored = traits_.find(column); stored != traits_.end()) return stored->second;
+  pb::MetricTraits traits;
+  for (const eval::Metric& metric : catalog_metrics(column.task)) {
+    if (metric.key() != column.metric) continue;
+    traits.set_is_main(metric.is_main);
+    traits.set_lower_is_better(!metric.higher_is_better());
+    traits.set_is_proportion(metric.is_proportion());
   }
+  return traits;
 }
 
 void Board::put(Row& row, const ColumnKey& column, Cell cell) {
@@ -95,6 +136,7 @@ std::vector<ColumnKey> Board::changed() const {
 
 std::shared_ptr<const Board::Ranks> Board::ranks_of(const ColumnKey& column) const {
   const auto ranks = std::make_shared<Ranks>();
+  const bool is_lower = traits(column).lower_is_better();
   std::vector<const ModelKey*> models;
   std::vector<std::optional<eval::Interval>> intervals;
   for (const auto& [model, row] : rows_) {
@@ -103,10 +145,11 @@ std::shared_ptr<const Board::Ranks> Board::ranks_of(const ColumnKey& column) con
     const auto& interval = cell->second.interval;
     models.push_back(&model);
     intervals.push_back(interval ? std::optional(interval->wide) : std::nullopt);
-    const bool is_best = interval && (!ranks->best || interval->wide.low > ranks->best->wide.low);
+    const bool is_best = interval && (!ranks->best || merit_of(interval->wide, is_lower) >
+                                                          merit_of(ranks->best->wide, is_lower));
     if (is_best) ranks->best = interval;
   }
-  const auto ranges = eval::rank_ranges(intervals, eval::BetterIs::kHigher);
+  const auto ranges = eval::rank_ranges(intervals, is_lower ? eval::BetterIs::kLower : eval::BetterIs::kHigher);
   for (size_t i = 0; i < models.size(); ++i) {
     if (ranges[i]) ranks->ranges.emplace_hint(ranks->ranges.end(), *models[i], *ranges[i]);
   }

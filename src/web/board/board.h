@@ -23,11 +23,17 @@ struct ScoreInterval {
 
 // What is comparable: values of one metric of a task, asked with as many examples.
 struct ColumnKey {
-  std::string task, metric;
+  std::string task;    // Or a group.
+  std::string metric;  // As in pb::Metric, with its filter.
   int32_t shots = 0;
 
   auto operator<=>(const ColumnKey&) const = default;
 };
+
+// The interval's worse end, negated if lower is better, so that a larger result is always better.
+inline double merit_of(const eval::Interval& interval, bool lower_is_better) {
+  return lower_is_better ? -interval.high : interval.low;
+}
 
 // Weights, exactly, and the numbers they were computed in.
 struct ModelKey {
@@ -53,11 +59,19 @@ struct Cell {
   [[nodiscard]] bool is_partial() const { return items < documents; }
 };
 
-// acc, acc_norm and the like: a share of items, between 0 and 1.
-[[nodiscard]] bool is_proportion(const std::string& metric);
-// Wilson's where the value is a share of items, else the normal one, if it has a standard error.
-[[nodiscard]] std::optional<ScoreInterval> interval_of(const std::string& metric,
+// Wilson's interval for a proportion, else the normal one if the value has a standard error.
+[[nodiscard]] std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits,
                                                        const pb::Metric& value, int64_t items);
+
+// Whether the run's scores can be its model's. Those of an upload cannot, whatever its tasks are
+// called, and neither can those of a model with options such as an adapter.
+[[nodiscard]] bool is_of_plain_model(const pb::JobRow& run);
+
+// Why the score of a task or group is not comparable with that of a default run, as a sentence.
+// Empty if it is comparable.
+[[nodiscard]] std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task);
+// The same, for the request's seeds and generation settings alone.
+[[nodiscard]] std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task);
 
 // The scores of all models: of each the newest full run, and the newest part where there is no full
 // one. Ranks are over a whole column, whatever is shown of it. Every change has a revision.
@@ -72,13 +86,16 @@ class Board {
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
   };
 
-  // A done run; one that was added before changes nothing. A run with model options
-  // (wire::has_options) is ignored.
+  // Adds a finished run's tasks and groups, except those for which why_not_ranked() gives a reason.
+  // Adding a run again changes nothing.
   void add(const pb::JobRow& row);
   [[nodiscard]] uint64_t revision() const { return revision_; }
   [[nodiscard]] const std::map<ModelKey, Row>& rows() const { return rows_; }
   // How many full values each column has.
   [[nodiscard]] const std::map<ColumnKey, int64_t>& columns() const { return columns_; }
+
+  // Those of the column's values, or the catalog's if it has none.
+  [[nodiscard]] pb::MetricTraits traits(const ColumnKey& column) const;
 
   // Of a model in a column; none: it is not ranked there.
   std::optional<eval::RankRange> rank(const ColumnKey& column, const ModelKey& model);
@@ -86,7 +103,7 @@ class Board {
   std::optional<eval::RankRange> rank(const ColumnKey& column, const pb::JobRow& row);
   // How many are.
   int64_t ranked(const ColumnKey& column);
-  // The interval whose lower end is the highest; none: no value there has one.
+  // The interval whose worse end is the best; none: no value there has one.
   std::optional<ScoreInterval> best(const ColumnKey& column);
   // Of how many columns the ranks are kept: of none that is not among columns().
   [[nodiscard]] size_t kept_ranks() const { return ranks_.size(); }
@@ -108,6 +125,7 @@ class Board {
   uint64_t revision_ = 0;
   std::map<ModelKey, Row> rows_;
   std::map<ColumnKey, int64_t> columns_;
+  std::map<ColumnKey, pb::MetricTraits> traits_;
   // Of columns that have not changed since. Copies of the board share them.
   std::map<ColumnKey, std::shared_ptr<const Ranks>> ranks_;
 };

@@ -195,17 +195,23 @@ TEST(BoardTest, WhatIsNoNumberIsNotThere) {
   EXPECT_THAT(board.columns(), IsEmpty());
 }
 
+pb::MetricTraits proportion() {
+  pb::MetricTraits traits;
+  traits.set_is_proportion(true);
+  return traits;
+}
+
 TEST(BoardTest, SharesOfItemsHaveWilsonsInterval) {
   pb::Metric metric;
   metric.set_value(0.16);
-  const auto interval = *interval_of("acc", metric, 100);
+  const auto interval = *interval_of(proportion(), metric, 100);
   EXPECT_TRUE(interval.is_wilson);
   EXPECT_NEAR(interval.wide.low, 0.101, 5e-4);
   EXPECT_NEAR(interval.wide.high, 0.244, 5e-4);
   EXPECT_GT(interval.narrow.low, interval.wide.low);
-  EXPECT_FALSE(interval_of("perplexity", metric, 100));
+  EXPECT_FALSE(interval_of({}, metric, 100));
   metric.set_stderr(0.01);
-  EXPECT_FALSE(interval_of("perplexity", metric, 100)->is_wilson);
+  EXPECT_FALSE(interval_of({}, metric, 100)->is_wilson);
 }
 
 // As a coordinator may say it: of 2^53 + 3 items as many as a double has would be one more.
@@ -213,13 +219,13 @@ TEST(BoardTest, OfItemsThatNobodyCanCountThereIsNoInterval) {
   pb::Metric metric;
   metric.set_value(1);
   for (const int64_t items : {(int64_t{1} << 53) + 3, INT64_MAX, int64_t{0}, int64_t{-1}}) {
-    EXPECT_FALSE(interval_of("acc", metric, items)) << items;
+    EXPECT_FALSE(interval_of(proportion(), metric, items)) << items;
   }
 }
 
 TEST(BoardTest, ATasksMainMetricStandsForIt) {
   Board board;
-  const ColumnKey main{"tinyHellaswag", "acc_norm_raw", 0}, others{"tinyHellaswag", "acc", 10};
+  const ColumnKey main{"tinyHellaswag", "acc_norm_raw", 10}, others{"tinyHellaswag", "acc", 0};
   EXPECT_EQ(main_column(board, "tinyHellaswag"), main);
   pb::JobRow row = row_of({.model = "a", .acc = 0.9});
   pb::TaskResult& task = *row.mutable_result()->mutable_tasks(0);
@@ -229,7 +235,7 @@ TEST(BoardTest, ATasksMainMetricStandsForIt) {
   EXPECT_EQ(main_column(board, "tinyHellaswag"), others) << "there is no other";
   task.mutable_metrics(0)->set_name(main.metric);
   board.add(row);
-  EXPECT_EQ(main_column(board, "tinyHellaswag"), (ColumnKey{main.task, main.metric, 10}));
+  EXPECT_EQ(main_column(board, "tinyHellaswag"), (ColumnKey{main.task, main.metric, 0}));
 }
 
 TEST(BoardTest, ShowsTheTasksThatMostHaveRun) {

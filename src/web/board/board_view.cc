@@ -5,6 +5,7 @@
 
 #include "base/lower_case.h"
 #include "eval/task.h"
+#include "web/board/catalog.h"
 
 namespace muster::web {
 namespace {
@@ -16,15 +17,16 @@ const Cell* find_cell(const Board::Row& row, const ColumnKey& column, bool with_
   return partial == row.partial.end() ? nullptr : &partial->second;
 }
 
-bool is_better(const BoardRow& a, const BoardRow& b) {
+bool is_better(const BoardRow& a, const BoardRow& b, bool is_lower) {
   const Cell *of_a = a.cells.front(), *of_b = b.cells.front();
   if ((of_a == nullptr) != (of_b == nullptr)) return of_a != nullptr;
   if (of_a != nullptr) {
-    const auto lowest = [](const Cell& cell) {
-      return cell.interval ? cell.interval->wide.low : cell.value;
+    const auto merit = [&](const Cell& cell) {
+      const eval::Interval point{cell.value, cell.value};
+      return std::pair(merit_of(cell.interval ? cell.interval->wide : point, is_lower),
+                       merit_of(point, is_lower));
     };
-    if (lowest(*of_a) != lowest(*of_b)) return lowest(*of_a) > lowest(*of_b);
-    if (of_a->value != of_b->value) return of_a->value > of_b->value;
+    if (merit(*of_a) != merit(*of_b)) return merit(*of_a) > merit(*of_b);
   }
   return a.row->model < b.row->model;
 }
@@ -44,7 +46,9 @@ std::vector<BoardRow> rows_of(const Board& board, const BoardQuery& query) {
                                      [](const Cell* cell) { return cell != nullptr; });
     if (has_any) rows.push_back(std::move(shown));
   }
-  std::sort(rows.begin(), rows.end(), is_better);
+  const bool is_lower = board.traits(query.columns.front()).lower_is_better();
+  std::sort(rows.begin(), rows.end(),
+            [&](const BoardRow& a, const BoardRow& b) { return is_better(a, b, is_lower); });
   return rows;
 }
 
@@ -52,11 +56,12 @@ std::optional<BoardRow> row_above(const Board& board, const ColumnKey& column,
                                   const Board::Row& row) {
   const BoardRow own{.row = &row, .cells = {find_cell(row, column, false)}};
   if (own.cells.front() == nullptr) return std::nullopt;
+  const bool is_lower = board.traits(column).lower_is_better();
   std::optional<BoardRow> above;
   for (const auto& [model, other] : board.rows()) {
     BoardRow one{.row = &other, .cells = {find_cell(other, column, false)}};
-    const bool is_before = one.cells.front() != nullptr && is_better(one, own);
-    if (is_before && (!above || is_better(*above, one))) above = std::move(one);
+    const bool is_before = one.cells.front() != nullptr && is_better(one, own, is_lower);
+    if (is_before && (!above || is_better(*above, one, is_lower))) above = std::move(one);
   }
   return above;
 }
@@ -65,16 +70,26 @@ void add_ranks(Board& board, const BoardQuery& query, std::vector<BoardRow>& row
   for (BoardRow& row : rows) row.rank = board.rank(query.columns.front(), row.row->model);
 }
 
+std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task) {
+  std::map<ColumnKey, int64_t> columns;
+  for (auto at = board.columns().lower_bound({task, "", 0});
+       at != board.columns().end() && at->first.task == task; ++at) {
+    columns.insert(*at);
+  }
+  return columns;
+}
+
 ColumnKey main_column(const Board& board, const std::string& task) {
-  const auto known = eval::find_task(task);
-  ColumnKey own{task, eval::main_metric_of(task),
-                known ? static_cast<int32_t>((*known)->default_fewshot) : 0};
+  ColumnKey own{task, "acc", 0};
+  if (const eval::Task* known = first_task_of(task)) {
+    own = {task, known->main_metric, static_cast<int32_t>(known->default_fewshot)};
+  }
   if (board.columns().contains(own)) return own;
   std::pair<bool, int64_t> most;  // Another metric only where there is none of the main one.
   ColumnKey found = own;
-  for (const auto& [column, models] : board.columns()) {
+  for (const auto& [column, models] : columns_of(board, task)) {
     const std::pair of_column(column.metric == own.metric, models);
-    if (column.task != task || of_column <= most) continue;
+    if (of_column <= most) continue;
     most = of_column;
     found = column;
   }
@@ -86,7 +101,11 @@ std::vector<std::string> usual_tasks(const Board& board, size_t most) {
   for (const auto& [column, count] : board.columns()) {
     models[column.task] = std::max(models[column.task], count);
   }
-  for (const eval::Task& task : eval::tasks()) models.try_emplace(task.name, 0);
+  // A group that has results stands for its subjects.
+  std::erase_if(models, [&](const auto& task) { return models.contains(aggregate_of(task.first)); });
+  for (const eval::Task& task : eval::tasks()) {
+    if (task.is_bundled) models.try_emplace(task.name, 0);
+  }
   std::vector<std::string> tasks;
   for (const auto& [task, count] : models) tasks.push_back(task);
   std::stable_sort(tasks.begin(), tasks.end(), [&](const std::string& a, const std::string& b) {
@@ -97,9 +116,7 @@ std::vector<std::string> usual_tasks(const Board& board, size_t most) {
 }
 
 bool is_task(const Board& board, const std::string& task) {
-  return eval::find_task(task).has_value() ||
-         std::any_of(board.columns().begin(), board.columns().end(),
-                     [&](const auto& column) { return column.first.task == task; });
+  return !catalog_metrics(task).empty() || !columns_of(board, task).empty();
 }
 
 }  // namespace muster::web

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,7 +23,7 @@ struct BoardRow {
   std::optional<eval::RankRange> rank;  // In the first column, once add_ranks() was asked.
 };
 
-// The rows that fit, the best first: by the lower end of the first column's interval, or by its
+// The rows that fit, the best first: by the worse end of the first column's interval, or by its
 // value where there is none; those without a value there come last, by name. They are the board's,
 // as long as it does not change.
 std::vector<BoardRow> rows_of(const Board& board, const BoardQuery& query);
@@ -32,10 +33,12 @@ std::optional<BoardRow> row_above(const Board& board, const ColumnKey& column,
                                   const Board::Row& row);
 void add_ranks(Board& board, const BoardQuery& query, std::vector<BoardRow>& rows);
 
+// The columns of a task or group that have a full run, with the number of models in each.
+std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task);
 // The column that stands for a task: of its main metric, asked with its own number of examples,
 // else with the number that most models were asked with.
 ColumnKey main_column(const Board& board, const std::string& task);
-// Of the tasks that most models have run; of those that there are, on an empty board.
+// The tasks and groups that most models have run, followed by the bundled tasks.
 std::vector<std::string> usual_tasks(const Board& board, size_t most);
 // Whether the pool runs it, or has.
 bool is_task(const Board& board, const std::string& task);

@@ -34,7 +34,7 @@ class SharedBoard {
   }
   [[nodiscard]] uint64_t revision() const;
   // Runs that came since this was called last, the first kMostNews; none of those that were there
-  // at the first refresh.
+  // at the first refresh, and no uploads.
   [[nodiscard]] std::vector<pb::JobRow> take_news();
 
  private:

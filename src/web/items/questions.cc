@@ -7,9 +7,10 @@
 
 #include "base/lower_case.h"
 #include "eval/item.h"
-#include "eval/multiple_choice.h"
 #include "eval/task.h"
 #include "wire/bounds.h"
+#include "wire/item_requests.h"
+#include "wire/pages.h"
 
 namespace muster::web {
 namespace {
@@ -27,46 +28,98 @@ std::string text_of(const Json& doc, std::initializer_list<const char*> keys) {
   return "";
 }
 
-std::string in_a_line(std::string text, size_t most) {
-  std::replace_if(
-      text.begin(), text.end(), [](unsigned char letter) { return letter < 0x20; }, ' ');
-  return wire::fit_text(text, most);
+bool continues_a_character(char byte) { return (byte & 0xC0) == 0x80; }
+
+// The length of the beginning that all contexts share, up to a space or a line break.
+size_t shared_bytes(const wire::PackedRequests& requests) {
+  const std::string& first = requests[0].context();
+  size_t shared = first.size();
+  bool differ = false;
+  for (const pb::Request& request : requests) {
+    if (!request.has_context() || request.context() == first) continue;
+    const std::string& other = request.context();
+    const auto end = std::mismatch(first.begin(), first.end(), other.begin(), other.end()).first;
+    shared = std::min(shared, static_cast<size_t>(end - first.begin()));
+    differ = true;
+  }
+  if (!differ) return std::string::npos;
+  const size_t space = std::string_view(first).substr(0, shared).find_last_of(" \n");
+  return space == std::string::npos ? 0 : space + 1;
 }
 
-std::vector<std::string> options_of(const eval::Item& item) {
-  const auto texts = eval::string_list(item.doc, "choices").value_or(std::vector<std::string>());
+void take_requests(const wire::PackedRequests& requests, Question& question) {
+  if (requests.empty()) return;
+  const pb::Request& first = requests[0];
+  if (first.kind() == pb::REQUEST_KIND_ROLLING) {
+    question.kind = eval::Kind::kRolling;
+    question.prompt = first.continuation();
+    question.choices.resize(static_cast<size_t>(requests.size()));
+    return;
+  }
+  if (first.kind() == pb::REQUEST_KIND_GENERATE) question.kind = eval::Kind::kGenerate;
+  question.generation = wire::from_message(first.generation());
+  const size_t shared = shared_bytes(requests);
+  question.prompt = first.context().substr(0, shared);
+  for (const pb::Request& request : requests) {
+    question.choices.push_back(request.continuation());
+    if (shared == std::string::npos) continue;
+    question.contexts.emplace_back();
+    if (request.has_context()) question.contexts.back() = request.context().substr(shared);
+  }
+}
+
+std::vector<std::string> options_of(const Question& question, const Json& doc) {
+  const Json& texts = get_or_null(doc, "choices");
   std::vector<std::string> options;
-  for (const eval::Request& request : item.requests) {
-    const bool has_text = options.size() < texts.size();
-    options.push_back(
-        in_a_line(has_text ? texts[options.size()] : request.continuation, Questions::kMostOption));
+  for (size_t i = 0; i < question.choices.size(); ++i) {
+    const bool is_listed = texts.is_array() && i < texts.size() && texts[i].is_string();
+    options.push_back(in_a_line(is_listed ? texts[i].get<std::string>() : question.choices[i],
+                                Questions::kMostOption));
   }
   return options;
 }
 
-// What stands before the question in its prompt, unless that is one paragraph: a description of the
-// task is no example.
-size_t examples_in(std::string_view prompt, std::string_view question) {
-  const size_t at = question.empty() ? std::string_view::npos : prompt.rfind(question);
-  if (at == std::string_view::npos) return 0;
-  const std::string_view before = prompt.substr(0, at);
-  const size_t first_end = before.find("\n\n");
-  const bool has_more = first_end != std::string_view::npos && first_end + 2 < before.size();
-  return has_more ? at : 0;
+// The bytes at the prompt's beginning that are examples. Without shots, a single paragraph before
+// the question is the task's description.
+size_t examples_in(std::string_view prompt, int64_t before_question, int64_t shots) {
+  const auto at = static_cast<size_t>(std::max<int64_t>(0, before_question));
+  if (at >= prompt.size() || continues_a_character(prompt[at])) return at == prompt.size() ? at : 0;
+  const size_t first_end = prompt.substr(0, at).find("\n\n");
+  const bool has_more = first_end != std::string_view::npos && first_end + 2 < at;
+  return shots > 0 || has_more ? at : 0;
 }
 
-Question question_of(eval::Item item) {
-  Question question{
-      .options = options_of(item), .lengths = std::move(item.lengths), .gold = item.gold};
-  question.digest = eval::request_digest(item.requests);
-  for (eval::Request& request : item.requests) {
-    question.choices.push_back(std::move(request.continuation));
-  }
-  if (!item.requests.empty()) question.prompt = std::move(item.requests.front().context);
-  const std::string text = text_of(item.doc, {"question", "query", "ctx"});
-  question.examples = examples_in(question.prompt, text);
-  question.subject = text_of(item.doc, {"subject"});
-  question.begins = in_a_line(text, Questions::kMostBegin);
+// The document's question if it has one. Otherwise the end of the prompt, where the question is.
+std::string headline_of(const Question& question, const Json& doc) {
+  std::string text = text_of(
+      doc, {"question", "query", "ctx", "sentence", "goal", "question_stem", "context", "text"});
+  const std::string& prompt = question.prompt;
+  if (text.empty() && question.kind == eval::Kind::kRolling) text = prompt;
+  if (!text.empty()) return in_a_line(std::move(text), Questions::kMostBegin);
+  constexpr size_t kTailBytes = 100;
+  size_t from = std::max(question.examples, prompt.size() - std::min(prompt.size(), kTailBytes));
+  while (from < prompt.size() && continues_a_character(prompt[from])) ++from;
+  return in_a_line((from > question.examples ? "…" : "") + prompt.substr(from),
+                   Questions::kMostBegin);
+}
+
+// Fills in what follows from the requests and the document.
+void describe(const Json& doc, Question& question) {
+  constexpr size_t kMaxSubject = 128;
+  question.options = options_of(question, doc);
+  question.subject = in_a_line(text_of(doc, {"subject"}), kMaxSubject);
+  question.begins = headline_of(question, doc);
+}
+
+Question bundled_question(eval::Item item, int64_t shots) {
+  Question question{.lengths = std::move(item.lengths),
+                    .gold = item.gold,
+                    .digest = eval::request_digest(item.requests)};
+  wire::PackedRequests requests;
+  wire::pack_requests(item.requests, requests);
+  take_requests(requests, question);
+  question.examples = examples_in(question.prompt, item.examples_bytes, shots);
+  describe(item.doc, question);
   return question;
 }
 
@@ -77,8 +130,33 @@ std::optional<int64_t> asked(const eval::Task& task, int64_t shots) {
 
 }  // namespace
 
+std::string in_a_line(std::string text, size_t most) {
+  std::replace_if(
+      text.begin(), text.end(), [](unsigned char letter) { return letter < 0x20; }, ' ');
+  return wire::fit_text(text, most);
+}
+
+Question question_of(const pb::PageItem& item, int64_t shots) {
+  Question question{.lengths = {item.lengths().begin(), item.lengths().end()},
+                    .gold = item.gold(),
+                    .labels = {item.labels().begin(), item.labels().end()},
+                    .target = item.target(),
+                    .words = item.words(),
+                    .bytes = item.bytes()};
+  take_requests(item.requests(), question);
+  question.examples = examples_in(question.prompt, item.examples_bytes(), shots);
+  const Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
+  if (!doc.is_null()) question.doc = item.doc();
+  describe(doc, question);
+  return question;
+}
+
 bool Question::has(std::string_view wanted) const {
+  const auto in_context = [&](const std::optional<std::string>& context) {
+    return context && has_text(*context, wanted);
+  };
   return has_text(std::string_view(prompt).substr(examples), wanted) ||
+         std::any_of(contexts.begin(), contexts.end(), in_context) ||
          std::any_of(choices.begin(), choices.end(),
                      [&](const std::string& choice) { return has_text(choice, wanted); });
 }
@@ -87,13 +165,17 @@ Result<std::shared_ptr<const Questions>> Questions::build(const std::string& nam
   MUSTER_TRY(const eval::Task* task, eval::find_task(name));
   MUSTER_TRY(auto items, eval::build_items(*task, {std::nullopt, asked(*task, shots)}));
   auto questions = std::make_shared<Questions>();
-  for (eval::Item& item : items) questions->questions_.push_back(question_of(std::move(item)));
+  for (eval::Item& item : items) {
+    questions->questions_.push_back(bundled_question(std::move(item), shots));
+  }
   return std::shared_ptr<const Questions>(std::move(questions));
 }
 
 Digest Questions::digest_of_first(size_t items) const {
   std::vector<Digest> digests;
-  for (size_t i = 0; i < std::min(items, size()); ++i) digests.push_back(questions_[i].digest);
+  for (size_t i = 0; i < std::min(items, size()); ++i) {
+    digests.push_back(questions_[i].digest.value_or(Digest()));
+  }
   return eval::frozen_digest(digests);
 }
 

@@ -7,8 +7,9 @@
 #include "base/digest.h"
 #include "eval/item.h"
 #include "eval/task.h"
-#include "results/samples_file.h"
 #include "wire/item_marks.h"
+#include "wire/pages.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -17,17 +18,57 @@ namespace {
 bool asked_what_we_ask(const pb::JobRow& run) {
   std::vector<Digest> digests;
   for (const std::string& task : run.request().tasks()) {
-    const auto questions = questions_of(task, shots_of(run, task));
+    const auto questions = questions_of(task, outline_of(run, task).shots);
     const auto items = static_cast<size_t>(items_asked(run.request(), task));
     if (!questions || questions->size() < items) return false;
-    for (size_t i = 0; i < items; ++i) digests.push_back((*questions)[i].digest);
+    for (size_t i = 0; i < items; ++i) {
+      digests.push_back((*questions)[i].digest.value_or(Digest()));
+    }
   }
   return eval::frozen_digest(digests).view() == run.frozen_digest();
 }
 
-bool is_of(const pb::JobRow& run, const std::string& task) {
-  const auto& tasks = run.request().tasks();
-  return std::find(tasks.begin(), tasks.end(), task) != tasks.end();
+// The task's questions from the bundle, if those are what the run asked. Null otherwise.
+std::shared_ptr<const Questions> from_bundle(const pb::JobRow& run, const TaskOutline& task,
+                                             const pb::TaskMarks* kept) {
+  const eval::Task* known = built_in_task(run.request(), task.task);
+  if (known == nullptr || !known->is_bundled) return nullptr;
+  const bool is_ours = kept != nullptr ? are_our_questions(task.task, task.shots,
+                                                           kept->task_digest(), kept->marks().size())
+                                       : asked_what_we_ask(run);
+  return is_ours ? questions_of(task.task, task.shots) : nullptr;
+}
+
+TaskText text_for(io::Archive& archive, const pb::JobRow& run, const TaskOutline& task,
+                  const pb::TaskMarks* kept, Viewer viewer) {
+  if (wire::is_upload(run.request()) && viewer != Viewer::kOwnerOrOperator) {
+    return TaskText(TextStatus::kPrivate);
+  }
+  if (!task.pages.empty()) return {archive, run, task};
+  if (auto questions = from_bundle(run, task, kept)) return TaskText(std::move(questions));
+  if (!wire::manifest_of(run).empty()) return TaskText(TextStatus::kDropped);
+  const bool is_built = kept != nullptr || !run.frozen_digest().empty();
+  return TaskText(is_built ? TextStatus::kOtherRelease : TextStatus::kNotBuilt);
+}
+
+const pb::TaskMarks* marks_for(const std::vector<pb::TaskMarks>& kept, const std::string& task) {
+  const auto found = std::find_if(kept.begin(), kept.end(),
+                                  [&](const pb::TaskMarks& marks) { return marks.task() == task; });
+  return found == kept.end() ? nullptr : &*found;
+}
+
+// The kind of an item whose question is not known.
+eval::Kind kind_without_text(const pb::JobRow& run, const eval::Scoring& scoring,
+                             const pb::ItemResult* result) {
+  if (scoring.output == eval::Output::kRolling) return eval::Kind::kRolling;
+  if (scoring.output == eval::Output::kGenerate) return eval::Kind::kGenerate;
+  if (scoring.output != eval::Output::kUnscored) return eval::Kind::kLoglikelihood;
+  const bool has_tokens = result != nullptr && result->responses_size() == 1 &&
+                          result->responses(0).token_ids_size() > 0;
+  if (has_tokens) return eval::Kind::kGenerate;
+  const auto& kinds = run.request().kinds();
+  const bool is_one_kind = kinds.size() == 1 && pb::RequestKind_IsValid(kinds[0]);
+  return is_one_kind ? static_cast<eval::Kind>(kinds[0]) : eval::Kind::kLoglikelihood;
 }
 
 // As far as each subject's items follow one another.
@@ -48,60 +89,51 @@ std::vector<TaskItems::Subject> subjects_of(const Questions* questions, size_t i
 
 // The task of an item that is known by its index within the job, and its number there. None: this
 // program does not know how many items a task before it has.
-std::optional<std::pair<std::string, int64_t>> place_of(const pb::JobRequest& request,
+std::optional<std::pair<std::string, int64_t>> place_of(const std::vector<TaskOutline>& tasks,
                                                         int64_t index) {
-  for (const std::string& task : request.tasks()) {
-    const int64_t items = items_asked(request, task);
-    if (items == 0) return std::nullopt;
-    if (index < items) return std::pair(task, index);
-    index -= items;
+  for (const TaskOutline& task : tasks) {
+    if (task.items == 0) return std::nullopt;
+    if (index < task.items) return std::pair(task.task, index);
+    index -= task.items;
   }
   return std::nullopt;
 }
 
 }  // namespace
 
-int64_t shots_of(const pb::JobRow& run, const std::string& name) {
-  const auto task = eval::find_task(name);
-  const auto asked = run.request().has_num_fewshot()
-                         ? std::optional<int64_t>(run.request().num_fewshot())
-                         : std::nullopt;
-  return task ? eval::resolve_fewshot(**task, asked).value_or(0) : 0;
-}
-
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,
-                                             const std::string& task) {
-  if (!is_of(run, task)) return std::optional<RunTask>();
-  RunTask out{.task = task};
-  MUSTER_TRY(const auto kept, archive.marks(run.job(), run.run()));
-  for (const pb::TaskMarks& marks : kept) {
-    if (marks.task() != task) continue;
-    out.digest = marks.task_digest();
-    out.marks = marks.marks();
-    out.is_kept = true;
+                                             const std::string& task, Viewer viewer) {
+  MUSTER_TRY(auto outlines, read_outlines(archive, run));
+  const auto outline = std::find_if(outlines.begin(), outlines.end(),
+                                    [&](const TaskOutline& one) { return one.task == task; });
+  if (outline == outlines.end()) return std::optional<RunTask>();
+  MUSTER_TRY(const auto all_marks, archive.marks(run.job(), run.run()));
+  const pb::TaskMarks* kept = marks_for(all_marks, task);
+  RunTask out{.outline = std::move(*outline), .is_kept = kept != nullptr, .text = TaskText()};
+  if (kept != nullptr) {
+    out.digest = kept->task_digest();
+    out.marks = kept->marks();
+  } else {
+    constexpr int64_t kMaxOpenItems = 1'000'000;  // A manifest may claim more than a job can have.
+    const int64_t items = std::clamp<int64_t>(out.outline.items, 0, kMaxOpenItems);
+    out.marks.assign(static_cast<size_t>(items), wire::kOpenItem);
   }
-  if (!out.is_kept) {
-    out.marks.assign(static_cast<size_t>(items_asked(run.request(), task)), wire::kOpenItem);
-  }
-  const int64_t shots = shots_of(run, task);
-  const bool is_ours = out.is_kept ? are_our_questions(task, shots, out.digest, out.marks.size())
-                                   : asked_what_we_ask(run);
-  if (is_ours) out.questions = questions_of(task, shots);
+  out.text = text_for(archive, run, out.outline, kept, viewer);
   return std::optional(std::move(out));
 }
 
 Result<std::vector<TaskItems>> task_items(io::Archive& archive, const pb::JobRow& run) {
+  MUSTER_TRY(auto outlines, read_outlines(archive, run));
+  MUSTER_TRY(const auto all_marks, archive.marks(run.job(), run.run()));
   std::vector<TaskItems> all;
-  MUSTER_TRY(const auto kept, archive.marks(run.job(), run.run()));
-  for (const pb::TaskMarks& marks : kept) {
-    const int64_t shots = shots_of(run, marks.task());
-    const size_t items = marks.marks().size();
-    const bool is_ours = are_our_questions(marks.task(), shots, marks.task_digest(), items);
-    const auto questions = is_ours ? questions_of(marks.task(), shots) : nullptr;
-    all.push_back({.task = marks.task(),
-                   .digest = to_hex(marks.task_digest()),
-                   .marks = marks.marks(),
-                   .subjects = subjects_of(questions.get(), items)});
+  for (TaskOutline& outline : outlines) {
+    TaskItems& task = all.emplace_back(TaskItems{.outline = std::move(outline)});
+    const pb::TaskMarks* kept = marks_for(all_marks, task.outline.task);
+    if (kept == nullptr) continue;
+    task.digest = to_hex(kept->task_digest());
+    task.marks = kept->marks();
+    task.subjects = subjects_of(from_bundle(run, task.outline, kept).get(), task.marks.size());
+    if (task.outline.items == 0) task.outline.items = static_cast<int64_t>(task.marks.size());
   }
   return all;
 }
@@ -131,19 +163,21 @@ Result<std::map<int64_t, KeptResult>> results_of(io::Archive& archive, const pb:
   return results;
 }
 
-ItemView view_of(const pb::JobRow& run, const RunTask& task,
-                 const std::map<int64_t, KeptResult>& results, int64_t number) {
-  ItemView view{.number = number,
-                .metric = eval::main_metric_of(task.task),
-                .question = task.question(static_cast<size_t>(number)),
-                .wanted = run.request().redundancy()};
-  const auto found = results.find(number);
-  if (found == results.end()) return view;
-  view.result = &found->second.result;
-  view.settled_at_ms = found->second.at_ms;
-  // A coordinator said what was asked, and what was answered: the two may not fit.
-  const auto answers = static_cast<size_t>(view.result->responses_size());
-  if (view.question != nullptr && view.question->choices.size() != answers) view.question = nullptr;
+Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
+                         const std::map<int64_t, KeptResult>& results, int64_t number) {
+  ItemView view{
+      .number = number, .scoring = &task.outline.scoring, .wanted = run.request().redundancy()};
+  MUSTER_TRY(view.question, task.text.at(static_cast<size_t>(number)));
+  view.text = task.text.status();
+  if (const auto found = results.find(number); found != results.end()) {
+    view.result = &found->second.result;
+    view.settled_at_ms = found->second.at_ms;
+    // A coordinator said what was asked, and what was answered: the two may not fit.
+    const auto answers = static_cast<size_t>(view.result->responses_size());
+    if (view.question && view.question->choices.size() != answers) view.question = nullptr;
+  }
+  if (!view.question && view.text == TextStatus::kShown) view.text = TextStatus::kOtherRelease;
+  view.kind = view.question ? view.question->kind : kind_without_text(run, *view.scoring, view.result);
   return view;
 }
 
@@ -151,26 +185,29 @@ Json run_task_json(const pb::JobRow& run, const RunTask& task) {
   return {{"job", run.job()},
           {"run", run.run()},
           {"model", model_json(run.model())},
-          {"task", task.task},
+          {"task", task.name()},
+          {"uploaded", wire::is_upload(run.request())},
           {"items", task.marks.size()}};
 }
 
 Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std::string& task,
                           int64_t number) {
-  MUSTER_TRY(const auto found, find_run_task(archive, run, task));
-  if (!found) return Json();
+  MUSTER_TRY(auto found, find_run_task(archive, run, task, Viewer::kPublic));
+  if (!found || found->text.status() != TextStatus::kShown) return Json();
   MUSTER_TRY(const auto results, results_of(archive, run, task, {number}));
-  const ItemView item = view_of(run, *found, results, number);
-  if (item.result == nullptr || item.question == nullptr) return Json();
+  MUSTER_TRY(const ItemView item, view_of(run, *found, results, number));
+  const Json shown = item.result != nullptr ? settled_item_json(item) : Json();
+  if (shown.is_null()) return Json();
   Json json = run_task_json(run, *found);
-  json.update(settled_item_json(item));
+  json.update(shown);
   return json;
 }
 
 Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge) {
   MUSTER_TRY(const auto run, archive.run(charge.job(), charge.run()));
   if (!run) return Json();
-  const auto place = place_of(run->request(), charge.item());
+  MUSTER_TRY(const auto outlines, read_outlines(archive, *run));
+  const auto place = place_of(outlines, charge.item());
   if (!place) return Json();
   const auto& [task, number] = *place;
   MUSTER_TRY(const auto results, results_of(archive, *run, task, {number}));
@@ -185,30 +222,26 @@ Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge) {
               {"at_ms", results.begin()->second.at_ms}};
 }
 
-PickedItems pick_items(const ItemRange& range, const std::function<bool(size_t number)>& takes) {
+Result<PickedItems> pick_items(const ItemRange& range,
+                               const std::function<bool(size_t number)>& is_candidate,
+                               TaskText& text, const std::string& words) {
   PickedItems picked;
+  std::set<size_t> pages;
   for (auto number = static_cast<size_t>(range.from); number < range.end; ++number) {
-    if (!takes(number)) continue;
-    if (picked.numbers.size() == range.most) {
+    if (!is_candidate(number)) continue;
+    pages.insert(text.page_of(number));
+    const bool may_read = pages.size() <= kMaxPagesPerList;
+    if (may_read && !words.empty()) {
+      MUSTER_TRY(const auto question, text.at(number));
+      if (!question || !question->has(words)) continue;
+    }
+    if (!may_read || picked.numbers.size() == range.most) {
       picked.next = static_cast<int64_t>(number);
       return picked;
     }
     picked.numbers.push_back(static_cast<int64_t>(number));
   }
   return picked;
-}
-
-Result<std::string> sample_lines(io::Archive& archive, const pb::JobRow& run, const RunTask& task) {
-  MUSTER_TRY(const auto asked, results::asked_items(task.task, shots_of(run, task.task),
-                                                    task.marks.size(), task.digest));
-  MUSTER_TRY(const auto chunks, archive.items(run.job(), run.run(), task.task, 0,
-                                              static_cast<uint32_t>(task.marks.size())));
-  std::string lines;
-  for (const io::KeptChunk& kept : chunks) {
-    MUSTER_TRY(const std::string of_chunk, results::sample_lines(asked, kept.chunk));
-    lines += of_chunk;
-  }
-  return lines;
 }
 
 }  // namespace muster::web

@@ -5,20 +5,16 @@
 #include <iterator>
 #include <limits>
 
-#include "eval/task.h"
+#include "eval/task_group.h"
+#include "web/board/catalog.h"
 #include "web/json/score_json.h"
-#include "web/json/task_facts.h"
+#include "wire/metric_traits.h"
 
 namespace muster::web {
 namespace {
 
 constexpr double kMargin = 0.05;                     // Of an axis, at either end.
 constexpr size_t kRowBytes = 300, kCellBytes = 500;  // About, as text.
-
-Json chance_of(const ColumnKey& column) {
-  const TaskFacts* facts = task_facts(column.task);
-  return facts != nullptr && is_proportion(column.metric) ? Json(facts->chance) : Json(nullptr);
-}
 
 Json axis_of(const Json& chance, const std::vector<BoardRow>& shown, size_t index) {
   double low = std::numeric_limits<double>::infinity(), high = -low;
@@ -39,7 +35,7 @@ Json axis_of(const Json& chance, const std::vector<BoardRow>& shown, size_t inde
 }
 
 int64_t documents_of(const ColumnKey& column, const std::vector<BoardRow>& shown, size_t index) {
-  if (const auto known = eval::find_task(column.task)) return (*known)->documents;
+  if (const int64_t documents = catalog_documents(column.task); documents > 0) return documents;
   for (const BoardRow& row : shown) {
     if (row.cells[index] != nullptr) return row.cells[index]->documents;
   }
@@ -149,18 +145,36 @@ Json cell_json(const Cell& cell) {
 
 Json column_json(Board& board, const ColumnKey& column, const std::vector<BoardRow>& shown,
                  size_t index) {
-  const Json chance = chance_of(column);
+  const pb::MetricTraits traits = board.traits(column);
+  const wire::MetricName name = wire::split_metric_name(column.metric);
+  // Marks give an item's value only under a main metric that is a proportion. Groups have no marks.
+  const bool is_tested =
+      traits.is_main() && traits.is_proportion() && eval::find_group(column.task) == nullptr;
+  const Json chance = chance_json(column.task, traits);
   return {{"task", column.task},
-          {"metric", column.metric},
-          {"filter", "none"},
+          {"metric", name.metric},
+          {"filter", name.filter},
           {"shots", column.shots},
-          {"higher_is_better", true},
-          {"is_proportion", is_proportion(column.metric)},
+          {"higher_is_better", !traits.lower_is_better()},
+          {"is_proportion", traits.is_proportion()},
+          {"is_tested", is_tested},
           {"documents", documents_of(column, shown, index)},
           {"chance", chance},
           {"axis", axis_of(chance, shown, index)},
           {"best", interval_json(board.best(column))},
           {"ranked", board.ranked(column)}};
+}
+
+Json variants_json(const Board& board, const std::string& task) {
+  Json variants = Json::array();
+  for (const auto& [column, models] : columns_of(board, task)) {
+    const wire::MetricName name = wire::split_metric_name(column.metric);
+    variants.push_back({{"metric", name.metric},
+                        {"filter", name.filter},
+                        {"shots", column.shots},
+                        {"models", models}});
+  }
+  return variants;
 }
 
 std::string board_row_text(const BoardRow& row, int64_t ranked) {

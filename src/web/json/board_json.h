@@ -13,6 +13,8 @@ Json cell_json(const Cell& cell);
 // `shown`: the rows whose cells of this column, its number `index`, are drawn on one axis.
 Json column_json(Board& board, const ColumnKey& column, const std::vector<BoardRow>& shown,
                  size_t index);
+// The metrics and shots for which the task has full runs.
+Json variants_json(const Board& board, const std::string& task);
 // `ranked`: how many are, in the column that rows are ordered by.
 std::string board_row_text(const BoardRow& row, int64_t ranked);
 Json board_row_json(const BoardRow& row, int64_t ranked);

@@ -4,7 +4,10 @@
 #include <ctime>
 
 #include "base/digest.h"
+#include "web/board/board.h"
 #include "web/json/model_options.h"
+#include "wire/group_scores.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
@@ -44,13 +47,30 @@ std::string digest_of(const pb::TaskResult& task, const std::vector<pb::TaskMark
   return "";
 }
 
+// What distinguishes the task's prompts or generated text from those of a default run.
+std::string settings_of(const pb::JobRow& run, const pb::TaskResult& task) {
+  if (why_not_default(run.request(), task).empty()) return "";
+  const eval::TaskOptions options = wire::task_options(run.request());
+  std::string text = ", few-shot seed " + std::to_string(options.fewshot_seed);
+  if (task.output_type() != eval::to_string(eval::Output::kGenerate)) return text;
+  text += ", sampling seed " + std::to_string(options.sampling_seed);
+  return options.gen_kwargs.empty() ? text : text + ", gen_kwargs " + options.gen_kwargs;
+}
+
+std::string task_of(const pb::JobRow& run, const pb::TaskResult& task,
+                    const std::vector<pb::TaskMarks>& marks) {
+  const std::string about = task.task() + " (version " + task.version() + ", " +
+                            std::to_string(task.num_fewshot()) + "-shot" + settings_of(run, task) +
+                            ", n = " + std::to_string(task.items()) + " of " +
+                            std::to_string(task.documents()) + digest_of(task, marks) + ")";
+  return about + ": " + scores_of(task);
+}
+
+// A group's score stands for those of its tasks.
 std::string tasks_of(const pb::JobRow& run, const std::vector<pb::TaskMarks>& marks) {
   std::string text;
-  for (const pb::TaskResult& task : run.result().tasks()) {
-    text += (text.empty() ? "" : "; ") + task.task() + " (version " + task.version() + ", " +
-            std::to_string(task.num_fewshot()) + "-shot, n = " + std::to_string(task.items()) +
-            " of " + std::to_string(task.documents()) + digest_of(task, marks) +
-            "): " + scores_of(task);
+  for (const pb::TaskResult& task : wire::outermost_scores(run.result())) {
+    text += (text.empty() ? "" : "; ") + task_of(run, task, marks);
   }
   return text;
 }

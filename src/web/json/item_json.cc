@@ -1,13 +1,17 @@
 #include "web/json/item_json.h"
 
 #include <algorithm>
+#include <cmath>
 #include <optional>
 
 #include "base/hex.h"
+#include "eval/evaluate.h"
 #include "eval/metric.h"
+#include "web/json/generation_json.h"
 #include "web/json/score_json.h"
 #include "wire/bounds.h"
 #include "wire/item_marks.h"
+#include "wire/item_requests.h"
 
 namespace muster::web {
 namespace {
@@ -20,11 +24,26 @@ bool has_mark(const ItemView& item, uint32_t which) {
   return item.result != nullptr && (item.result->marks() & which) != 0;
 }
 
-bool is_by_length(const ItemView& item) { return item.metric == eval::kAccNormRaw; }
+bool has_choices(const ItemView& item) {
+  return item.scoring->output == eval::Output::kMultipleChoice;
+}
 
-// What the choices are compared by. Empty: it is not settled, or takes lengths that are not known.
+const char* kind_word(const ItemView& item) {
+  if (has_choices(item)) return "multiple_choice";
+  if (item.kind == eval::Kind::kLoglikelihood) return "loglikelihood";
+  return item.kind == eval::Kind::kRolling ? "rolling" : "generate";
+}
+
+bool is_by_length(const ItemView& item) {
+  const eval::Metric* main = item.scoring->main();
+  return main != nullptr && main->measure == eval::Measure::kAccuracyPerLength;
+}
+
+// What the choices are compared by. Empty: it has none, is not settled, or takes a metric or
+// lengths that are not known.
 std::vector<double> values_of(const ItemView& item) {
-  if (item.result == nullptr) return {};
+  const eval::Metric* main = item.scoring->main();
+  if (item.result == nullptr || !has_choices(item) || main == nullptr) return {};
   const auto& responses = item.result->responses();
   const bool has_lengths = item.question != nullptr &&
                            item.question->lengths.size() == static_cast<size_t>(responses.size());
@@ -32,7 +51,7 @@ std::vector<double> values_of(const ItemView& item) {
   std::vector<double> values;
   for (const pb::Response& response : responses) {
     const int64_t length = has_lengths ? item.question->lengths[values.size()] : 0;
-    values.push_back(eval::as_compared_by(item.metric, response.loglikelihood(), length));
+    values.push_back(eval::as_compared_by(main->measure, response.loglikelihood(), length));
   }
   return values;
 }
@@ -57,7 +76,30 @@ Json margin_of(const ItemView& item) {
 }
 
 Json right_json(const ItemView& item) {
-  return item.result == nullptr ? Json(nullptr) : Json(has_mark(item, mark::kRight));
+  const bool is_known = item.result != nullptr && has_right_answers(*item.scoring);
+  return is_known ? Json(has_mark(item, mark::kRight)) : Json(nullptr);
+}
+
+bool is_true_choice(const ItemView& item, size_t index) {
+  if (!item.question || !has_choices(item)) return false;
+  const std::vector<int64_t>& labels = item.question->labels;
+  if (labels.empty()) return item.question->gold == static_cast<int64_t>(index);
+  return index < labels.size() && labels[index] != 0;
+}
+
+// The generated answer in a line; null for other kinds, and if it is not known.
+Json answer_line(const ItemView& item) {
+  if (item.kind != eval::Kind::kGenerate) return nullptr;
+  const auto answer = extracted_answer(item);
+  return answer ? Json(in_a_line(*answer, Questions::kMostOption)) : Json(nullptr);
+}
+
+// Null unless the item is settled and has a single request.
+Json only_loglikelihood(const ItemView& item) {
+  if (item.result == nullptr || has_choices(item) || item.result->responses_size() != 1) {
+    return nullptr;
+  }
+  return finite(item.result->responses(0).loglikelihood());
 }
 
 size_t characters_in(std::string_view text) {
@@ -78,7 +120,7 @@ std::string_view beginning_of(std::string_view text, size_t characters) {
 // none.
 std::string stood_for(const ItemView& item, size_t index) {
   const bool is_letter =
-      item.question != nullptr && item.question->choices[index] == " " + choice_label(index);
+      item.question != nullptr && has_choices(item) && item.question->choices[index] == " " + choice_label(index);
   return is_letter ? item.question->options[index] : "";
 }
 
@@ -95,9 +137,12 @@ Json choice_json(const ItemView& item, size_t index, const std::vector<double>& 
       {"tokens", if_settled(response.tokens())},
       {"is_greedy", if_settled(response.is_greedy())},
       {"margin", if_settled(response.margin())},
-      {"gold", item.question != nullptr && item.question->gold == static_cast<int64_t>(index)},
+      {"gold", is_true_choice(item, index)},
       {"chosen", chosen_of(values) == index}};
   if (const std::string text = stood_for(item, index); !text.empty()) json["stands_for"] = text;
+  if (item.question && !item.question->contexts.empty()) {
+    if (const auto& context = item.question->contexts[index]) json["context"] = *context;
+  }
   if (is_by_length(item)) {
     json["per_character"] = values.empty() ? Json(nullptr) : finite(values[index]);
   }
@@ -117,29 +162,29 @@ Json vote_json(const pb::ItemResult& result, const pb::ItemVote& vote) {
       values.push_back(response.loglikelihood());
     }
   }
-  return {{"machine", vote.machine()},
+  Json json{{"machine", vote.machine()},
           {"class", vote.numeric_class()},
           {"verdict", verdict_of(vote)},
           {"charged", vote.charged()},
           {"same_bits", vote.same_bits()},
-          {"difference", vote.difference()},
+          {"difference", std::isfinite(vote.difference()) ? vote.difference() : 0.0},
           {"allowed", vote.allowed() > 0 ? Json(vote.allowed()) : Json(nullptr)},
           {"loglikelihoods", std::move(values)}};
+  if (vote.has_first_different_token()) {
+    json["first_different_token"] = vote.first_different_token();
+  }
+  return json;
 }
 
-// What it adds to each metric of its task.
+// What it adds to each metric of its task that is a mean over the items.
 Json item_metrics_json(const ItemView& item) {
   Json metrics = Json::array();
-  if (item.result == nullptr || item.question == nullptr) return metrics;
-  eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
-                   .lengths = item.question->lengths,
-                   .gold = item.question->gold};
-  std::vector<eval::Response> responses;
-  for (const pb::Response& response : item.result->responses()) {
-    responses.push_back({response.loglikelihood(), response.is_greedy()});
-  }
-  for (const eval::MetricValue& metric : eval::aggregate({eval::score_item(asked, responses)})) {
-    metrics.push_back({{"metric", metric.name}, {"value", metric.value}});
+  const std::vector<double> values = metric_values(item);
+  for (size_t i = 0; i < values.size(); ++i) {
+    const eval::Metric& metric = item.scoring->metrics[i];
+    if (metric.aggregation != eval::Aggregation::kMean) continue;
+    metrics.push_back(
+        {{"metric", metric.name}, {"filter", metric.filter.name}, {"value", finite(values[i])}});
   }
   return metrics;
 }
@@ -156,7 +201,37 @@ void add_prompt(const ItemView& item, bool whole, Json& json) {
   json["prompt"] = std::string(whole ? prompt : beginning_of(prompt, kMostPrompt));
   json["prompt_characters"] = characters_in(prompt);
   json["fewshot_characters"] = characters_in(prompt.substr(0, examples));
-  json["asked_elsewhere"] = item.question == nullptr;
+  json["asked_elsewhere"] = item.text == TextStatus::kOtherRelease;
+  json["text_status"] = to_string(item.text);
+}
+
+Json digest_json(const ItemView& item) {
+  if (!item.question) return nullptr;
+  if (const auto& digest = item.question->digest) return digest->hex();
+  const bool is_stored = item.result != nullptr && !item.result->request_digest().empty();
+  return is_stored ? Json(to_hex(item.result->request_digest())) : Json(nullptr);
+}
+
+// Adds what was asked after the prompt and what was answered, in the form of the item's kind.
+void add_requests(const ItemView& item, Json& json) {
+  json["choices"] = Json::array();
+  const Question* question = item.question.get();
+  if (question != nullptr && !question->doc.empty()) json["document"] = question->doc;
+  const bool is_unscored = item.scoring->output == eval::Output::kUnscored;
+  const bool is_generated = item.kind == eval::Kind::kGenerate;
+  if (question != nullptr && !question->target.empty() && (is_generated || is_unscored)) {
+    json["target"] = question->target;
+  }
+  if (is_generated) {
+    json["generation"] = generation_json(item);
+    return;
+  }
+  Json& requests = json[has_choices(item) ? "choices" : "continuations"] = Json::array();
+  const std::vector<double> values = values_of(item);
+  for (size_t i = 0; i < choices_in(item); ++i) requests.push_back(choice_json(item, i, values));
+  if (question != nullptr && question->words > 0 && question->bytes > 0) {
+    json["text_size"] = {{"words", question->words}, {"bytes", question->bytes}};
+  }
 }
 
 }  // namespace
@@ -165,8 +240,39 @@ std::string choice_label(size_t index) {
   return index < 26 ? std::string(1, static_cast<char>('A' + index)) : std::to_string(index + 1);
 }
 
+std::vector<double> metric_values(const ItemView& item) {
+  if (item.result == nullptr) return {};
+  const auto& stored = item.result->values();
+  if (static_cast<size_t>(stored.size()) == item.scoring->metrics.size()) {
+    return {stored.begin(), stored.end()};
+  }
+  // Runs of release 1 stored no values. Their items are multiple choice, from the bundle.
+  if (!item.question || !item.question->digest) return {};
+  const eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
+                         .lengths = item.question->lengths,
+                         .gold = item.question->gold};
+  return eval::judge(*item.scoring, asked, wire::to_responses(item.result->responses()));
+}
+
+Json target_line(const ItemView& item) {
+  if (!item.question || item.kind == eval::Kind::kRolling) return nullptr;
+  std::string text;
+  if (has_choices(item)) {
+    for (size_t i = 0; i < item.question->labels.size(); ++i) {
+      if (is_true_choice(item, i)) text.append(text.empty() ? "" : ", ").append(choice_label(i));
+    }
+  } else {
+    // A worked solution ends with its result.
+    text = item.question->target;
+    text.erase(text.find_last_not_of('\n') + 1);
+    text.erase(0, text.rfind('\n') + 1);
+  }
+  return text.empty() ? Json(nullptr) : Json(in_a_line(std::move(text), Questions::kMostOption));
+}
+
 Json gold_label(const ItemView& item) {
-  if (item.question == nullptr) return nullptr;
+  if (!item.question || !has_choices(item) || !item.question->labels.empty()) return nullptr;
+  if (static_cast<size_t>(item.question->gold) >= item.question->choices.size()) return nullptr;
   return choice_label(static_cast<size_t>(item.question->gold));
 }
 
@@ -177,6 +283,12 @@ Json vote_count_json(const ItemView& item) {
              {"same_bits", true},
              {"trusted_alone", has_mark(item, mark::kTrustedAlone)}};
   if (item.result == nullptr) return count;
+  if (item.result->has_reused_from()) {
+    count.update({{"agree", item.result->reused_from().votes()},
+                  {"same_bits", false},
+                  {"reused", true}});
+    return count;
+  }
   int64_t agree = 0, disagree = 0;
   for (const pb::ItemVote& vote : item.result->votes()) {
     if (vote.agrees() && vote.late()) continue;  // It counted for nothing.
@@ -192,7 +304,11 @@ Json item_row_json(const ItemView& item) {
   return {{"number", item.number},
           {"subject", item.question != nullptr ? item.question->subject : ""},
           {"question", item.question != nullptr ? item.question->begins : ""},
+          {"kind", kind_word(item)},
           {"settled", item.result != nullptr},
+          {"target", target_line(item)},
+          {"answer", answer_line(item)},
+          {"loglikelihood", only_loglikelihood(item)},
           {"gold", gold_label(item)},
           {"chosen", chosen_label(item)},
           {"right", right_json(item)},
@@ -205,21 +321,18 @@ Json item_json(const ItemView& item, bool whole) {
   Json json{
       {"number", item.number},
       {"subject", item.question != nullptr ? item.question->subject : ""},
-      {"output_type", "multiple_choice"},
+      {"output_type", eval::to_string(item.scoring->output)},
+      {"kind", kind_word(item)},
       {"settled", item.result != nullptr},
       {"settled_at_ms", item.result != nullptr ? Json(item.settled_at_ms) : Json(nullptr)},
-      {"digest", item.question != nullptr ? Json(item.question->digest.hex()) : Json(nullptr)},
+      {"digest", digest_json(item)},
       {"right", right_json(item)},
       {"margin", margin_of(item)},
       {"tie", has_mark(item, mark::kTie)},
       {"metrics", item_metrics_json(item)},
       {"vote_count", vote_count_json(item)}};
   add_prompt(item, whole, json);
-  json["choices"] = Json::array();
-  const std::vector<double> values = values_of(item);
-  for (size_t i = 0; i < choices_in(item); ++i) {
-    json["choices"].push_back(choice_json(item, i, values));
-  }
+  add_requests(item, json);
   json["votes"] = Json::array();
   if (item.result == nullptr) return json;
   for (const pb::ItemVote& vote : item.result->votes()) {
@@ -229,6 +342,7 @@ Json item_json(const ItemView& item, bool whole) {
 }
 
 Json settled_item_json(const ItemView& item) {
+  if (gold_label(item).is_null() || !item.question->contexts.empty()) return nullptr;
   Json choices = Json::array();
   for (const pb::Response& response : item.result->responses()) {
     const size_t index = choices.size();
@@ -244,11 +358,12 @@ Json settled_item_json(const ItemView& item) {
 }
 
 Json compare_answer_json(const ItemView& item) {
-  Json loglikelihood;
+  Json loglikelihood = only_loglikelihood(item);
   if (const auto chosen = chosen_of(values_of(item))) {
     loglikelihood = item.result->responses(static_cast<int>(*chosen)).loglikelihood();
   }
   return {{"chosen", chosen_label(item)},
+          {"answer", answer_line(item)},
           {"right", has_mark(item, mark::kRight)},
           {"loglikelihood", std::move(loglikelihood)},
           {"margin", margin_of(item)},

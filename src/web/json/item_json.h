@@ -1,24 +1,30 @@
 #pragma once
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "base/json.h"
-#include "web/items/questions.h"
+#include "eval/scoring.h"
+#include "web/items/task_text.h"
 #include "wire/pb.h"
 
 namespace muster::web {
 
-// An item of a run, for a page. Null where something is not known: `question`, asked by another
-// release of muster; `result`, not settled yet.
+// An item of a run, for a page.
 struct ItemView {
-  int64_t number = 0;  // Within its task.
-  std::string metric;  // Its task's main one: by it a choice is the chosen one.
-  const Question* question = nullptr;
-  const pb::ItemResult* result = nullptr;
-  uint32_t wanted = 2;        // Votes.
-  int64_t settled_at_ms = 0;  // When the server had it.
+  int64_t number = 0;                      // Within its task.
+  const eval::Scoring* scoring = nullptr;  // Its task's; never null.
+  eval::Kind kind = eval::Kind::kLoglikelihood;
+  TextStatus text = TextStatus::kShown;
+  std::shared_ptr<const Question> question;  // Null unless `text` is kShown.
+  const pb::ItemResult* result = nullptr;    // Null until it is settled.
+  uint32_t wanted = 2;                       // Votes.
+  int64_t settled_at_ms = 0;                 // When the server had it.
 };
 
+// Its value under each metric of the scoring. Empty if it is not settled or they are not known.
+std::vector<double> metric_values(const ItemView& item);
 // How many said the same.
 Json vote_count_json(const ItemView& item);
 // As a list shows it.
@@ -26,11 +32,15 @@ Json item_row_json(const ItemView& item);
 // What was asked and answered, without whose item it is. `whole`: the prompt, however long.
 Json item_json(const ItemView& item, bool whole);
 // As the start page shows it, without whose item it is; it is settled, and its question known.
+// Null unless it is a multiple-choice item with one context and one correct choice.
 Json settled_item_json(const ItemView& item);
 // What a side of a comparison answered; of a settled item.
 Json compare_answer_json(const ItemView& item);
 // A, B, ...; from the 27th on by number.
 std::string choice_label(size_t index);
+// Null unless exactly one choice is known to be correct.
 Json gold_label(const ItemView& item);
+// What is expected, in a line, where gold_label() does not say it. Null if that is not known.
+Json target_line(const ItemView& item);
 
 }  // namespace muster::web

@@ -17,7 +17,10 @@ class ItemJsonTest : public testing::Test {
     }
   }
   [[nodiscard]] ItemView by(const std::string& metric) const {
-    return {.metric = metric, .question = &question_, .result = &result_};
+    const char* task = metric == "acc" ? "tinyMMLU" : "tinyHellaswag";
+    return {.scoring = &eval::find_task(task).value()->scoring,
+            .question = std::make_shared<const Question>(question_),
+            .result = &result_};
   }
   Question question_;
   pb::ItemResult result_;
@@ -72,7 +75,7 @@ TEST_F(ItemJsonTest, WithoutItsTextNobodyKnowsWhatWasChosenByLength) {
   EXPECT_TRUE(item_row_json(item)["chosen"].is_null());
   EXPECT_TRUE(item_row_json(item)["margin"].is_null());
   EXPECT_EQ(item_json(item, false)["choices"][0]["chosen"], false);
-  item.metric = "acc";
+  item.scoring = by("acc").scoring;
   EXPECT_EQ(item_row_json(item)["chosen"], "B");
 }
 

@@ -8,9 +8,12 @@
 #include "web/json/model_options.h"
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
+#include "wire/group_scores.h"
 #include "wire/item_marks.h"
 #include "wire/job_state.h"
 #include "wire/seconds_taken.h"
+#include "wire/task_options.h"
+#include "wire/task_selection.h"
 
 namespace muster::web {
 namespace {
@@ -42,8 +45,9 @@ Json ended_ms(const pb::JobRow& row) {
 }
 
 // To the model, for so many items of a task; none where that is not known here.
-std::optional<int64_t> requests_for(const std::string& task, int64_t items) {
-  const TaskFacts* facts = task_facts(task);
+std::optional<int64_t> requests_for(const pb::JobRequest& request, const std::string& task,
+                                    int64_t items) {
+  const TaskFacts* facts = wire::is_upload(request) ? nullptr : task_facts(task);
   if (facts == nullptr || items > static_cast<int64_t>(facts->requests.size())) return std::nullopt;
   return items == 0 ? 0 : facts->requests[static_cast<size_t>(items - 1)];
 }
@@ -51,7 +55,7 @@ std::optional<int64_t> requests_for(const std::string& task, int64_t items) {
 Json requests_of(const pb::JobRequest& request) {
   int64_t sum = 0;
   for (const std::string& task : request.tasks()) {
-    const auto requests = requests_for(task, items_asked(request, task));
+    const auto requests = requests_for(request, task, items_asked(request, task));
     if (!requests) return nullptr;
     sum += *requests;
   }
@@ -72,7 +76,8 @@ int64_t count_marked(const std::string& marks, uint32_t which) {
 
 // Items on which some vote disagreed. Null: it is not over yet, or nothing is kept of its items.
 Json disagreed_json(const pb::JobRow& row, const std::vector<TaskItems>& items) {
-  if (!is_over(row) || items.empty()) return nullptr;
+  const auto is_kept = [](const TaskItems& task) { return !task.digest.empty(); };
+  if (!is_over(row) || std::none_of(items.begin(), items.end(), is_kept)) return nullptr;
   int64_t count = 0;
   for (const TaskItems& task : items) {
     count += count_marked(task.marks, wire::item_mark::kDisagreed);
@@ -97,7 +102,7 @@ Json counts_json(const pb::JobRow& row, const pb::TaskResult* result, const Task
   counts["below"] = count(wire::item_mark::kBelow);
   counts["ties"] = count(wire::item_mark::kTie);
   counts["trusted"] = count(wire::item_mark::kTrustedAlone);
-  if (!is_over(row)) return counts;
+  if (!is_over(row) || !has_right_answers(items.outline.scoring)) return counts;
   counts["right"] = right;
   counts["wrong"] = settled - right;
   return counts;
@@ -112,28 +117,41 @@ Json subjects_json(const TaskItems& items) {
   return subjects;
 }
 
-Json job_task_json(const pb::JobRow& row, const std::string& name, const TaskItems& kept) {
-  const auto known = eval::find_task(name);
-  const pb::TaskResult* result = result_of(row, name);
-  const pb::JobRequest& request = row.request();
-  const int64_t items = result != nullptr ? result->items() : items_asked(request, name);
-  const int64_t own = known ? (*known)->default_fewshot : 0;
-  Json json{{"task", name},
-            {"version", known ? (*known)->version : ""},
-            {"shots", request.has_num_fewshot() ? request.num_fewshot() : own},
-            {"items", items},
-            {"documents", known ? (*known)->documents : items},
-            {"requests", requests_for(name, items).value_or(0)},
+Json job_task_json(const pb::JobRow& row, const TaskItems& kept) {
+  const TaskOutline& task = kept.outline;
+  const pb::TaskResult* result = result_of(row, task.task);
+  Json json{{"task", task.task},
+            {"version", task.version},
+            {"shots", task.shots},
+            {"items", task.items},
+            {"documents", std::max(task.documents, task.items)},
+            {"requests", requests_for(row.request(), task.task, task.items).value_or(0)},
             {"digest", kept.digest.empty() ? Json(nullptr) : Json(kept.digest)},
-            {"is_public", true},
-            {"output_type", "multiple_choice"},
+            {"is_public", !wire::is_upload(row.request())},
+            {"output_type", eval::to_string(task.scoring.output)},
+            {"has_right_answers", has_right_answers(task.scoring)},
+            {"reused", result != nullptr ? Json(result->reused()) : Json(nullptr)},
             {"counts", counts_json(row, result, kept)},
             {"subjects", subjects_json(kept)},
-            {"scores", result != nullptr ? scores_json(*result) : Json::array()}};
+            {"scores", result != nullptr ? scores_json(row, *result) : Json::array()}};
   if (result != nullptr && std::isfinite(result->tolerance()) && result->tolerance() > 0) {
     json["tolerance"] = result->tolerance();
   }
   return json;
+}
+
+Json groups_json(const pb::JobRow& row) {
+  const std::vector<pb::TaskResult> scored = wire::group_scores(row.result());
+  Json groups = Json::array();
+  for (const pb::GroupResult& group : row.result().groups()) {
+    const auto score = std::find_if(scored.begin(), scored.end(), [&](const pb::TaskResult& one) {
+      return one.task() == group.group();
+    });
+    groups.push_back({{"group", group.group()},
+                      {"children", group.children()},
+                      {"scores", score != scored.end() ? scores_json(row, *score) : Json::array()}});
+  }
+  return groups;
 }
 
 // 10 and not 10.0.
@@ -174,6 +192,32 @@ std::string model_flags(const pb::JobRow& row) {
   return "--model hf --model_args " + shell_word(arguments);
 }
 
+// The --num_fewshot with which `muster run` builds the same prompts. A request without
+// `default_fewshot` runs the bundled tasks without examples, unlike the command without the flag.
+std::optional<int64_t> shots_to_repeat(const pb::JobRequest& request) {
+  if (request.has_num_fewshot()) return request.num_fewshot();
+  for (const std::string& name : request.tasks()) {
+    const eval::Task* task = built_in_task(request, name);
+    if (task == nullptr) continue;
+    const auto shots = eval::resolve_fewshot(*task, std::nullopt, request.default_fewshot());
+    if (shots && *shots != task->default_fewshot) return *shots;
+  }
+  return std::nullopt;
+}
+
+// The flags of `muster run` for seeds and generation settings, each after a space.
+std::string setting_flags(const pb::JobRequest& request) {
+  std::string flags;
+  if (request.has_fewshot_seed() || request.has_sampling_seed()) {
+    const eval::TaskOptions options = wire::task_options(request);
+    // lm-eval's four seeds are those of Python, NumPy, PyTorch and the few-shot sampler.
+    flags += " --seed 0,1234," + std::to_string(options.sampling_seed) + "," +
+             std::to_string(options.fewshot_seed);
+  }
+  if (!request.gen_kwargs().empty()) flags += " --gen_kwargs " + shell_word(request.gen_kwargs());
+  return flags;
+}
+
 }  // namespace
 
 Json model_json(const pb::ModelPin& model) {
@@ -193,18 +237,14 @@ Json job_ref_json(const pb::JobRow& row) {
   return {{"job", row.job()},
           {"run", row.run()},
           {"model", row.model().name()},
-          {"tasks", row.request().tasks()}};
+          {"tasks", row.request().tasks()},
+          {"selection", wire::selection_of(row.request())},
+          {"uploaded", wire::is_upload(row.request())}};
 }
 
 std::string job_state(const pb::JobRow& row) {
   if (is_over(row)) return std::string(wire::to_word(row.state()));
   return row.reason().empty() && !row.coordinator().empty() ? "running" : "waiting";
-}
-
-int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
-  const auto known = eval::find_task(task);
-  const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-  return known ? eval::limited((*known)->documents, limit) : 0;
 }
 
 Json job_json(const JobNow& job) {
@@ -216,6 +256,8 @@ Json job_json(const JobNow& job) {
             {"reason", row.reason()},
             {"model", model_json(row.model())},
             {"tasks", request.tasks()},
+            {"selection", wire::selection_of(request)},
+            {"uploaded", wire::is_upload(request)},
             {"limit", request.has_limit() ? Json(request.limit()) : Json(nullptr)},
             {"settled", row.settled_items()},
             {"total", total_of(row)},
@@ -228,7 +270,7 @@ Json job_json(const JobNow& job) {
             {"ended_at_ms", ended_ms(row)},
             {"by", nullptr},
             {"mine", false},
-            {"scores", main_scores_json(row.result())}};
+            {"scores", main_scores_json(row)}};
   return json;
 }
 
@@ -239,13 +281,14 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   Json json = job_json(job);
   json["disagreed"] = disagreed_json(row, items);
   json["task_details"] = Json::array();
-  for (const std::string& task : row.request().tasks()) {
-    const auto of_task = std::find_if(items.begin(), items.end(),
-                                      [&](const TaskItems& one) { return one.task == task; });
-    const TaskItems& kept = of_task != items.end() ? *of_task : TaskItems{.task = task};
-    json["task_details"].push_back(job_task_json(row, task, kept));
-  }
+  for (const TaskItems& task : items) json["task_details"].push_back(job_task_json(row, task));
+  json["groups"] = groups_json(row);
+  json["report"] = nullptr;
   const pb::JobRequest& request = row.request();
+  json["is_readable"] = !wire::is_upload(request);
+  json["settings"] = setting_flags(request).erase(0, 1);
+  const auto shots = shots_to_repeat(request);
+  json["shots_to_repeat"] = shots ? Json(*shots) : Json(nullptr);
   json["num_fewshot"] = request.has_num_fewshot() ? Json(request.num_fewshot()) : Json(nullptr);
   json["coordinator"] = row.coordinator().empty() ? Json(nullptr) : Json(row.coordinator());
   json["machines_at_work"] = job.machines;
@@ -263,15 +306,31 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   return json;
 }
 
+Json report_json(const wire::Report& report, int64_t at_ms) {
+  Json metrics = Json::array();
+  for (const wire::ReportedMetric& one : report.metrics) {
+    metrics.push_back(
+        {{"task", one.task},
+         {"metric", one.metric},
+         {"filter", one.filter},
+         {"value", one.value},
+         {"stderr", one.stderr_value ? Json(*one.stderr_value) : Json(nullptr)},
+         {"higher_is_better", one.higher_is_better ? Json(*one.higher_is_better) : Json(nullptr)}});
+  }
+  return {{"source", report.source}, {"at_ms", at_ms}, {"metrics", std::move(metrics)}};
+}
+
 std::string command_of(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
+  if (wire::is_upload(request)) return "";
   std::string tasks;
-  for (const std::string& task : request.tasks()) tasks += (tasks.empty() ? "" : ",") + task;
+  for (const std::string& task : wire::selection_of(request)) tasks += (tasks.empty() ? "" : ",") + task;
   std::string command = "muster run " + model_flags(row) + " --tasks " + shell_word(tasks);
   if (request.has_limit()) command += " --limit " + limit_text(request.limit());
-  if (request.has_num_fewshot()) {
-    command += " --num_fewshot " + std::to_string(request.num_fewshot());
+  if (const auto shots = shots_to_repeat(request)) {
+    command += " --num_fewshot " + std::to_string(*shots);
   }
+  command += setting_flags(request);
   if (request.adaptive()) return command + " --redundancy auto";
   return request.redundancy() == 0 || request.redundancy() == kVotesUnlessAsked
              ? command
@@ -303,7 +362,7 @@ Json marks_event(const pb::JobRow& row, const MarksHistory::Change& change) {
 Json result_event(uint64_t revision, const pb::JobRow& row) {
   return {{"revision", revision},
           {"job", job_ref_json(row)},
-          {"scores", main_scores_json(row.result())}};
+          {"scores", main_scores_json(row)}};
 }
 
 }  // namespace muster::web

@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "base/json.h"
+#include "web/items/task_outline.h"
 #include "web/live/marks_history.h"
 #include "web/live/pool_now.h"
+#include "wire/report.h"
 
 namespace muster::web {
 
@@ -15,13 +17,11 @@ Json model_json(const pb::ModelPin& model);
 Json job_ref_json(const pb::JobRow& row);
 // "waiting", "running", "done", "failed", "cancelled": a run waits when it is said why.
 std::string job_state(const pb::JobRow& row);
-// How many items of a task; 0: no task is called so here.
-int64_t items_asked(const pb::JobRequest& request, const std::string& task);
 // A run, as a list shows it. Of one that goes on: as it was at the last look.
 Json job_json(const JobNow& job);
 // What is known of a task's items in a run.
 struct TaskItems {
-  std::string task;
+  TaskOutline outline;
   std::string digest;  // Of its requests, in hex; empty: nothing is kept of its items.
   std::string marks;   // wire/item_marks.h
   struct Subject {
@@ -30,12 +30,14 @@ struct TaskItems {
   };
   std::vector<Subject> subjects;  // In the order of the items; empty: not known.
 };
-// With what the list leaves out. `items`: of the tasks of which some are kept; `runs`: all of the
-// job, the latest first.
+// With what the list leaves out. `items`: one per task, in order. `runs`: all of the job, the
+// latest first. `report` and the ranks are null, and `is_readable` is that of the public.
 Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
                      const std::vector<pb::JobRow>& runs, int64_t reasons,
                      const std::string& event);
-// The command line that asks for the same.
+// The metrics that the submitter of an upload reported.
+Json report_json(const wire::Report& report, int64_t at_ms);
+// The command line that asks for the same. Empty for an upload.
 std::string command_of(const pb::JobRow& row);
 
 // What pages are told of a run, and of what it scored.

@@ -49,7 +49,10 @@ TEST(JobJsonTest, TaskHasToleranceOnlyIfMeasured) {
   job.row = run_with_adapter();
   pb::TaskResult& result = *job.row.mutable_result()->add_tasks();
   result.set_task("tinyMMLU");
-  const auto task = [&] { return Json(job_detail_json(job, {}, {}, 0, "")["task_details"][0]); };
+  const auto task = [&] {
+    const TaskItems items{.outline = outline_of(job.row, "tinyMMLU")};
+    return Json(job_detail_json(job, {items}, {}, 0, "")["task_details"][0]);
+  };
   EXPECT_FALSE(task().contains("tolerance"));
   result.set_tolerance(0.25);
   EXPECT_EQ(task().at("tolerance"), 0.25);

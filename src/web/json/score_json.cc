@@ -5,44 +5,50 @@
 #include <vector>
 
 #include "eval/metric.h"
-#include "eval/task.h"
 #include "web/json/task_facts.h"
+#include "wire/group_scores.h"
 #include "wire/item_marks.h"
+#include "wire/metric_traits.h"
+#include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
 
-// Of a task that another release ran, and that has no such metric, the first.
-int main_metric(const pb::TaskResult& task) {
-  const std::string& name = eval::main_metric_of(task.task());
+// The index of the main metric, or 0 if the task has none.
+int main_index(const pb::TaskResult& task) {
   for (int metric = 0; metric < task.metrics_size(); ++metric) {
-    if (task.metrics(metric).name() == name) return metric;
+    if (&task.metrics(metric) == wire::main_metric(task)) return metric;
   }
   return 0;
 }
 
-Json score_json(const pb::TaskResult& task, int metric) {
+Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
   const pb::Metric& value = task.metrics(metric);
-  const TaskFacts* facts = task_facts(task.task());
-  return {{"task", task.task()},
-          {"metric", value.name()},
-          {"filter", "none"},
-          {"shots", task.num_fewshot()},
-          {"main", metric == main_metric(task)},
-          {"higher_is_better", true},
-          {"is_proportion", is_proportion(value.name())},
-          {"value", finite(value.value())},
-          {"stderr", value.has_stderr() ? finite(value.stderr()) : Json(nullptr)},
-          {"interval", interval_json(interval_of(value.name(), value, task.items()))},
-          {"chance", facts != nullptr ? Json(facts->chance) : Json(nullptr)},
-          {"n", task.items()},
-          {"documents", task.documents()},
-          {"votes", task.least_votes()},
-          {"votes_wanted", task.wanted_votes()},
-          {"items_below", task.items_below()},
-          {"classes", task.numeric_classes()},
-          {"rank", nullptr},
-          {"note", task.note()}};
+  const pb::MetricTraits traits = wire::traits_of(task.task(), value);
+  const wire::MetricName name = wire::split_metric_name(value.name());
+  const bool is_upload = wire::is_upload(run.request());
+  Json score{{"task", task.task()},
+             {"metric", name.metric},
+             {"filter", name.filter},
+             {"shots", task.num_fewshot()},
+             {"main", metric == main_index(task)},
+             {"higher_is_better", !traits.lower_is_better()},
+             {"is_proportion", traits.is_proportion()},
+             {"value", finite(value.value())},
+             {"stderr", value.has_stderr() ? finite(value.stderr()) : Json(nullptr)},
+             {"interval", interval_json(interval_of(traits, value, task.items()))},
+             {"chance", is_upload ? Json(nullptr) : chance_json(task.task(), traits)},
+             {"n", task.items()},
+             {"documents", task.documents()},
+             {"votes", task.least_votes()},
+             {"votes_wanted", task.wanted_votes()},
+             {"items_below", task.items_below()},
+             {"classes", task.numeric_classes()},
+             {"rank", nullptr},
+             {"note", task.note()}};
+  if (is_upload) score["uploaded"] = true;
+  if (const std::string why = why_not_ranked(run, task); !why.empty()) score["not_ranked"] = why;
+  return score;
 }
 
 }  // namespace
@@ -81,20 +87,27 @@ Json rank_json(const std::optional<eval::RankRange>& rank, int64_t of) {
   return text.json();
 }
 
-Json scores_json(const pb::TaskResult& task) {
+Json chance_json(const std::string& task, const pb::MetricTraits& traits) {
+  const TaskFacts* facts = traits.is_proportion() ? task_facts(task) : nullptr;
+  return facts != nullptr ? Json(facts->chance) : Json(nullptr);
+}
+
+Json scores_json(const pb::JobRow& run, const pb::TaskResult& task) {
   Json scores = Json::array();
   for (int metric = 0; metric < task.metrics_size(); ++metric) {
-    scores.push_back(score_json(task, metric));
+    scores.push_back(score_json(run, task, metric));
   }
   return scores;
 }
 
-Json main_score_json(const pb::TaskResult& task) {
-  return task.metrics_size() > 0 ? score_json(task, main_metric(task)) : Json(nullptr);
+Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
+  return task.metrics_size() > 0 ? score_json(run, task, main_index(task)) : Json(nullptr);
 }
 
-Json main_score_json(pb::TaskResult task, std::string_view marks) {
+Json main_score_json(const pb::JobRow& run, pb::TaskResult task, std::string_view marks) {
   if (task.metrics_size() == 0 || marks.empty()) return nullptr;
+  const int metric = main_index(task);
+  if (!wire::traits_of(task.task(), task.metrics(metric)).is_proportion()) return nullptr;
   std::vector<double> values;  // 1: an item is right, 0: it is not.
   int64_t below = 0;
   for (const char its_mark : marks) {
@@ -102,7 +115,6 @@ Json main_score_json(pb::TaskResult task, std::string_view marks) {
     values.push_back((what & wire::item_mark::kRight) != 0 ? 1 : 0);
     if ((what & wire::item_mark::kBelow) != 0) ++below;
   }
-  const int metric = main_metric(task);
   pb::Metric& value = *task.mutable_metrics(metric);
   value.set_value(eval::mean(values));
   value.clear_stderr();
@@ -110,13 +122,14 @@ Json main_score_json(pb::TaskResult task, std::string_view marks) {
   task.set_items(static_cast<int64_t>(marks.size()));
   task.set_items_below(below);
   if (below == 0) task.set_least_votes(std::max(task.least_votes(), task.wanted_votes()));
-  return score_json(task, metric);
+  return score_json(run, task, metric);
 }
 
-Json main_scores_json(const pb::JobResult& result) {
+Json main_scores_json(const pb::JobRow& run) {
   Json scores = Json::array();
-  for (const pb::TaskResult& task : result.tasks()) {
-    if (task.metrics_size() > 0) scores.push_back(main_score_json(task));
+  if (wire::is_upload(run.request())) return scores;
+  for (const pb::TaskResult& task : wire::outermost_scores(run.result())) {
+    scores.push_back(main_score_json(run, task));
   }
   return scores;
 }

@@ -14,14 +14,18 @@ Json interval_json(const std::optional<ScoreInterval>& interval);
 // `of`: how many are ranked.
 void add_rank(const std::optional<eval::RankRange>& rank, int64_t of, JsonText& text);
 Json rank_json(const std::optional<eval::RankRange>& rank, int64_t of);
-// Of each metric, as `muster run` has them.
-Json scores_json(const pb::TaskResult& task);
-// Of the task's main metric; null: it has none at all.
-Json main_score_json(const pb::TaskResult& task);
-// The same over some of its items alone, whose marks these are; null: there are none.
-Json main_score_json(pb::TaskResult task, std::string_view marks);
-// Of each task the main one.
-Json main_scores_json(const pb::JobResult& result);
+// The expected value of a metric of a built-in task under random guessing; null if not known.
+Json chance_json(const std::string& task, const pb::MetricTraits& traits);
+// The score under each metric, as `muster run` has them. `task` is a task or group of the run.
+Json scores_json(const pb::JobRow& run, const pb::TaskResult& task);
+// The score under the task's main metric; null if it has no metrics.
+Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task);
+// The same over only the items with these marks. Null if there are none, or if the metric is not a
+// proportion, because marks then do not give its value.
+Json main_score_json(const pb::JobRow& run, pb::TaskResult task, std::string_view marks);
+// The main score of each requested group, and of each task that no such score includes. Empty for
+// an upload, whose scores must not pass for its model's.
+Json main_scores_json(const pb::JobRow& run);
 // A finite number, or null.
 Json finite(double value);
 

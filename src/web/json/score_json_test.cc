@@ -29,15 +29,15 @@ TEST(ScoreJsonTest, TheMainMetricIsTheTasksWhereverItStands) {
   };
   for (const auto& row : rows) {
     const pb::TaskResult result = result_of(row.task, row.metrics);
-    EXPECT_EQ(main_score_json(result)["metric"], row.main) << row.task;
-    const Json scores = scores_json(result);
+    EXPECT_EQ(main_score_json({}, result)["metric"], row.main) << row.task;
+    const Json scores = scores_json({}, result);
     ASSERT_EQ(scores.size(), 2) << row.task;
     for (size_t i = 0; i < scores.size(); ++i) {
       EXPECT_EQ(scores[i]["metric"], row.metrics[i]) << row.task;
       EXPECT_EQ(scores[i]["main"], row.metrics[i] == row.main) << row.task;
     }
   }
-  EXPECT_TRUE(main_score_json(result_of("tinyMMLU", {})).is_null());
+  EXPECT_TRUE(main_score_json({}, result_of("tinyMMLU", {})).is_null());
 }
 
 TEST(ScoreJsonTest, OfSomeItemsItIsWhatTheirMarksSay) {
@@ -45,7 +45,7 @@ TEST(ScoreJsonTest, OfSomeItemsItIsWhatTheirMarksSay) {
   result.set_wanted_votes(2);
   result.set_least_votes(1);
   result.set_items_below(9);
-  const Json score = main_score_json(result, "QQQP");
+  const Json score = main_score_json({}, result, "QQQP");
   EXPECT_EQ(score["metric"], "acc_norm_raw");
   EXPECT_EQ(score["value"], 0.75);
   EXPECT_EQ(score["stderr"], 0.25);
@@ -53,8 +53,8 @@ TEST(ScoreJsonTest, OfSomeItemsItIsWhatTheirMarksSay) {
   EXPECT_EQ(score["n"], 4);
   EXPECT_EQ(score["votes"], 2);
   EXPECT_EQ(score["items_below"], 0);
-  EXPECT_EQ(main_score_json(result, "QQT")["items_below"], 1);
-  EXPECT_TRUE(main_score_json(result, "").is_null());
+  EXPECT_EQ(main_score_json({}, result, "QQT")["items_below"], 1);
+  EXPECT_TRUE(main_score_json({}, result, "").is_null());
 }
 
 }  // namespace

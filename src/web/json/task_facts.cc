@@ -33,7 +33,8 @@ std::optional<TaskFacts> build_facts(const std::string& task) {
 const TaskFacts* task_facts(const std::string& task) {
   static std::mutex mutex;
   static std::map<std::string, std::optional<TaskFacts>> known;
-  if (!eval::find_task(task)) return nullptr;  // Of these there are so many; of names, any number.
+  const auto found = eval::find_task(task);
+  if (!found || !(*found)->is_bundled) return nullptr;
   const std::lock_guard lock(mutex);
   const auto [at, is_new] = known.try_emplace(task);
   if (is_new) at->second = build_facts(task);

@@ -12,8 +12,8 @@ struct TaskFacts {
   double chance = 0;              // Accuracy by guessing: the mean of 1 / choices.
 };
 
-// Built once in a process, when it is first asked for; it stays. Null: no task is called so, or
-// its items cannot be built. Thread-safe.
+// Built once in a process, when it is first asked for; it stays. Null unless the task is in the
+// bundle. Thread-safe.
 const TaskFacts* task_facts(const std::string& task);
 
 }  // namespace muster::web

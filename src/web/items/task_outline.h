@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "eval/scoring.h"
+#include "eval/task.h"
+#include "io/database/archive.h"
+#include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
+
+namespace muster::web {
+
+// What is known about a task of a run without reading its items.
+struct TaskOutline {
+  std::string task, version;
+  int64_t shots = 0;
+  int64_t items = 0, documents = 0;  // In the run and in the whole split; 0 if not known.
+  eval::Scoring scoring;             // Has no metrics if they are not known.
+  std::vector<pb::PageRef> pages;    // Empty if the run has none, or they were dropped.
+};
+
+// The built-in task that the request means by this name. Null for every task of an upload, whose
+// names are the submitter's.
+const eval::Task* built_in_task(const pb::JobRequest& request, const std::string& name);
+
+// The number of items that the request asks of a built-in task; 0 for any other task.
+int64_t items_asked(const pb::JobRequest& request, const std::string& task);
+
+// The outline that the run's result or the catalog gives. It has no pages.
+TaskOutline outline_of(const pb::JobRow& run, const std::string& task);
+
+// The outlines of all tasks, in order, from the run's manifest if that is stored and readable.
+// Errors are those of Archive.
+Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run);
+
+// Whether items count as right or wrong. Those of a perplexity or an unscored task do not.
+bool has_right_answers(const eval::Scoring& scoring);
+
+}  // namespace muster::web

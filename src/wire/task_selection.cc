@@ -1,0 +1,26 @@
+#include "wire/task_selection.h"
+
+#include <algorithm>
+#include <map>
+
+#include "eval/task_group.h"
+
+namespace muster::wire {
+
+std::vector<std::string> selection_of(const pb::JobRequest& request) {
+  std::map<std::string, std::string> group_of;
+  for (const std::string& name : request.groups()) {
+    const eval::Group* group = eval::find_group(name);
+    if (group == nullptr) continue;
+    for (const std::string& task : eval::tasks_of(*group)) group_of.emplace(task, name);
+  }
+  std::vector<std::string> names;
+  for (const std::string& task : request.tasks()) {
+    const auto group = group_of.find(task);
+    const std::string& name = group != group_of.end() ? group->second : task;
+    if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace muster::wire
