@@ -69,7 +69,8 @@ std::string tasks_of(const Json& fact) {
   for (size_t i = 0; i < std::min(tasks.size(), kMaxNamed); ++i) {
     names += (i == 0 ? "" : ", ") + tasks[i];
   }
-  if (tasks.size() > kMaxNamed) names += " and " + std::to_string(tasks.size() - kMaxNamed) + " more";
+  if (tasks.size() > kMaxNamed)
+    names += " and " + std::to_string(tasks.size() - kMaxNamed) + " more";
   if (get_or_null(fact, "uploaded") != true) return names;
   return (tasks.size() == 1 ? "the uploaded task " : "the uploaded tasks ") + names;
 }

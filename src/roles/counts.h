@@ -10,6 +10,9 @@ namespace muster::roles {
 // Something that has happened once, for whoever watches over this process in numbers. Nothing is
 // decided by it.
 struct Count {
+  // Stands for every task of an upload, whose names are the submitter's.
+  static constexpr const char* kUploadedTask = "uploaded";
+
   enum class What {
     kLeaseGranted,   // By a coordinator; one that goes on from an earlier epoch is not granted.
     kLeaseExpired,   // `of`: "no_progress", "too_slow", "machine_gone".

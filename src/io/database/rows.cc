@@ -11,8 +11,8 @@
 #include "roles/database.h"
 #include "wire/group_scores.h"
 #include "wire/job_state.h"
-#include "wire/task_options.h"
 #include "wire/pool_role.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 namespace {

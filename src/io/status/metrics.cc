@@ -96,7 +96,7 @@ class Page {
 };
 
 std::vector<std::string> task_names() {
-  std::vector<std::string> names;
+  std::vector<std::string> names{Count::kUploadedTask};
   for (const eval::Task& task : eval::tasks()) names.push_back(task.name);
   return names;
 }

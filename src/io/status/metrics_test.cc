@@ -60,6 +60,7 @@ TEST(Metrics, OfACoordinator) {
   reading.roles.counts = {{{Count::What::kLeaseGranted, ""}, 11},
                           {{Count::What::kLeaseExpired, "too_slow"}, 2},
                           {{Count::What::kItemSettled, "tinyHellaswag"}, 40},
+                          {{Count::What::kItemSettled, Count::kUploadedTask}, 7},
                           {{Count::What::kVoteDisagreed, ""}, 3}};
   for (const auto took : {milliseconds(2), milliseconds(3), milliseconds(90'000)}) {
     reading.roles.acknowledged.add(took);
@@ -70,6 +71,7 @@ TEST(Metrics, OfACoordinator) {
         "muster_lease_expired_total{reason=\"no_progress\"} 0",
         "muster_lease_expired_total{reason=\"machine_gone\"} 0",
         "muster_items_settled_total{task=\"tinyHellaswag\"} 40", "muster_votes_disagreeing_total 3",
+        "muster_items_settled_total{task=\"uploaded\"} 7",
         "# TYPE muster_ack_duration_seconds histogram", "muster_ack_duration_seconds_count 3",
         "muster_ack_duration_seconds_sum 90.005",
         "muster_ack_duration_seconds_bucket{le=\"0.001\"} 0",

@@ -147,7 +147,8 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
   settled.set_trusted_alone(item.provisional && votes == 1);
   settle(settled, votes);
-  effects.count(Count::What::kItemSettled, parts_.items.tasks()[item.task].task);
+  effects.count(Count::What::kItemSettled,
+                parts_.is_upload ? Count::kUploadedTask : parts_.items.tasks()[item.task].task);
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
   parts_.leasing.stop_settled(item, effects);
 }

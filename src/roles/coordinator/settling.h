@@ -34,6 +34,7 @@ class Settling {
     Standings& standings;
     Journal& journal;
     Leasing& leasing;
+    bool is_upload = false;
   };
   Settling(const pb::JobKey& key, size_t redundancy, bool adaptive, const Parts& parts)
       : key_(key), redundancy_(redundancy), adaptive_(adaptive), parts_(parts) {}

@@ -73,11 +73,10 @@ TEST_P(AccountActsTest, AnEstimateOrdersNothing) {
   EXPECT_EQ(unknown["problems"][0]["pointer"], "/tasks/0") << unknown.dump();
   EXPECT_EQ(unknown["items"], nullptr);
   EXPECT_EQ(unknown["command"], "muster run --llm_name ORG/NAME --tasks nothing");
-  const Json wrong = ask(ada, "POST", "/estimates",
-                         {{"model", "https://huggingface.co/org/model"},
-                          {"tasks", {"mmlu"}},
-                          {"num_fewshot", 6}})
-                         .json()["problems"];
+  const Json wrong =
+      ask(ada, "POST", "/estimates",
+          {{"model", "https://huggingface.co/org/model"}, {"tasks", {"mmlu"}}, {"num_fewshot", 6}})
+          .json()["problems"];
   ASSERT_EQ(wrong.size(), 2u) << "a submit would refuse both";
   EXPECT_EQ(wrong[0]["pointer"], "/model");
   EXPECT_EQ(wrong[1]["pointer"], "/num_fewshot");

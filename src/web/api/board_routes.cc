@@ -104,10 +104,14 @@ Json board_json(Board& board, const BoardQuery& query, std::vector<BoardRow>& sh
   for (size_t i = 0; i < std::min(shown.size(), kMostTested); ++i) {
     items.push_back(board_row_json(shown[i], ranked));
   }
-  return {{"revision", board.revision()},  {"columns", std::move(columns)},
-          {"items", std::move(items)},     {"next", nullptr},
-          {"first", before + 1},           {"matching", matching},
-          {"models", board.rows().size()}, {"pinned", nullptr},
+  return {{"revision", board.revision()},
+          {"columns", std::move(columns)},
+          {"items", std::move(items)},
+          {"next", nullptr},
+          {"first", before + 1},
+          {"matching", matching},
+          {"models", board.rows().size()},
+          {"pinned", nullptr},
           {"variants", variants_json(board, query.columns.front().task)}};
 }
 

@@ -108,7 +108,8 @@ void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
 }
 
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
-                                         const std::string& task, const std::optional<Caller>& caller) {
+                                         const std::string& task,
+                                         const std::optional<Caller>& caller) {
   MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer_of(caller, run)));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
   if (!found->is_kept && run.state() == pb::JOB_STATE_DONE) {

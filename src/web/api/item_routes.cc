@@ -102,8 +102,9 @@ Json matching(const ItemQuery& query, const RunTask& task) {
 }
 
 tl::unexpected<Problem> text_is_private() {
-  return problem(ProblemKind::kForbidden,
-                 "The text of an uploaded job is available only to its submitter and to operators.");
+  return problem(
+      ProblemKind::kForbidden,
+      "The text of an uploaded job is available only to its submitter and to operators.");
 }
 
 // The task that the path names, as the caller may see it.

@@ -65,7 +65,8 @@ std::vector<int64_t> shots_of(const pb::JobRequest& request) {
   for (const std::string& name : request.tasks()) {
     const auto task = eval::find_task(name);
     shots.push_back(
-        task ? eval::resolve_fewshot(**task, options.num_fewshot, options.default_fewshot).value_or(-1)
+        task ? eval::resolve_fewshot(**task, options.num_fewshot, options.default_fewshot)
+                   .value_or(-1)
              : -1);
   }
   return shots;
@@ -164,7 +165,7 @@ Answer cancel(const ApiSources& sources, const Captured& captured, const Caller&
 struct Work {
   int64_t items = 0;
   std::optional<int64_t> requests;  // Known only for bundled tasks.
-  bool is_known = false;  // Which tasks, and that there are these.
+  bool is_known = false;            // Which tasks, and that there are these.
 };
 
 // What needs no Hub to be found wrong; empty: not said yet.
@@ -245,8 +246,7 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   const bool has_settings = wire::is_upload(other) || other.has_fewshot_seed() ||
                             other.has_sampling_seed() || !other.gen_kwargs().empty();
   return !has_settings && are_equal(other.tasks(), request.tasks()) &&
-         are_equal(other.groups(), request.groups()) &&
-         shots_of(other) == shots_of(request) &&
+         are_equal(other.groups(), request.groups()) && shots_of(other) == shots_of(request) &&
          other.has_limit() == request.has_limit() && other.limit() == request.limit() &&
          other.has_num_fewshot() == request.has_num_fewshot() &&
          other.num_fewshot() == request.num_fewshot() && votes(other) == votes(request);
@@ -310,8 +310,8 @@ std::string command_for(pb::JobRequest request) {
 }
 
 Answer estimate(const ApiSources& sources, const Request& request, const Caller&) {
-  MUSTER_ANSWER(Body body,
-                Body::read(request, {"model", "tasks", "limit", "num_fewshot", "default_fewshot", "redundancy"}));
+  MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
+                                                "default_fewshot", "redundancy"}));
   pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));

@@ -174,7 +174,8 @@ void add_ranks(Board& board, const pb::JobRow& row, Json& job) {
     for (Json& task : job[list]) {
       for (Json& score : task["scores"]) {
         std::string metric = score["metric"];
-        if (score["filter"] != "none") metric.append(",").append(score["filter"].get<std::string>());
+        if (score["filter"] != "none")
+          metric.append(",").append(score["filter"].get<std::string>());
         const ColumnKey column{score["task"], metric, score["shots"]};
         score["rank"] = rank_json(board.rank(column, row), board.ranked(column));
       }

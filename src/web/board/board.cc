@@ -149,7 +149,8 @@ std::shared_ptr<const Board::Ranks> Board::ranks_of(const ColumnKey& column) con
                                                           merit_of(ranks->best->wide, is_lower));
     if (is_best) ranks->best = interval;
   }
-  const auto ranges = eval::rank_ranges(intervals, is_lower ? eval::BetterIs::kLower : eval::BetterIs::kHigher);
+  const auto ranges =
+      eval::rank_ranges(intervals, is_lower ? eval::BetterIs::kLower : eval::BetterIs::kHigher);
   for (size_t i = 0; i < models.size(); ++i) {
     if (ranges[i]) ranks->ranges.emplace_hint(ranks->ranges.end(), *models[i], *ranges[i]);
   }

@@ -71,7 +71,8 @@ struct Cell {
 // Empty if it is comparable.
 [[nodiscard]] std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task);
 // The same, for the request's seeds and generation settings alone.
-[[nodiscard]] std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task);
+[[nodiscard]] std::string why_not_default(const pb::JobRequest& request,
+                                          const pb::TaskResult& task);
 
 // The scores of all models: of each the newest full run, and the newest part where there is no full
 // one. Ranks are over a whole column, whatever is shown of it. Every change has a revision.

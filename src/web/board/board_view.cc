@@ -102,7 +102,8 @@ std::vector<std::string> usual_tasks(const Board& board, size_t most) {
     models[column.task] = std::max(models[column.task], count);
   }
   // A group that has results stands for its subjects.
-  std::erase_if(models, [&](const auto& task) { return models.contains(aggregate_of(task.first)); });
+  std::erase_if(models,
+                [&](const auto& task) { return models.contains(aggregate_of(task.first)); });
   for (const eval::Task& task : eval::tasks()) {
     if (task.is_bundled) models.try_emplace(task.name, 0);
   }

@@ -25,7 +25,8 @@ Status SharedBoard::refresh(io::Archive& archive) {
       const bool is_new = recent_.emplace(std::pair(row.job(), row.run()), place.ms).second;
       if (!is_new) continue;
       changeable().add(row);
-      if (is_read_ && !wire::is_upload(row.request()) && news_.size() < kMostNews) news_.push_back(row);
+      if (is_read_ && !wire::is_upload(row.request()) && news_.size() < kMostNews)
+        news_.push_back(row);
     }
     latest_ms_ = std::max(latest_ms_, place.ms);
   }

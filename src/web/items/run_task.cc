@@ -33,9 +33,10 @@ std::shared_ptr<const Questions> from_bundle(const pb::JobRow& run, const TaskOu
                                              const pb::TaskMarks* kept) {
   const eval::Task* known = built_in_task(run.request(), task.task);
   if (known == nullptr || !known->is_bundled) return nullptr;
-  const bool is_ours = kept != nullptr ? are_our_questions(task.task, task.shots,
-                                                           kept->task_digest(), kept->marks().size())
-                                       : asked_what_we_ask(run);
+  const bool is_ours =
+      kept != nullptr
+          ? are_our_questions(task.task, task.shots, kept->task_digest(), kept->marks().size())
+          : asked_what_we_ask(run);
   return is_ours ? questions_of(task.task, task.shots) : nullptr;
 }
 
@@ -177,7 +178,8 @@ Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
     if (view.question && view.question->choices.size() != answers) view.question = nullptr;
   }
   if (!view.question && view.text == TextStatus::kShown) view.text = TextStatus::kOtherRelease;
-  view.kind = view.question ? view.question->kind : kind_without_text(run, *view.scoring, view.result);
+  view.kind =
+      view.question ? view.question->kind : kind_without_text(run, *view.scoring, view.result);
   return view;
 }
 

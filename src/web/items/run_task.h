@@ -34,7 +34,8 @@ Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::Job
                                              const std::string& task, Viewer viewer);
 
 // What is kept of the items of each task of a run, in order. A bundled task's subjects are given
-// where each one's items follow one another; else it has one, without a name. Reads no items' pages.
+// where each one's items follow one another; else it has one, without a name. Reads no items'
+// pages.
 Result<std::vector<TaskItems>> task_items(io::Archive& archive, const pb::JobRow& run);
 
 // The results of some items of a task, by number; of one that is open none. Reads the chunks that
@@ -59,8 +60,8 @@ struct ItemRange {
 // One list reads at most this many pages, so that no request keeps a thread for long.
 constexpr size_t kMaxPagesPerList = 32;
 // Picks the first `most` items, from `from` on and before `end`, that pass `is_candidate` and whose
-// question has the lower-case `words`, unless those are empty. It stops early, with `next` set, once
-// the candidates lie on kMaxPagesPerList pages.
+// question has the lower-case `words`, unless those are empty. It stops early, with `next` set,
+// once the candidates lie on kMaxPagesPerList pages.
 Result<PickedItems> pick_items(const ItemRange& range,
                                const std::function<bool(size_t number)>& is_candidate,
                                TaskText& text, const std::string& words = "");

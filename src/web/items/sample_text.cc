@@ -5,8 +5,8 @@
 namespace muster::web {
 
 Result<std::string> sample_text(io::Archive& archive, const pb::JobRow& run, const RunTask& task) {
-  MUSTER_TRY(const auto asked, results::asked_items(task.name(), task.outline.shots,
-                                                    task.marks.size(), task.digest));
+  MUSTER_TRY(const auto asked,
+             results::asked_items(task.name(), task.outline.shots, task.marks.size(), task.digest));
   MUSTER_TRY(const auto chunks, archive.items(run.job(), run.run(), task.name(), 0,
                                               static_cast<uint32_t>(task.marks.size())));
   std::string lines;

@@ -85,9 +85,8 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
   pb::Manifest manifest;
   if (!bytes || !manifest.ParseFromString(*bytes)) return outlines;
   for (const pb::ManifestTask& listed : manifest.tasks()) {
-    const auto outline = std::find_if(outlines.begin(), outlines.end(), [&](const auto& one) {
-      return one.task == listed.task();
-    });
+    const auto outline = std::find_if(outlines.begin(), outlines.end(),
+                                      [&](const auto& one) { return one.task == listed.task(); });
     if (outline != outlines.end()) take_from_manifest(listed, *outline);
   }
   return outlines;

@@ -119,8 +119,8 @@ std::string_view beginning_of(std::string_view text, size_t characters) {
 // What a choice that is its letter alone stands for, as far as a line has room for it; empty: it is
 // none.
 std::string stood_for(const ItemView& item, size_t index) {
-  const bool is_letter =
-      item.question != nullptr && has_choices(item) && item.question->choices[index] == " " + choice_label(index);
+  const bool is_letter = item.question != nullptr && has_choices(item) &&
+                         item.question->choices[index] == " " + choice_label(index);
   return is_letter ? item.question->options[index] : "";
 }
 
@@ -130,15 +130,14 @@ Json choice_json(const ItemView& item, size_t index, const std::vector<double>& 
   const pb::Response response =
       is_settled ? item.result->responses(static_cast<int>(index)) : pb::Response();
   const auto if_settled = [&](Json value) { return is_settled ? std::move(value) : Json(nullptr); };
-  Json json{
-      {"label", choice_label(index)},
-      {"text", item.question != nullptr ? item.question->choices[index] : ""},
-      {"loglikelihood", if_settled(response.loglikelihood())},
-      {"tokens", if_settled(response.tokens())},
-      {"is_greedy", if_settled(response.is_greedy())},
-      {"margin", if_settled(response.margin())},
-      {"gold", is_true_choice(item, index)},
-      {"chosen", chosen_of(values) == index}};
+  Json json{{"label", choice_label(index)},
+            {"text", item.question != nullptr ? item.question->choices[index] : ""},
+            {"loglikelihood", if_settled(response.loglikelihood())},
+            {"tokens", if_settled(response.tokens())},
+            {"is_greedy", if_settled(response.is_greedy())},
+            {"margin", if_settled(response.margin())},
+            {"gold", is_true_choice(item, index)},
+            {"chosen", chosen_of(values) == index}};
   if (const std::string text = stood_for(item, index); !text.empty()) json["stands_for"] = text;
   if (item.question && !item.question->contexts.empty()) {
     if (const auto& context = item.question->contexts[index]) json["context"] = *context;
@@ -163,13 +162,13 @@ Json vote_json(const pb::ItemResult& result, const pb::ItemVote& vote) {
     }
   }
   Json json{{"machine", vote.machine()},
-          {"class", vote.numeric_class()},
-          {"verdict", verdict_of(vote)},
-          {"charged", vote.charged()},
-          {"same_bits", vote.same_bits()},
-          {"difference", std::isfinite(vote.difference()) ? vote.difference() : 0.0},
-          {"allowed", vote.allowed() > 0 ? Json(vote.allowed()) : Json(nullptr)},
-          {"loglikelihoods", std::move(values)}};
+            {"class", vote.numeric_class()},
+            {"verdict", verdict_of(vote)},
+            {"charged", vote.charged()},
+            {"same_bits", vote.same_bits()},
+            {"difference", std::isfinite(vote.difference()) ? vote.difference() : 0.0},
+            {"allowed", vote.allowed() > 0 ? Json(vote.allowed()) : Json(nullptr)},
+            {"loglikelihoods", std::move(values)}};
   if (vote.has_first_different_token()) {
     json["first_different_token"] = vote.first_different_token();
   }
@@ -284,9 +283,8 @@ Json vote_count_json(const ItemView& item) {
              {"trusted_alone", has_mark(item, mark::kTrustedAlone)}};
   if (item.result == nullptr) return count;
   if (item.result->has_reused_from()) {
-    count.update({{"agree", item.result->reused_from().votes()},
-                  {"same_bits", false},
-                  {"reused", true}});
+    count.update(
+        {{"agree", item.result->reused_from().votes()}, {"same_bits", false}, {"reused", true}});
     return count;
   }
   int64_t agree = 0, disagree = 0;
@@ -318,19 +316,18 @@ Json item_row_json(const ItemView& item) {
 }
 
 Json item_json(const ItemView& item, bool whole) {
-  Json json{
-      {"number", item.number},
-      {"subject", item.question != nullptr ? item.question->subject : ""},
-      {"output_type", eval::to_string(item.scoring->output)},
-      {"kind", kind_word(item)},
-      {"settled", item.result != nullptr},
-      {"settled_at_ms", item.result != nullptr ? Json(item.settled_at_ms) : Json(nullptr)},
-      {"digest", digest_json(item)},
-      {"right", right_json(item)},
-      {"margin", margin_of(item)},
-      {"tie", has_mark(item, mark::kTie)},
-      {"metrics", item_metrics_json(item)},
-      {"vote_count", vote_count_json(item)}};
+  Json json{{"number", item.number},
+            {"subject", item.question != nullptr ? item.question->subject : ""},
+            {"output_type", eval::to_string(item.scoring->output)},
+            {"kind", kind_word(item)},
+            {"settled", item.result != nullptr},
+            {"settled_at_ms", item.result != nullptr ? Json(item.settled_at_ms) : Json(nullptr)},
+            {"digest", digest_json(item)},
+            {"right", right_json(item)},
+            {"margin", margin_of(item)},
+            {"tie", has_mark(item, mark::kTie)},
+            {"metrics", item_metrics_json(item)},
+            {"vote_count", vote_count_json(item)}};
   add_prompt(item, whole, json);
   add_requests(item, json);
   json["votes"] = Json::array();

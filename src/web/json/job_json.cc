@@ -147,9 +147,10 @@ Json groups_json(const pb::JobRow& row) {
     const auto score = std::find_if(scored.begin(), scored.end(), [&](const pb::TaskResult& one) {
       return one.task() == group.group();
     });
-    groups.push_back({{"group", group.group()},
-                      {"children", group.children()},
-                      {"scores", score != scored.end() ? scores_json(row, *score) : Json::array()}});
+    groups.push_back(
+        {{"group", group.group()},
+         {"children", group.children()},
+         {"scores", score != scored.end() ? scores_json(row, *score) : Json::array()}});
   }
   return groups;
 }
@@ -324,7 +325,8 @@ std::string command_of(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
   if (wire::is_upload(request)) return "";
   std::string tasks;
-  for (const std::string& task : wire::selection_of(request)) tasks += (tasks.empty() ? "" : ",") + task;
+  for (const std::string& task : wire::selection_of(request))
+    tasks += (tasks.empty() ? "" : ",") + task;
   std::string command = "muster run " + model_flags(row) + " --tasks " + shell_word(tasks);
   if (request.has_limit()) command += " --limit " + limit_text(request.limit());
   if (const auto shots = shots_to_repeat(request)) {
@@ -360,9 +362,7 @@ Json marks_event(const pb::JobRow& row, const MarksHistory::Change& change) {
 }
 
 Json result_event(uint64_t revision, const pb::JobRow& row) {
-  return {{"revision", revision},
-          {"job", job_ref_json(row)},
-          {"scores", main_scores_json(row)}};
+  return {{"revision", revision}, {"job", job_ref_json(row)}, {"scores", main_scores_json(row)}};
 }
 
 }  // namespace muster::web
