@@ -1,13 +1,15 @@
 // Which of two runs is better, by the items that both answered.
 #include <charconv>
 #include <cstdio>
+#include <set>
 
 #include "base/printable.h"
 #include "cli/command.h"
 #include "cli/flag_checks.h"
+#include "cli/run_tasks.h"
 #include "cli/server_address.h"
 #include "client/pool_client.h"
-#include "eval/task.h"
+#include "eval/documents_digest.h"
 #include "results/results_file.h"
 #include "results/run_comparison.h"
 #include "results/samples_file.h"
@@ -22,7 +24,7 @@ using results::TaskComparison;
 
 struct CompareOptions {
   ServerAddress server;
-  std::string a, b, task;
+  std::string a, b, task, metric;
   bool json = false;
 };
 
@@ -64,7 +66,57 @@ Result<RunItems> fetch(client::PoolClient& pool, const std::string& text) {
 
 // As this program builds the task.
 bool is_ours(const std::string& task, int64_t shots, const std::string& digest, size_t items) {
-  return results::asked_items(task, shots, items, digest).has_value();
+  return results::bundled_task(task, shots, items, digest).has_value();
+}
+
+Result<std::vector<double>> read_item_values(client::PoolClient& pool, const RunItems& run,
+                                             const std::string& task, uint32_t index,
+                                             size_t count) {
+  std::vector<double> values;
+  while (values.size() < count) {
+    const auto first = static_cast<uint32_t>(values.size());
+    MUSTER_TRY(const auto chunk, pool.answers(run.row.job(), run.row.run(), task, first));
+    for (const pb::ItemResult& item : chunk.results()) {
+      if (chunk.first() != first || index >= static_cast<uint32_t>(item.values_size())) break;
+      values.push_back(item.values(static_cast<int>(index)));
+    }
+    if (values.size() > first) continue;
+    return fail(Code::kDataLoss, "run " + name_of(run) + " has no stored value for an item");
+  }
+  values.resize(count);
+  return values;
+}
+
+// `failure` receives the first error of the server, which compare_runs() would only describe.
+results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
+                                     Status& failure) {
+  return {.metric = metric,
+          .values =
+              [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
+                auto values = read_item_values(pool, run, task.task(), index, count);
+                if (!values && failure) failure = fail(values.error());
+                return values;
+              },
+          .first_documents =
+              [&](const RunItems& run, const pb::TaskResult& task, size_t count) {
+                auto data = read_run_task(pool, run.row, task);
+                if (!data || data->items.size() < count) return std::string();
+                data->items.resize(count);
+                return std::string(eval::documents_digest(data->items).view());
+              },
+          .with_groups = true};
+}
+
+Status check_metric(const RunItems& run, const std::string& metric) {
+  std::set<std::string> names;
+  for (const pb::TaskResult& task : run.row.result().tasks()) {
+    for (const pb::Metric& one : task.metrics()) names.insert(one.name());
+  }
+  if (metric.empty() || names.contains(metric)) return {};
+  std::string known;
+  for (const std::string& name : names) known.append(" ").append(name);
+  return fail(Code::kUnsupported, "run " + name_of(run) + " has no metric '" + metric +
+                                      "'; its metrics are:" + (known.empty() ? " none" : known));
 }
 
 Json side_json(const RunItems& run) {
@@ -81,7 +133,11 @@ Json result_json(const TaskComparison& one) {
   Json json{{"task", one.task},       {"same_items", one.same_items},
             {"items_a", one.items_a}, {"items_b", one.items_b},
             {"common", one.common},   {"sentence", results::sentence_of(one)}};
+  json["metric"] = one.metric;
+  json["is_group"] = one.is_group;
+  json["prompts_differ"] = one.prompts_differ;
   if (!one.result) return json;
+  json["by_loglikelihood"] = one.by_loglikelihood;
   const eval::Comparison& result = *one.result;
   json["difference"] = result.difference;
   json["low"] = result.interval ? Json(result.interval->low) : Json(nullptr);
@@ -105,10 +161,12 @@ void print_side(const char* letter, const RunItems& run) {
 }
 
 void print_result(const TaskComparison& one, bool are_many) {
-  std::printf("\n%s: %s\n", printable(one.task).c_str(), results::sentence_of(one).c_str());
+  std::printf("\n%s: %s\n", printable(one.task).c_str(),
+              printable(results::sentence_of(one)).c_str());
   if (!one.result) return;
   const eval::Comparison& result = *one.result;
   std::printf("  B - A %+.4f", result.difference);
+  if (one.by_loglikelihood) std::printf(" nats of log-likelihood per item");
   if (result.interval) {
     std::printf(", 95%% confidence interval %+.4f to %+.4f", result.interval->low,
                 result.interval->high);
@@ -122,6 +180,9 @@ void print_result(const TaskComparison& one, bool are_many) {
   }
   if (are_many) std::printf("; unadjusted p = %.4g", result.p_value);
   std::printf("\n");
+  if (one.metric.empty()) return;
+  std::printf("  metric: %s%s\n", printable(one.metric).c_str(),
+              one.prompts_differ ? "; the runs have the same documents but different prompts" : "");
 }
 
 Status compare(const CompareOptions& options) {
@@ -129,7 +190,10 @@ Status compare(const CompareOptions& options) {
   client::PoolClient pool(server);
   MUSTER_TRY(const RunItems a, fetch(pool, options.a));
   MUSTER_TRY(const RunItems b, fetch(pool, options.b));
-  auto all = results::compare_runs(a, b, is_ours);
+  MUSTER_TRY_STATUS(check_metric(a, options.metric));
+  Status failure;
+  auto all = results::compare_runs(a, b, is_ours, pool_sources(pool, options.metric, failure));
+  MUSTER_TRY_STATUS(failure);
   const bool are_many = all.size() > 1;
   if (!options.task.empty()) {
     std::erase_if(all, [&](const TaskComparison& one) { return one.task != options.task; });
@@ -167,8 +231,13 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   command->add_option("other_job", options->b, "Run B, in the same form")
       ->required()
       ->check(line_of_text(kMostNameBytes));
-  command->add_option("--task", options->task, "Compare only this task")
+  command->add_option("--task", options->task, "Compare only this task or group")
       ->check(line_of_text(kMostNameBytes));
+  command
+      ->add_option("--metric", options->metric,
+                   "Compare by this metric instead of each task's main one, such as acc or "
+                   "exact_match,flexible-extract")
+      ->check(line_of_text(2 * kMostNameBytes));
   command->add_flag("--json", options->json, "Print JSON instead of text");
   add_server_flags(*command, options->server);
   command->footer("Example:\n  muster compare 3fa9c2d1 8ca2d714.2 --task tinyMMLU");

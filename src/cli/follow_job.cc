@@ -13,6 +13,7 @@
 #include "cli/progress.h"
 #include "cli/result_files.h"
 #include "cli/results.h"
+#include "cli/run_tasks.h"
 #include "results/samples_file.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
@@ -117,12 +118,14 @@ class JobFollower {
   }
 
   Status conclude() {
+    const bool needs_json = output_.json || !output_.output_path.empty();
+    const Json json =
+        needs_json ? results::results_json(row_, output_.names, read_task_configs(pool_, row_))
+                   : Json();
     // Write the files before the table, because stdout may be a closed pipe.
-    const Status written = output_.output_path.empty() ? Status() : write_files();
+    const Status written = output_.output_path.empty() ? Status() : write_files(json);
     if (output_.json) {
-      print(Json{{"type", "done"},
-                 {"state", "done"},
-                 {"results", results::results_json(row_, output_.names)}});
+      print(Json{{"type", "done"}, {"state", "done"}, {"results", json}});
     } else {
       std::printf("%s", results_table(row_).c_str());
       std::fflush(stdout);
@@ -130,30 +133,22 @@ class JobFollower {
     return written;
   }
 
-  [[nodiscard]] Json results_with_hashes() const {
-    Json json = results::results_json(row_, output_.names);
-    if (!output_.log_samples) return json;
-    for (const pb::TaskResult& task : row_.result().tasks()) {
-      const auto items = results::asked_items(
-          task.task(), task.num_fewshot(), static_cast<size_t>(task.items()), task.task_digest());
-      // write_samples() reports the error, after the results are safe.
-      if (items) json["task_hashes"][task.task()] = results::task_hash(*items);
-    }
-    return json;
-  }
-
-  Status write_files() {
+  // The results are written before the samples, which can fail, and again with their hashes.
+  Status write_files(Json json) {
     MUSTER_TRY(const auto files,
                ResultFiles::begin(expanded(output_.output_path), output_.names.result_name()));
-    MUSTER_TRY(const Path results, files.write_results(results_with_hashes()));
+    MUSTER_TRY(const Path results, files.write_results(json));
     view_.say("results written to " + results.string());
     if (!output_.log_samples) return {};
-    for (const pb::TaskResult& task : row_.result().tasks()) {
+    for (const pb::TaskResult& result : row_.result().tasks()) {
+      MUSTER_TRY(const eval::TaskData task, read_run_task(pool_, row_, result));
       MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
-        return pool_.answers(row_.job(), row_.run(), task.task(), item);
+        return pool_.answers(row_.job(), row_.run(), task.task, item);
       }));
       view_.say("samples written to " + samples.string());
+      json["task_hashes"][task.task] = results::task_hash(task);
     }
+    MUSTER_TRY_STATUS(files.write_results(json));
     return {};
   }
 

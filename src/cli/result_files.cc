@@ -6,7 +6,6 @@
 
 #include "base/printable.h"
 #include "results/results_file.h"
-#include "results/samples_file.h"
 
 namespace muster::cli {
 namespace {
@@ -58,20 +57,10 @@ Result<Path> ResultFiles::write_results(const Json& results) const {
   return path;
 }
 
-Result<Path> ResultFiles::write_samples(const pb::TaskResult& task, const ChunkOf& chunk_of) const {
-  const auto items = static_cast<size_t>(task.items());
-  MUSTER_TRY(const auto asked,
-             results::asked_items(task.task(), task.num_fewshot(), items, task.task_digest()));
-  const auto fill = [&](const Sink& sink) -> Status {
-    for (size_t at = 0; at < items;) {
-      MUSTER_TRY(const pb::ItemChunk chunk, chunk_of(static_cast<uint32_t>(at)));
-      MUSTER_TRY(const std::string lines, results::sample_lines(asked, chunk));
-      MUSTER_TRY_STATUS(sink(lines));
-      at = chunk.first() + static_cast<size_t>(chunk.results_size());
-    }
-    return {};
-  };
-  Path path = folder_ / ("samples_" + task.task() + "_" + time_ + ".jsonl");
+Result<Path> ResultFiles::write_samples(const eval::TaskData& task,
+                                        const results::ChunkReader& read) const {
+  const auto fill = [&](const Sink& sink) { return results::write_sample_lines(task, read, sink); };
+  Path path = folder_ / ("samples_" + results::folder_name(task.task) + "_" + time_ + ".jsonl");
   MUSTER_TRY_STATUS(write_file_atomically(path, fill, FileAccess::kUmask));
   return path;
 }

@@ -1,12 +1,11 @@
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
-#include "wire/pb.h"
+#include "results/samples_file.h"
 
 namespace muster::cli {
 
@@ -23,11 +22,9 @@ class ResultFiles {
   static Result<ResultFiles> begin(const Path& output_path, const std::string& model);
 
   [[nodiscard]] Result<Path> write_results(const Json& results) const;
-  // `chunk_of` says the answers that are kept of the task from an item on; its errors are passed
-  // on. kUnsupported: another release of muster asked this run.
-  using ChunkOf = std::function<Result<pb::ItemChunk>(uint32_t item)>;
-  [[nodiscard]] Result<Path> write_samples(const pb::TaskResult& task,
-                                           const ChunkOf& chunk_of) const;
+  // Errors of `read` are passed on.
+  [[nodiscard]] Result<Path> write_samples(const eval::TaskData& task,
+                                           const results::ChunkReader& read) const;
 
  private:
   ResultFiles(Path folder, std::string stem, std::string time)

@@ -26,6 +26,12 @@ std::vector<Table::Column> columns_of(const std::vector<std::string>& head) {
   return columns;
 }
 
+std::string table_text(const std::vector<std::vector<std::string>>& rows) {
+  Table table(columns_of(rows.front()));
+  for (size_t i = 1; i < rows.size(); ++i) table.add_row(rows[i]);
+  return table.text();
+}
+
 std::string number_or_none(bool there, double value) {
   if (!there) return "None";
   char text[32];
@@ -37,17 +43,19 @@ std::string number_or_none(bool there, double value) {
 
 std::string results_table(const pb::JobRow& row) {
   const wire::ResultTable result = wire::result_table(row.result());
-  Table table(columns_of(result.rows.front()));
-  for (size_t i = 1; i < result.rows.size(); ++i) table.add_row(result.rows[i]);
+  std::string tables = table_text(result.rows);
+  if (!result.group_rows.empty()) tables += "\n" + table_text(result.group_rows);
   std::string legend;
   for (const std::string& line : result.legend) {
     legend += (legend.empty() ? "\n" : "") + line + "\n";
   }
   const pb::JobRequest& request = row.request();
-  return "hf (" + printable(results::model_args(row), kMostModelWords) +
-         "), limit: " + number_or_none(request.has_limit(), request.limit()) +
+  const std::string gen_kwargs =
+      request.gen_kwargs().empty() ? "" : "gen_kwargs: (" + printable(request.gen_kwargs()) + "), ";
+  return "hf (" + printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
+         "limit: " + number_or_none(request.has_limit(), request.limit()) +
          ", num_fewshot: " + number_or_none(request.has_num_fewshot(), request.num_fewshot()) +
-         "\n" + table.text() + legend;
+         "\n" + tables + legend;
 }
 
 }  // namespace muster::cli

@@ -108,20 +108,18 @@ TEST(Text, IsPythons) {
   EXPECT_EQ(length("é日本"), 3);
 }
 
-Item four_choices(int64_t gold, std::vector<int64_t> lengths) {
+Item choices_of(std::vector<int64_t> lengths) {
   Item item;
   item.requests.resize(lengths.size());
   item.lengths = std::move(lengths);
-  item.gold = gold;
   return item;
 }
 
 TEST(Metric, TiesGoToTheLowestIndexAndEmptyChoicesNeverWin) {
   const std::vector<Response> tied = {{-2, false}, {-1, false}, {-1, false}};
-  EXPECT_EQ(score_item(four_choices(1, {1, 1, 1}), tied).acc, 1);
-  EXPECT_EQ(score_item(four_choices(2, {1, 1, 1}), tied).acc, 0);
-  EXPECT_EQ(score_item(four_choices(0, {4, 1, 1}), tied).acc_norm, 1);
-  EXPECT_EQ(score_item(four_choices(1, {4, 0, 1}), tied).acc_norm, 0);
+  EXPECT_EQ(picks_of(choices_of({1, 1, 1}), tied).plain, 1u);
+  EXPECT_EQ(picks_of(choices_of({4, 1, 1}), tied).per_length, 0u);
+  EXPECT_EQ(picks_of(choices_of({1, 0, 1}), tied).per_length, 2u);
 }
 
 // As they are reported everywhere: endings differ in length, letters do not.
@@ -129,7 +127,6 @@ TEST(Tasks, HaveAMainMetric) {
   EXPECT_EQ(main_metric_of("tinyHellaswag"), "acc_norm_raw");
   EXPECT_EQ(main_metric_of("tinyMMLU"), "acc");
   EXPECT_EQ(main_metric_of("else"), "acc");
-  EXPECT_EQ(metric_names(), (std::vector<std::string>{"acc", "acc_norm_raw"}));
 }
 
 TEST(Metric, StandardErrorIsTheSamples) {

@@ -1,45 +1,12 @@
 #include "results/results_file.h"
 
-#include <cstdlib>
-
 #include "eval/model_name.h"
-#include "eval/task.h"
+#include "results/score_sections.h"
 #include "wire/seconds_taken.h"
+#include "wire/task_options.h"
 
 namespace muster::results {
 namespace {
-
-// Zero for a word: a version comes from the pool.
-double version_number(const std::string& version) { return std::strtod(version.c_str(), nullptr); }
-
-Json task_results(const pb::TaskResult& task) {
-  Json entry{{"name", task.task()}, {"alias", task.task()}, {"sample_len", task.items()}};
-  for (const auto& metric : task.metrics()) {
-    entry[metric.name() + ",none"] = metric.value();
-    Json& error = entry[metric.name() + "_stderr,none"];
-    metric.has_stderr() ? void(error = metric.stderr()) : void(error = "N/A");
-  }
-  return entry;
-}
-
-Json task_config(const pb::TaskResult& task) {
-  Json metrics = Json::array();
-  for (const auto& metric : task.metrics()) {
-    metrics.push_back(
-        {{"metric", metric.name()}, {"aggregation", "mean"}, {"higher_is_better", true}});
-  }
-  Json config{{"task", task.task()}};
-  if (const auto known = eval::find_task(task.task())) {
-    config["dataset_path"] = (*known)->dataset_path;
-    config["test_split"] = (*known)->split;
-  }
-  config["num_fewshot"] = task.num_fewshot();
-  config["metric_list"] = std::move(metrics);
-  config["output_type"] = "multiple_choice";
-  config["repeats"] = 1;
-  config["metadata"] = {{"version", version_number(task.version())}};
-  return config;
-}
 
 Json run_config(const pb::JobRow& row, const TypedNames& names) {
   const pb::JobRequest& request = row.request();
@@ -57,14 +24,34 @@ Json run_config(const pb::JobRow& row, const TypedNames& names) {
   request.has_limit() ? void(config["limit"] = request.limit()) : void(config["limit"] = nullptr);
   config["bootstrap_iters"] = 100000;
   config["random_seed"] = 0;
-  for (const char* seed : {"numpy_seed", "torch_seed", "fewshot_seed"}) config[seed] = 1234;
+  const eval::TaskOptions task_options = wire::task_options(request);
+  config["numpy_seed"] = eval::kDefaultSeed;
+  config["torch_seed"] = task_options.sampling_seed;
+  config["fewshot_seed"] = task_options.fewshot_seed;
+  config["gen_kwargs"] =
+      parse_json(request.gen_kwargs(), request.gen_kwargs().size()).value_or(nullptr);
   return config;
+}
+
+// lm-eval describes the one machine and tokenizer that it ran with. A run's result does not record
+// its workers' libraries or special tokens.
+void add_environment(const pb::JobRow& row, Json& out) {
+  out["pretty_env_info"] = "muster " MUSTER_VERSION;
+  out["transformers_version"] = "N/A";
+  out["lm_eval_version"] = "N/A";
+  for (const char* key : {"upper_git_hash", "tokenizer_pad_token", "tokenizer_eos_token",
+                          "tokenizer_bos_token", "eot_token_id", "max_length"}) {
+    out[key] = nullptr;
+  }
+  if (const uint32_t length = row.model().options().max_length()) out["max_length"] = length;
 }
 
 Json about_muster(const pb::JobRow& row) {
   Json votes = Json::object(), references = Json::object();
   Json tolerance = Json::object(), ties = Json::object(), task_notes = Json::object();
+  Json reused = Json::object();
   for (const auto& task : row.result().tasks()) {
+    reused[task.task()] = task.reused();
     references[task.task()] = Json::array();
     for (const std::string& name : task.numeric_classes()) references[task.task()].push_back(name);
     votes[task.task()] = {{"wanted", task.wanted_votes()},
@@ -89,7 +76,9 @@ Json about_muster(const pb::JobRow& row) {
       {"note", row.result().note()},
       {"tolerance", std::move(tolerance)},
       {"ties", std::move(ties)},
-      {"task_notes", std::move(task_notes)}};
+      {"task_notes", std::move(task_notes)},
+      {"reused", std::move(reused)},
+      {"uploaded", wire::is_upload(row.request())}};
 }
 
 const std::string& source_of(const pb::ModelPart& part) {
@@ -152,24 +141,12 @@ std::string folder_name(const std::string& name) {
 
 Json results_json(const pb::JobRow& row) { return results_json(row, typed_names(row)); }
 
-Json results_json(const pb::JobRow& row, const TypedNames& names) {
-  Json out;
-  for (const char* key : {"results", "group_subtasks", "configs", "versions", "n-shot",
-                          "higher_is_better", "n-samples"}) {
-    out[key] = Json::object();
-  }
-  for (const auto& task : row.result().tasks()) {
-    const std::string& name = task.task();
-    out["results"][name] = task_results(task);
-    out["configs"][name] = task_config(task);
-    out["versions"][name] = version_number(task.version());
-    out["n-shot"][name] = task.num_fewshot();
-    for (const auto& metric : task.metrics()) out["higher_is_better"][name][metric.name()] = true;
-    out["n-samples"][name] = {{"original", task.documents()}, {"effective", task.items()}};
-  }
+Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& configs) {
+  Json out = score_sections(row, configs);
   out["config"] = run_config(row, names);
   out["git_hash"] = nullptr;
   out["date"] = static_cast<double>(row.accepted_at_ms()) / 1000.0;
+  add_environment(row, out);
   out["task_hashes"] = Json::object();
   out["model_source"] = "hf";
   out["model_name"] = names.result_name();

@@ -21,8 +21,9 @@ struct TypedNames {
 TypedNames typed_names(const pb::JobRow& row);
 
 // lm-eval's results file. Whatever lm-eval does not have is under "muster". `task_hashes` is empty,
-// as in lm-eval without --log_samples.
-Json results_json(const pb::JobRow& row, const TypedNames& names);
+// as in lm-eval without --log_samples. `configs` has the entries of the run's manifest by task;
+// without one, a built-in task has the catalog's and an uploaded task a minimal one.
+Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& configs = {});
 Json results_json(const pb::JobRow& row);
 
 // The --model_args that select exactly this run's model.

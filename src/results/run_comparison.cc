@@ -4,26 +4,34 @@
 #include <cmath>
 #include <cstdio>
 #include <limits>
+#include <map>
 
 #include "eval/statistics/holm.h"
 #include "wire/item_marks.h"
+#include "wire/metric_traits.h"
+#include "wire/result_outline.h"
 
 namespace muster::results {
 namespace {
 
 constexpr double kSure = 0.05;
 
-const pb::TaskMarks* marks_of(const RunItems& run, const std::string& task) {
-  const auto found = std::find_if(run.tasks.begin(), run.tasks.end(),
-                                  [&](const pb::TaskMarks& one) { return one.task() == task; });
-  return found == run.tasks.end() ? nullptr : &*found;
-}
+// One run's part in the comparison of a task.
+struct ComparedTask {
+  const RunItems& run;
+  const pb::TaskResult& result;
+  const pb::TaskMarks& marks;
 
-int64_t shots_of(const RunItems& run, const std::string& task) {
-  for (const pb::TaskResult& result : run.row.result().tasks()) {
-    if (result.task() == task) return result.num_fewshot();
-  }
-  return 0;
+  [[nodiscard]] size_t items() const { return marks.marks().size(); }
+};
+
+std::optional<ComparedTask> compared_task(const RunItems& run, const std::string& task) {
+  const auto is_named = [&](const auto& one) { return one.task() == task; };
+  const auto& results = run.row.result().tasks();
+  const auto result = std::find_if(results.begin(), results.end(), is_named);
+  const auto marks = std::find_if(run.tasks.begin(), run.tasks.end(), is_named);
+  if (result == results.end() || marks == run.tasks.end()) return std::nullopt;
+  return ComparedTask{run, *result, *marks};
 }
 
 // 1 where an item is right, 0 where it is not.
@@ -35,25 +43,121 @@ std::vector<double> values_of(const std::string& marks, size_t count) {
   return values;
 }
 
-TaskComparison compare_task(const RunItems& a, const RunItems& b, const pb::TaskMarks& of_a,
-                            const pb::TaskMarks& of_b, const IsOurs& is_ours) {
-  const std::string& task = of_a.task();
-  const size_t items_a = of_a.marks().size(), items_b = of_b.marks().size();
-  TaskComparison out{.task = task,
-                     .items_a = static_cast<int64_t>(items_a),
-                     .items_b = static_cast<int64_t>(items_b)};
-  out.same_items = items_a == items_b && of_a.task_digest() == of_b.task_digest();
-  const int64_t shots_a = shots_of(a, task), shots_b = shots_of(b, task);
-  const bool begin_alike = out.same_items || (shots_a == shots_b &&
-                                              is_ours(task, shots_a, of_a.task_digest(), items_a) &&
-                                              is_ours(task, shots_b, of_b.task_digest(), items_b));
-  const size_t common = begin_alike ? std::min(items_a, items_b) : 0;
-  out.common = static_cast<int64_t>(common);
-  const auto result =
-      eval::compare(values_of(of_a.marks(), common), values_of(of_b.marks(), common), {}, Rng(1));
-  if (result) out.result = *result;
-  return out;
-}
+struct PairedValues {
+  std::vector<double> a, b;
+};
+
+class RunComparer {
+ public:
+  RunComparer(const IsOurs& is_ours, const CompareSources& sources)
+      : is_ours_(is_ours), sources_(sources) {}
+
+  TaskComparison compare_task(const ComparedTask& a, const ComparedTask& b) {
+    TaskComparison out{.task = a.result.task(),
+                       .items_a = static_cast<int64_t>(a.items()),
+                       .items_b = static_cast<int64_t>(b.items())};
+    const bool same_prompts = a.marks.task_digest() == b.marks.task_digest();
+    const std::string &of_a = a.result.documents_digest(), &of_b = b.result.documents_digest();
+    out.same_items =
+        a.items() == b.items() && (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
+    if (!out.same_items && !begin_alike(a, b)) return out;
+    out.common = std::min(out.items_a, out.items_b);
+    out.prompts_differ =
+        out.same_items ? !same_prompts : a.result.num_fewshot() != b.result.num_fewshot();
+    auto values = paired_values(a, b, out);
+    const auto result = values.and_then(test_values);
+    if (!result) {
+      out.obstacle = result.error().message;
+      return out;
+    }
+    out.result = *result;
+    compared_[out.task] = {out, *std::move(values)};
+    return out;
+  }
+
+  // Over the items of all its tasks. None unless each was compared by a metric of the group.
+  [[nodiscard]] std::optional<TaskComparison> compare_group(const wire::OutlineEntry& entry) const {
+    TaskComparison out{.task = entry.group->group(), .same_items = true, .is_group = true};
+    PairedValues all;
+    for (const pb::TaskResult* task : entry.tasks) {
+      const auto found = compared_.find(task->task());
+      if (found == compared_.end()) return std::nullopt;
+      const auto& [part, values] = found->second;
+      if (out.metric.empty()) out.metric = part.metric;
+      if (part.metric != out.metric) return std::nullopt;
+      out.items_a += part.items_a;
+      out.items_b += part.items_b;
+      out.common += part.common;
+      out.same_items = out.same_items && part.same_items;
+      out.prompts_differ = out.prompts_differ || part.prompts_differ;
+      all.a.insert(all.a.end(), values.a.begin(), values.a.end());
+      all.b.insert(all.b.end(), values.b.begin(), values.b.end());
+    }
+    if (wire::find_metric(entry.group->metrics(), out.metric) == nullptr) return std::nullopt;
+    if (const auto result = test_values(all)) out.result = *result;
+    return out;
+  }
+
+ private:
+  static Result<eval::Comparison> test_values(const PairedValues& values) {
+    return eval::compare(values.a, values.b, {}, Rng(1));
+  }
+
+  [[nodiscard]] bool is_bundled(const ComparedTask& side) const {
+    return !side.result.uploaded() && is_ours_(side.result.task(), side.result.num_fewshot(),
+                                               side.marks.task_digest(), side.items());
+  }
+
+  [[nodiscard]] bool begin_alike(const ComparedTask& a, const ComparedTask& b) const {
+    if (a.result.num_fewshot() == b.result.num_fewshot() && is_bundled(a) && is_bundled(b)) {
+      return true;
+    }
+    const ComparedTask &shorter = a.items() < b.items() ? a : b, &longer = &shorter == &a ? b : a;
+    const std::string& digest = shorter.result.documents_digest();
+    return a.items() != b.items() && !digest.empty() && sources_.first_documents &&
+           sources_.first_documents(longer.run, longer.result, shorter.items()) == digest;
+  }
+
+  // Also sets the metric of `out`. A's main metric is the default.
+  Result<PairedValues> paired_values(const ComparedTask& a, const ComparedTask& b,
+                                     TaskComparison& out) const {
+    const pb::Metric* main = wire::main_metric(a.result);
+    out.metric = sources_.metric.empty() && main != nullptr ? main->name() : sources_.metric;
+    const pb::Metric* metric = wire::find_metric(a.result.metrics(), out.metric);
+    out.by_loglikelihood = metric != nullptr && metric->traits().lower_is_better();
+    PairedValues values;
+    MUSTER_TRY(values.a, item_values(a, out.metric, static_cast<size_t>(out.common)));
+    MUSTER_TRY(values.b, item_values(b, out.metric, static_cast<size_t>(out.common)));
+    return values;
+  }
+
+  [[nodiscard]] Result<std::vector<double>> item_values(const ComparedTask& side,
+                                                        const std::string& name,
+                                                        size_t count) const {
+    const pb::TaskResult& task = side.result;
+    // The marks of release 1 are always those of a proportion.
+    if (name.empty() && task.output_type().empty()) return values_of(side.marks.marks(), count);
+    if (wire::is_unscored(task)) return fail(Code::kFailed, "the pool computed no metrics");
+    const pb::Metric* metric = wire::find_metric(task.metrics(), name);
+    if (metric == nullptr) {
+      return fail(Code::kFailed, "a run lacks " + (name.empty() ? "its main metric" : name));
+    }
+    const pb::MetricTraits traits = wire::traits_of(task.task(), *metric);
+    if (traits.is_main() && traits.is_proportion()) return values_of(side.marks.marks(), count);
+    if (!traits.is_mean() && !traits.lower_is_better()) {
+      return fail(Code::kFailed, name + " is an estimate for the whole task; use its raw mean");
+    }
+    if (!traits.has_value_index()) {
+      return fail(Code::kFailed, "an earlier release stored no values of " + name);
+    }
+    if (!sources_.values) return fail(Code::kFailed, "only 'muster compare' tests " + name);
+    return sources_.values(side.run, task, traits.value_index(), count);
+  }
+
+  const IsOurs& is_ours_;
+  const CompareSources& sources_;
+  std::map<std::string, std::pair<TaskComparison, PairedValues>> compared_;
+};
 
 void adjust(std::vector<TaskComparison>& all) {
   std::vector<double> p;
@@ -98,6 +202,12 @@ std::string about_values(double difference, double p) {
   return text + chance_of(p) + ".";
 }
 
+std::string about_loglikelihoods(double difference, double p) {
+  if (difference == 0) return "both have the same perplexity.";
+  return std::string("B has a ") + (difference > 0 ? "lower" : "higher") + " perplexity than A; " +
+         chance_of(p) + ".";
+}
+
 std::string about_counts(const eval::PairedCounts& counts, double p) {
   const int64_t more = counts.only_b - counts.only_a;
   if (more == 0 && counts.only_a == 0) return "A and B are right on the very same ones.";
@@ -109,18 +219,29 @@ std::string about_counts(const eval::PairedCounts& counts, double p) {
 }  // namespace
 
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
-                                         const IsOurs& is_ours) {
-  std::vector<TaskComparison> all;
+                                         const IsOurs& is_ours, const CompareSources& sources) {
+  RunComparer comparer(is_ours, sources);
+  std::vector<TaskComparison> all, groups;
   for (const std::string& task : a.row.request().tasks()) {
-    const pb::TaskMarks *of_a = marks_of(a, task), *of_b = marks_of(b, task);
-    if (of_a == nullptr || of_b == nullptr) continue;
-    all.push_back(compare_task(a, b, *of_a, *of_b, is_ours));
+    const auto of_a = compared_task(a, task), of_b = compared_task(b, task);
+    if (of_a && of_b) all.push_back(comparer.compare_task(*of_a, *of_b));
   }
   adjust(all);
+  if (!sources.with_groups) return all;
+  for (const wire::OutlineEntry& entry : wire::result_outline(a.row.result())) {
+    if (entry.group == nullptr) continue;
+    if (auto group = comparer.compare_group(entry)) groups.push_back(*std::move(group));
+  }
+  adjust(groups);
+  all.insert(all.end(), groups.begin(), groups.end());
   return all;
 }
 
 std::string sentence_of(const TaskComparison& comparison) {
+  if (comparison.common > 0 && !comparison.result) {
+    return "The " + counted(comparison.common) +
+           " that both answered cannot be compared: " + comparison.obstacle + ".";
+  }
   if (!comparison.result) {
     return "A was asked " + counted(comparison.items_a) + " and B " + counted(comparison.items_b) +
            ", and they are not the same.";
@@ -129,6 +250,8 @@ std::string sentence_of(const TaskComparison& comparison) {
                              ? "On the same " + counted(comparison.common) + " "
                              : "On the " + counted(comparison.common) + " that both answered ";
   const double p = comparison.p_adjusted;
+  if (comparison.by_loglikelihood)
+    return on + about_loglikelihoods(comparison.result->difference, p);
   if (!comparison.result->counts) return on + about_values(comparison.result->difference, p);
   return on + about_counts(*comparison.result->counts, p);
 }

@@ -17,16 +17,23 @@ struct RunItems {
   std::vector<pb::TaskMarks> tasks;
 };
 
-// Two runs on one task that both were asked, by its main metric.
+// Two runs on one task or group that both have, by one metric.
 struct TaskComparison {
   std::string task;
   int64_t items_a = 0, items_b = 0;
   int64_t common = 0;       // Items that both answered; what follows is about these, the first.
-  bool same_items = false;  // Both were asked the very same.
-  std::optional<eval::Comparison> result;  // None: nothing is common.
+  bool same_items = false;  // Both runs have exactly the same documents.
+  // None if nothing is common, or if `obstacle` is set. For a perplexity it compares the items'
+  // log-likelihoods, so a positive difference always means that B is better.
+  std::optional<eval::Comparison> result;
   // The result's p value, after Holm over all tasks of the two runs: by this one they differ, or it
-  // may be chance.
+  // may be chance. Groups are adjusted among themselves.
   double p_adjusted = 1;
+  std::string metric;             // As in pb::Metric; empty if it is not known.
+  bool by_loglikelihood = false;  // The metric is a perplexity or bits per byte.
+  bool prompts_differ = false;    // The same documents were asked in other words.
+  bool is_group = false;
+  std::string obstacle;  // Why common items cannot be compared; else empty.
 };
 
 // Whether a digest is that of the first so many items of a task with so many examples, as this
@@ -34,11 +41,24 @@ struct TaskComparison {
 using IsOurs = std::function<bool(const std::string& task, int64_t shots, const std::string& digest,
                                   size_t items)>;
 
-// Tasks of both, in the order of A's, of which the items are kept. Where the digests are equal the
-// items are the same; where one is of another --limit, `is_ours` says whether it is the beginning
-// of the other.
+struct CompareSources {
+  std::string metric;  // Empty: each task's main metric.
+  // ItemResult.values[index] of the first `count` items. Without it, only a main metric that is a
+  // proportion can be compared.
+  std::function<Result<std::vector<double>>(const RunItems& run, const pb::TaskResult& task,
+                                            uint32_t index, size_t count)>
+      values;
+  // eval::documents_digest() of the first `count` items; empty if it is not known. May be null.
+  std::function<std::string(const RunItems& run, const pb::TaskResult& task, size_t count)>
+      first_documents;
+  bool with_groups = false;  // Append the groups that aggregate the compared metric.
+};
+
+// Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their
+// documents have the same items; for a run of release 1 the digests of the requests decide. Where
+// one has a smaller --limit, `is_ours` or `first_documents` shows that it begins like the other.
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
-                                         const IsOurs& is_ours);
+                                         const IsOurs& is_ours, const CompareSources& sources = {});
 
 // "On the same 100 items B is right on 6 more than A; that may be chance (p = 0.26)."
 std::string sentence_of(const TaskComparison& comparison);

@@ -1,98 +1,162 @@
 #include "results/samples_file.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/digest.h"
-#include "eval/metric.h"
+#include "eval/documents_digest.h"
+#include "eval/evaluate.h"
 #include "eval/task.h"
+#include "wire/item_requests.h"
 
 namespace muster::results {
 namespace {
 
-// lm-eval turns each number and truth value into text, as Python writes them.
-Json words_of(const pb::Response& response) {
-  return Json::array(
-      {Json(response.loglikelihood()).dump(), response.is_greedy() ? "True" : "False"});
+std::vector<eval::Filter> filters_of(const eval::Scoring& scoring) {
+  std::vector<eval::Filter> filters;
+  for (const eval::Metric& metric : scoring.metrics) {
+    const auto is_same = [&](const eval::Filter& one) { return one.name == metric.filter.name; };
+    if (std::none_of(filters.begin(), filters.end(), is_same)) filters.push_back(metric.filter);
+  }
+  if (filters.empty()) filters.emplace_back();
+  return filters;
 }
 
-struct SampleHashes {
-  std::string doc, prompt, target;
-};
+const std::string& first_argument(const eval::Request& request) {
+  return request.kind == eval::Kind::kRolling ? request.continuation : request.context;
+}
 
-SampleHashes hashes_of(const eval::Item& item) {
-  return {sha256(item.doc.dump(2)).hex(),
-          sha256(item.requests.empty() ? "" : item.requests.front().context).hex(),
-          sha256(std::to_string(item.gold)).hex()};
+Json arguments_of(const eval::TaskData& task, const eval::Request& request) {
+  Json arguments{{"arg_0", first_argument(request)}};
+  if (request.kind == eval::Kind::kLoglikelihood) arguments["arg_1"] = request.continuation;
+  if (request.kind != eval::Kind::kGenerate) return arguments;
+  const Json& configured = get_or_null(task.config, "generation_kwargs");
+  arguments["arg_1"] = configured.is_object()
+                           ? configured
+                           : Json{{"until", request.generation.until},
+                                  {"max_gen_toks", request.generation.max_tokens}};
+  return arguments;
+}
+
+// lm-eval writes every number and truth value of a response as a string.
+Json response_json(const eval::Request& request, const eval::Response& response,
+                   const eval::Filter& filter) {
+  if (request.kind == eval::Kind::kGenerate) {
+    return eval::filtered(filter, eval::cut_at_stops(response.text, request.generation.until));
+  }
+  Json loglikelihood = Json(response.loglikelihood).dump();
+  if (request.kind == eval::Kind::kRolling) return loglikelihood;
+  return Json::array({std::move(loglikelihood), response.is_greedy ? "True" : "False"});
+}
+
+// NAME_raw differs from NAME only in how the items' values are aggregated.
+std::string sample_metric_name(const eval::Metric& metric) {
+  constexpr std::string_view kRaw = "_raw";
+  return metric.name.substr(0,
+                            metric.name.size() - (metric.name.ends_with(kRaw) ? kRaw.size() : 0));
+}
+
+Json sample_metric_value(const eval::Metric& metric, const eval::Item& item, double value) {
+  if (metric.aggregation == eval::Aggregation::kWordPerplexity) {
+    return Json::array({value, item.words});
+  }
+  if (metric.aggregation == eval::Aggregation::kBytePerplexity ||
+      metric.aggregation == eval::Aggregation::kBitsPerByte) {
+    return Json::array({value, item.bytes});
+  }
+  return metric.measure == eval::Measure::kGreedy ? Json(static_cast<int>(value)) : Json(value);
+}
+
+Json sample_hashes(const eval::Item& item) {
+  const std::string_view prompt =
+      item.requests.empty() ? std::string_view() : first_argument(item.requests.front());
+  return {{"doc_hash", eval::document_hash(item.doc).hex()},
+          {"prompt_hash", sha256(prompt).hex()},
+          {"target_hash", sha256(item.target).hex()}};
+}
+
+// The lines of the chunk's items from `first` on, each with its end.
+Result<std::string> chunk_lines(const eval::TaskData& task, const eval::Filter& filter,
+                                const pb::ItemChunk& chunk, size_t first) {
+  const auto misfit = [&](size_t number) {
+    return fail(Code::kDataLoss, "the stored answers to item " + std::to_string(number) + " of " +
+                                     task.task +
+                                     " do not match its requests; run the job again with --force");
+  };
+  const size_t end = chunk.first() + static_cast<size_t>(chunk.results_size());
+  if (first < chunk.first() || first >= end || end > task.items.size()) return misfit(first);
+  std::string lines;
+  for (size_t number = first; number < end; ++number) {
+    const pb::ItemResult& result = chunk.results(static_cast<int>(number - chunk.first()));
+    const eval::Item& item = task.items[number];
+    if (static_cast<size_t>(result.responses_size()) != item.requests.size()) return misfit(number);
+    lines.append(sample_line(task, filter, item, result)).append("\n");
+  }
+  return lines;
 }
 
 }  // namespace
 
-std::string task_hash(const std::vector<eval::Item>& items) {
-  std::string all;
-  for (const eval::Item& item : items) {
-    const SampleHashes hashes = hashes_of(item);
-    all.append(hashes.doc).append(hashes.prompt).append(hashes.target);
+std::string sample_line(const eval::TaskData& task, const eval::Filter& filter,
+                        const eval::Item& item, const pb::ItemResult& result) {
+  const std::vector<eval::Response> responses = wire::to_responses(result.responses());
+  MUSTER_CHECK(responses.size() == item.requests.size());
+  Json line{{"doc_id", item.doc_id},  {"doc", item.doc},
+            {"target", item.target},  {"arguments", Json::object()},
+            {"resps", Json::array()}, {"filtered_resps", Json::array()},
+            {"filter", filter.name},  {"metrics", Json::array()}};
+  for (size_t i = 0; i < responses.size(); ++i) {
+    const eval::Request& request = item.requests[i];
+    line["arguments"]["gen_args_" + std::to_string(i)] = arguments_of(task, request);
+    line["resps"].push_back(Json::array({response_json(request, responses[i], {})}));
+    line["filtered_resps"].push_back(response_json(request, responses[i], filter));
   }
-  return sha256(all).hex();
+  line.update(sample_hashes(item));
+  const std::vector<double> values = eval::judge(task.scoring, item, responses);
+  for (size_t i = 0; i < values.size(); ++i) {
+    const eval::Metric& metric = task.scoring.metrics[i];
+    const std::string name = sample_metric_name(metric);
+    if (metric.filter.name != filter.name || line.contains(name)) continue;
+    line["metrics"].push_back(name);
+    line[name] = sample_metric_value(metric, item, values[i]);
+  }
+  return line.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-std::string sample_line(const eval::Item& item, const pb::ItemResult& result) {
-  MUSTER_CHECK(static_cast<size_t>(result.responses_size()) == item.requests.size());
-  std::vector<eval::Response> responses;
-  Json arguments = Json::object(), said = Json::array(), filtered = Json::array();
-  for (size_t i = 0; i < item.requests.size(); ++i) {
-    const pb::Response& response = result.responses(static_cast<int>(i));
-    responses.push_back({response.loglikelihood(), response.is_greedy()});
-    arguments["gen_args_" + std::to_string(i)] = {{"arg_0", item.requests[i].context},
-                                                  {"arg_1", item.requests[i].continuation}};
-    said.push_back(Json::array({words_of(response)}));
-    filtered.push_back(words_of(response));
+Status write_sample_lines(const eval::TaskData& task, const ChunkReader& read, const Sink& sink) {
+  for (const eval::Filter& filter : filters_of(task.scoring)) {
+    for (size_t at = 0; at < task.items.size();) {
+      MUSTER_TRY(const pb::ItemChunk chunk, read(static_cast<uint32_t>(at)));
+      MUSTER_TRY(const std::string lines, chunk_lines(task, filter, chunk, at));
+      MUSTER_TRY_STATUS(sink(lines));
+      at = chunk.first() + static_cast<size_t>(chunk.results_size());
+    }
   }
-  const std::string target = std::to_string(item.gold);
-  const SampleHashes hashes = hashes_of(item);
-  const eval::ItemScore score = eval::score_item(item, responses);
-  return Json{{"doc_id", item.doc_id},
-              {"doc", item.doc},
-              {"target", target},
-              {"arguments", std::move(arguments)},
-              {"resps", std::move(said)},
-              {"filtered_resps", std::move(filtered)},
-              {"filter", "none"},
-              {"metrics", {"acc", "acc_norm"}},
-              {"doc_hash", hashes.doc},
-              {"prompt_hash", hashes.prompt},
-              {"target_hash", hashes.target},
-              {"acc", score.acc},
-              {"acc_norm", score.acc_norm}}
-      .dump();
+  return {};
 }
 
-Result<std::vector<eval::Item>> asked_items(const std::string& name, int64_t shots, size_t items,
-                                            std::string_view digest) {
+std::string task_hash(const eval::TaskData& task) {
+  std::string of_one_filter;
+  for (const eval::Item& item : task.items) {
+    for (const Json& hash : sample_hashes(item)) of_one_filter += hash.get<std::string>();
+  }
+  Hasher hasher;
+  for (size_t left = filters_of(task.scoring).size(); left > 0; --left) hasher.add(of_one_filter);
+  return hasher.finish_sha256().hex();
+}
+
+Result<eval::TaskData> bundled_task(const std::string& name, int64_t shots, size_t items,
+                                    std::string_view digest) {
   MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  const auto asked = task->fewshot_fixed ? std::nullopt : std::optional(shots);
-  MUSTER_TRY(auto built, eval::build_items(*task, {static_cast<double>(items), asked}));
+  const eval::TaskOptions options{.limit = static_cast<double>(items), .num_fewshot = shots};
+  MUSTER_TRY(eval::TaskData built, eval::build_task(*task, options, eval::no_data()));
   std::vector<Digest> digests;
-  for (const eval::Item& item : built) digests.push_back(eval::request_digest(item.requests));
-  if (built.size() == items && eval::frozen_digest(digests).view() == digest) return built;
+  digests.reserve(built.items.size());
+  for (const eval::Item& item : built.items) digests.push_back(eval::request_digest(item.requests));
+  if (built.items.size() == items && eval::frozen_digest(digests).view() == digest) return built;
   return fail(Code::kUnsupported, name +
                                       " was run with the prompts of another release of muster; use "
                                       "that release to write its samples");
-}
-
-Result<std::string> sample_lines(const std::vector<eval::Item>& asked, const pb::ItemChunk& chunk) {
-  std::string lines;
-  size_t number = chunk.first();
-  for (const pb::ItemResult& result : chunk.results()) {
-    if (number >= asked.size() ||
-        static_cast<size_t>(result.responses_size()) != asked[number].requests.size()) {
-      return fail(
-          Code::kDataLoss,
-          "item " + std::to_string(number) + " of " + chunk.task() +
-              " has a different number of answers than requests; run the job again with --force");
-    }
-    lines += sample_line(asked[number++], result) + "\n";
-  }
-  return lines;
 }
 
 }  // namespace muster::results

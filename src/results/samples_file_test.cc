@@ -13,12 +13,19 @@ TEST(SamplesFile, ALineIsAsTheReferenceWritesIt) {
                         .requests = {{"Q: 1+1?\nA:", " 2"}, {"Q: 1+1?\nA:", " 3"}},
                         .lengths = {1, 1},
                         .gold = 0,
-                        .doc = {{"question", "1+1?"}, {"choices", {"2", "3"}}}};
+                        .doc = {{"question", "1+1?"}, {"choices", {"2", "3"}}},
+                        .target = "0"};
+  const eval::Measure per_length = eval::Measure::kAccuracyPerLength;
+  const eval::TaskData task{
+      .scoring = {.output = eval::Output::kMultipleChoice,
+                  .metrics = {{.name = "acc"},
+                              {.name = "acc_norm_raw", .measure = per_length},
+                              {"acc_norm", per_length, eval::Aggregation::kGpIrt}}}};
   pb::ItemResult result;
   result.add_responses()->set_loglikelihood(-0.5);
   result.mutable_responses(0)->set_is_greedy(true);
   result.add_responses()->set_loglikelihood(-12);
-  const Json line = *parse_json(sample_line(item, result), 1 << 16);
+  const Json line = *parse_json(sample_line(task, {}, item, result), 1 << 16);
   std::vector<std::string> keys;
   for (const auto& [key, value] : line.items()) keys.push_back(key);
   EXPECT_EQ(keys, (std::vector<std::string>{"doc_id", "doc", "target", "arguments", "resps",

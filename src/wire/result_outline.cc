@@ -1,0 +1,63 @@
+#include "wire/result_outline.h"
+
+#include <map>
+#include <set>
+#include <string_view>
+
+namespace muster::wire {
+namespace {
+
+class OutlineBuilder {
+ public:
+  explicit OutlineBuilder(const pb::JobResult& result) : result_(result) {
+    for (const pb::TaskResult& task : result.tasks()) unlisted_tasks_[task.task()] = &task;
+    for (const pb::GroupResult& group : result.groups()) unlisted_groups_[group.group()] = &group;
+  }
+
+  std::vector<OutlineEntry> build() && {
+    for (const pb::GroupResult& group : result_.groups()) add(group.group(), 0);
+    for (const pb::TaskResult& task : result_.tasks()) add(task.task(), 0);
+    return std::move(entries_);
+  }
+
+ private:
+  static constexpr size_t kMaxDepth = 16;
+
+  void add(std::string_view name, size_t depth) {
+    if (depth > kMaxDepth) return;
+    if (const auto group = unlisted_groups_.extract(name)) {
+      add_group(*group.mapped(), depth);
+    } else if (const auto task = unlisted_tasks_.extract(name)) {
+      entries_.push_back({nullptr, {task.mapped()}, depth});
+    }
+  }
+
+  void add_group(const pb::GroupResult& group, size_t depth) {
+    const size_t own = entries_.size();
+    entries_.push_back({&group, {}, depth});
+    const std::set<std::string_view> children(group.children().begin(), group.children().end());
+    for (const std::string_view child : children) add(child, depth + 1);
+    for (size_t i = own + 1; i < entries_.size(); ++i) {
+      if (entries_[i].group == nullptr) entries_[own].tasks.push_back(entries_[i].tasks.front());
+    }
+  }
+
+  const pb::JobResult& result_;
+  std::map<std::string_view, const pb::TaskResult*> unlisted_tasks_;
+  std::map<std::string_view, const pb::GroupResult*> unlisted_groups_;
+  std::vector<OutlineEntry> entries_;
+};
+
+}  // namespace
+
+std::vector<OutlineEntry> result_outline(const pb::JobResult& result) {
+  return OutlineBuilder(result).build();
+}
+
+std::optional<int32_t> common_fewshot(const OutlineEntry& entry) {
+  std::set<int32_t> shots;
+  for (const pb::TaskResult* task : entry.tasks) shots.insert(task->num_fewshot());
+  return shots.size() == 1 ? std::optional(*shots.begin()) : std::nullopt;
+}
+
+}  // namespace muster::wire
