@@ -2,49 +2,19 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "dial/tunnel.h"
-#include "identity/channels/client_credentials.h"
-#include "io/mesh/limits.h"
+#include "io/mesh/side_channel.h"
 #include "muster/v1/weights.grpc.pb.h"
 #include "wire/failure.h"
-#include "wire/shared_weights.h"
 
 namespace muster::io {
 namespace {
 
 constexpr std::chrono::seconds kChunkTimeout{45};
-constexpr std::chrono::milliseconds kStopPoll{200};
-
-grpc::ChannelArguments download_arguments() {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // Never the node's own connection.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // A whole chunk fits into the window.
-  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES,
-                   static_cast<int>(2 * wire::kSharedChunkBytes));
-  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  arguments.SetMaxReceiveMessageSize(kMaxReceivedBytes);
-  identity::set_server_name(arguments);
-  return arguments;
-}
-
-// Waits for the only call on `queue`, and cancels it once the model is no longer wanted.
-void await_call(grpc::CompletionQueue& queue, grpc::ClientContext& context, const Fetch& fetch) {
-  void* tag = nullptr;
-  bool ok = false;
-  while (queue.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + kStopPoll) ==
-         grpc::CompletionQueue::TIMEOUT) {
-    if (fetch.stopped()) context.TryCancel();
-  }
-  queue.Shutdown();
-  while (queue.Next(&tag, &ok)) {
-  }
-}
 
 }  // namespace
 
 struct WeightsClient::Connection {
-  std::unique_ptr<dial::Tunnel> tunnel;  // Null without a proxy. It outlives the stub.
+  SideChannel side;
   std::unique_ptr<pb::Weights::Stub> stub;
 };
 
@@ -58,15 +28,9 @@ WeightsClient::WeightsClient(const identity::Access& server, const NodeCredentia
 WeightsClient::~WeightsClient() = default;
 
 Status WeightsClient::connect() {
-  const auto credentials = credentials_.get();
-  if (!credentials) return fail(Code::kUnavailable, "this machine has not joined the pool yet");
   auto connection = std::make_unique<Connection>();
-  if (dialer_.route().proxy) {
-    MUSTER_TRY(connection->tunnel, dial::Tunnel::open(dialer_));
-  }
-  const std::string target = connection->tunnel ? connection->tunnel->target() : address_;
-  connection->stub =
-      pb::Weights::NewStub(grpc::CreateCustomChannel(target, credentials, download_arguments()));
+  MUSTER_TRY(connection->side, SideChannel::open(address_, dialer_, credentials_.get()));
+  connection->stub = pb::Weights::NewStub(connection->side.channel);
   connection_ = std::move(connection);
   return {};
 }
@@ -87,7 +51,7 @@ Result<std::string> WeightsClient::call(const pb::SharedFile& file, uint64_t off
     context.set_deadline(std::chrono::system_clock::now() + kChunkTimeout);
     const auto pending = connection_->stub->AsyncDownload(&context, request, &queue);
     pending->Finish(&reply, &status, &reply);
-    await_call(queue, context, fetch);
+    await_call(queue, context, [&] { return fetch.stopped(); });
   }
   if (!status.ok()) {
     close();

@@ -2,12 +2,9 @@
 
 #include <deque>
 #include <functional>
-#include <memory>
-#include <mutex>
-#include <set>
-#include <string>
 
 #include "io/mesh/lines.h"
+#include "io/mesh/service_call.h"
 #include "io/weights/weight_store.h"
 #include "io/work_thread.h"
 #include "muster/v1/weights.grpc.pb.h"
@@ -44,22 +41,15 @@ class WeightsService final : public pb::Weights::CallbackService {
                                            const pb::Envelope& submit);
 
  private:
-  class Transfer;
-  using Task = std::function<void()>;
+  using Task = ServiceCall::Task;
 
-  template <typename Reply>
-  std::shared_ptr<Transfer> start(const grpc::CallbackServerContext& context, size_t request_bytes,
-                                  Reply* reply);
   [[nodiscard]] Status check_enabled() const;
-  bool take_slot(const std::string& caller);
-  void return_slot(const std::string& caller);
   void run_writes(const std::deque<Task>& tasks);
 
   Lines& lines_;
   WeightStore* const store_;
   const bool secure_;
-  std::mutex mutex_;
-  std::multiset<std::string> slots_;  // The callers of the chunks in flight. Guarded.
+  CallSlots slots_{kMaxChunks, kMaxChunksOfOne};
   WorkThread<Task> writer_, reader_;
 };
 

@@ -1,0 +1,53 @@
+#include "io/mesh/side_channel.h"
+
+#include "identity/channels/client_credentials.h"
+#include "io/mesh/limits.h"
+#include "wire/shared_weights.h"
+
+namespace muster::io {
+namespace {
+
+constexpr std::chrono::milliseconds kStopPoll{200};
+
+grpc::ChannelArguments side_channel_arguments() {
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // Never the node's own connection.
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // A whole chunk fits into the window.
+  arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES,
+                   static_cast<int>(2 * wire::kSharedChunkBytes));
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  arguments.SetMaxReceiveMessageSize(kMaxReceivedBytes);
+  identity::set_server_name(arguments);
+  return arguments;
+}
+
+}  // namespace
+
+Result<SideChannel> SideChannel::open(
+    const std::string& address, dial::Dialer& dialer,
+    const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
+  if (!credentials) return fail(Code::kUnavailable, "this machine has not joined the pool yet");
+  SideChannel side;
+  if (dialer.route().proxy) {
+    MUSTER_TRY(side.tunnel, dial::Tunnel::open(dialer));
+  }
+  const std::string target = side.tunnel ? side.tunnel->target() : address;
+  side.channel = grpc::CreateCustomChannel(target, credentials, side_channel_arguments());
+  return side;
+}
+
+void await_call(grpc::CompletionQueue& queue, grpc::ClientContext& context,
+                const std::function<bool()>& is_stopped) {
+  void* tag = nullptr;
+  bool ok = false;
+  while (queue.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + kStopPoll) ==
+         grpc::CompletionQueue::TIMEOUT) {
+    if (is_stopped()) context.TryCancel();
+  }
+  queue.Shutdown();
+  while (queue.Next(&tag, &ok)) {
+  }
+}
+
+}  // namespace muster::io
