@@ -12,6 +12,7 @@
 #include "cli/flag_checks.h"
 #include "identity/certificate.h"
 #include "identity/local_token.h"
+#include "io/database/page_archive.h"
 #include "io/database/pool_authority.h"
 #include "io/database/server_database.h"
 #include "io/disk_watch.h"
@@ -39,7 +40,7 @@ struct ServerOptions {
   roles::server::LimitOptions limits;
   PoolStateFlags state;
   std::string token_dir, operator_dir;
-  bool insecure = false;
+  bool insecure = false, no_reuse = false;
 };
 
 // CLI11's way to say no: a sentence.
@@ -120,6 +121,10 @@ void warn_of_clock(const io::ServerDatabase& database) {
       std::chrono::ceil<std::chrono::days>(database.clock_ahead()).count());
 }
 
+Duration retention_of(const ServerOptions& options, const io::ServerDatabase& database) {
+  return from_seconds(options.retain_days * 86400) + database.clock_ahead();
+}
+
 roles::server::ServerOptions role_options(const ServerOptions& options,
                                           const io::ServerDatabase& database,
                                           const LocalTokens& tokens) {
@@ -127,7 +132,7 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           .release = {MUSTER_VERSION, wire::kRelease},
           .quarantine_after = options.quarantine_after,
           .started_at_ms = io::unix_ms_now(),
-          .retain = from_seconds(options.retain_days * 86400) + database.clock_ahead(),
+          .retain = retention_of(options, database),
           .insecure = options.insecure,
           .coordinators = options.coordinators,
           .local_tokens = tokens.known(),
@@ -179,7 +184,12 @@ Status serve_pool(const ServerOptions& options) {
   const LocalTokens tokens(pool);
   io::WeightStore weights(daemon->folder() / "shared-weights",
                           {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb * 1e9)});
+  io::PageArchive pages(
+      address_of_database,
+      {.retain = std::chrono::ceil<std::chrono::milliseconds>(retention_of(options, *database)),
+       .reuse = !options.no_reuse});
   io::MeshServer mesh(loop);
+  mesh.pages = &pages;
   if (options.shared_weights_gb > 0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "its lines");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
@@ -249,8 +259,10 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                    "reset the count. 0 disables this")
       ->capture_default_str();
   command
-      ->add_option("--retain", options->retain_days,
-                   "The number of days that storage nodes keep the answers of a finished job")
+      ->add_option(
+          "--retain", options->retain_days,
+          "The number of days that storage nodes keep the answers of a finished job, and that "
+          "the server keeps its requests")
       ->check(cli::number_between(0, 36500))
       ->capture_default_str();
   command
@@ -283,6 +295,8 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
           "Disk space for weights from 'muster run --share_weights', in GB; 0 disables sharing")
       ->check(cli::number_between(0, 1'000'000))
       ->capture_default_str();
+  command->add_flag("--no_reuse", options->no_reuse,
+                    "Compute every item of every job, even if an earlier job has answered it");
   command->add_flag("--insecure", options->insecure,
                     "Run without TLS and admit everyone; works only on a loopback address");
   add_daemon_flags(*command, options->daemon);

@@ -6,6 +6,7 @@
 
 Each is ended by its own id and lives in a session of its own, so that an interrupt at the terminal reaches only the
 program that started it, which then closes its pool."""
+import functools
 import os
 import re
 import resource
@@ -34,6 +35,12 @@ def free_port():
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return probe.getsockname()[1]
+
+
+@functools.cache
+def has_no_reuse(program):
+    """Whether its server has --no_reuse. That of release 1 does not."""
+    return "--no_reuse" in subprocess.run([program, "server", "--help"], capture_output=True, text=True, check=False).stdout
 
 
 def files_up_to(size_bytes):
@@ -171,6 +178,8 @@ class Pool:
       purpose   a word in the folder's name
       insecure  every process is told to do without TLS"""
 
+    reuse = False  # Whether jobs may reuse earlier answers. Most tests need every item computed.
+
     def __init__(self, bin_dir=BIN, purpose="test", insecure=False):
         self.program = os.path.join(os.path.abspath(bin_dir), "muster")
         self.folder, self.port = tempfile.mkdtemp(prefix=f"muster-{purpose}-"), free_port()
@@ -190,6 +199,8 @@ class Pool:
         state = state or self.path(f"{role}-{self.started_count}")
         hidden = [] if shown or "--status_port" in arguments else ["--status_port", "0"]
         server = [] if role == "mailer" else ["--port", str(port or self.port), *self.insecure]
+        if role == "server" and not self.reuse and "--no_reuse" not in arguments and has_no_reuse(program or self.program):
+            server.append("--no_reuse")
         command = [program or self.program, role, *server, "--state_dir", state, *hidden, *arguments]
         daemon = Process(command, env={**self.environment, **(env or {})}, **more)
         daemon.state = state

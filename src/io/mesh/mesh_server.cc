@@ -14,6 +14,7 @@
 #include "io/mesh/lines.h"
 #include "io/mesh/listener.h"
 #include "io/mesh/node_line.h"
+#include "io/mesh/pages_service.h"
 #include "io/mesh/pool_service.h"
 #include "io/mesh/ticker.h"
 #include "io/mesh/weights_service.h"
@@ -81,6 +82,7 @@ struct MeshServer::Running {
   Lines lines;
   std::unique_ptr<MeshService> mesh;
   std::unique_ptr<WeightsService> weights;
+  std::unique_ptr<PagesService> pages;
   std::unique_ptr<PoolService> pool;
   Secure secure;
   std::unique_ptr<Acceptor> acceptor;
@@ -130,6 +132,10 @@ Status MeshServer::listen(const std::string& host, int port, const identity::Aut
       std::make_unique<WeightsService>(running_->lines, weights, authority != nullptr);
   running_->pool =
       std::make_unique<PoolService>(running_->lines, *running_->weights, authority != nullptr);
+  if (pages != nullptr) {
+    running_->pages = std::make_unique<PagesService>(running_->lines, *pages, authority != nullptr);
+    builder.RegisterService(running_->pages.get());
+  }
   builder.RegisterService(running_->weights.get());
   builder.RegisterService(running_->mesh.get());
   builder.RegisterService(running_->pool.get());

@@ -10,6 +10,7 @@
 
 namespace muster::io {
 
+class PageStore;
 class WeightStore;
 
 // The server's end of every line: admits nodes that prove their key, passes envelopes on between
@@ -35,6 +36,8 @@ class MeshServer final : public host::Net {
   // Set before listen(): where shared weights are kept. It outlives the object. Null: uploads and
   // jobs that share weights are refused.
   WeightStore* weights = nullptr;
+  // Set before listen(), and outlives the object. Null: there is no Pages service.
+  PageStore* pages = nullptr;
 
   // Listens. kUnavailable when the port is taken. `authority`, which outlives the object, is the
   // pool's: TLS, and nobody without a certificate of it but at the door. Null: without TLS, and
