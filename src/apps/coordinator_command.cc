@@ -5,6 +5,7 @@
 #include "apps/node.h"
 #include "cli/server_address.h"
 #include "io/freezer.h"
+#include "io/mesh/pages_client.h"
 #include "io/model_lookup.h"
 #include "roles/coordinator/coordinator.h"
 
@@ -25,7 +26,8 @@ Status coordinate(const CoordinatorOptions& options) {
   MUSTER_TRY(auto local_data, data_settings(options.data));
   io::DataSets data(hub, std::move(local_data));
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
-  io::Freezer freezer(node->loop());
+  io::PagesClient pages(server, node->credentials());
+  io::Freezer freezer(node->loop(), pages, data);
   const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
   io::ModelLookup lookup(node->loop(), hub, data);
   const io::StopSignal::Ending ending_lookup(node->signal(), "a model lookup on the Hub");
@@ -33,12 +35,14 @@ Status coordinate(const CoordinatorOptions& options) {
   std::vector<Node::Hosted> roles;
   roles.push_back({pb::ROLE_COORDINATOR, std::make_unique<roles::coordinator::Coordinator>(
                                              node->keys(), io::random_seed())});
-  return node->run(server,
-                   {.role_flag = pb::ROLE_FLAG_COORDINATOR,
-                    .version = MUSTER_VERSION,
-                    .hardware = this_hardware()},
-                   {.hub = &lookup, .compute = &freezer}, std::move(roles), "coordinator",
-                   options.drain.at_most());
+  Status ended = node->run(server,
+                           {.role_flag = pb::ROLE_FLAG_COORDINATOR,
+                            .version = MUSTER_VERSION,
+                            .hardware = this_hardware()},
+                           {.hub = &lookup, .compute = &freezer}, std::move(roles), "coordinator",
+                           options.drain.at_most());
+  pages.stop();
+  return ended;
 }
 
 }  // namespace

@@ -1,27 +1,34 @@
 #pragma once
 
+#include "eval/data_source.h"
 #include "host/ports.h"
-#include "io/work_thread.h"
+#include "io/page_server.h"
+#include "io/work_pool.h"
 
 namespace muster::io {
 
-// Builds requests on a thread of its own: a large task takes seconds. kMostWaiting jobs may wait;
-// one on top is answered by kTryLater.
+// A coordinator's long computations: freezing a run's requests (frozen_run.h) and computing its
+// metrics. Jobs that read data sets, other jobs and evaluations each have their own threads, so a
+// download holds up neither of the other two. kMostWaiting commands of each may wait; one more is
+// answered with kTryLater.
 class Freezer final : public host::Compute {
  public:
   static constexpr size_t kMostWaiting = 10'000;
 
-  // `inbox` outlives the object.
-  explicit Freezer(host::Inbox& inbox);
+  // The arguments outlive the object. Stop `server` and `data` before it is destroyed, since the
+  // destructor waits for running calls.
+  Freezer(host::Inbox& inbox, PageServer& server, eval::DataSource& data)
+      : inbox_(inbox), server_(server), data_(data) {}
+
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
+  void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
 
  private:
-  struct Work {
-    pb::Role owner;
-    roles::FreezeRequests freeze;
-  };
   host::Inbox& inbox_;
-  WorkThread<Work> thread_;
+  PageServer& server_;
+  eval::DataSource& data_;
+  WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{2, kMostWaiting};
+  WorkPool evaluations_{2, kMostWaiting};
 };
 
 }  // namespace muster::io
