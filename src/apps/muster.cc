@@ -8,6 +8,7 @@
 
 #include "apps/commands.h"
 #include "apps/hub_download.h"
+#include "cli/ask_command.h"
 #include "cli/command.h"
 #include "cli/help.h"
 #include "cli/run_command.h"
@@ -32,7 +33,7 @@ static void group_commands(CLI::App& app) {
   group(muster::cli::kForLenders, {"worker", "health"});
   group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
                                      "machine", "pardon", "user", "backup", "restore"});
-  group(muster::cli::kForDevelopers, {"requests", "sim"});
+  group(muster::cli::kForDevelopers, {"ask", "report", "requests", "sim"});
 }
 
 int main(int argc, char** argv) {
@@ -49,6 +50,7 @@ int main(int argc, char** argv) {
       "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   muster::cli::Commands commands;
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub);
+  muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_compare_command(app, commands);
   muster::cli::add_machine_commands(app, commands);

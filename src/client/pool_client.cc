@@ -23,10 +23,12 @@
 #include "identity/channels/client_credentials.h"
 #include "identity/channels/knock.h"
 #include "identity/openssl.h"
+#include "muster/v1/pages.grpc.pb.h"
 #include "muster/v1/pool.grpc.pb.h"
 #include "muster/v1/weights.grpc.pb.h"
 #include "wire/failure.h"
 #include "wire/model_needs.h"
+#include "wire/release.h"
 
 namespace muster::client {
 namespace {
@@ -289,16 +291,18 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
 }
 
 Status PoolClient::check_release(const pb::JobRequest& request) {
-  if (!wire::needs_release_2(request)) return {};
+  if (request.manifest().empty() && !wire::needs_release_2(request)) return {};
   const auto send = [&](auto& stub, auto* context, auto* out) {
     return stub.Status(context, pb::GetStatus(), out);
   };
   MUSTER_TRY(const auto server, call<pb::PoolStatus>(send, kTries));
   if (server.release() >= 2) return {};
   return fail(Code::kUnsupported,
-              "the server at " + line_->address +
-                  " runs an older release of muster, which does not support this model or its "
-                  "options; ask the pool's operator to upgrade the server");
+              "the server at " + line_->address + " runs an older release of muster (release " +
+                  std::to_string(std::max(server.release(), 1u)) + "; this program is release " +
+                  std::to_string(wire::kRelease) +
+                  "), which does not support this model, its options or these tasks; ask the "
+                  "pool's operator to upgrade the server");
 }
 
 // The server cannot hold a call for as long as a rate limit of the Hub lasts, so the client waits.
@@ -418,6 +422,46 @@ Result<pb::UploadChunkReply> PoolClient::upload(const pb::UploadChunk& chunk) {
     return pb::Weights::NewStub(line_->channel)->Upload(context, chunk, out);
   };
   return call<pb::UploadChunkReply>(send, kTries);
+}
+
+template <typename Reply, typename Call>
+Result<Reply> PoolClient::call_pages(const Call& send) {
+  const auto send_to_pages = [&](auto&, grpc::ClientContext* context, Reply* out) {
+    grpc::Status status = send(*pb::Pages::NewStub(line_->channel), context, out);
+    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+      *out->mutable_failure() =
+          wire::to_failure({Code::kUnsupported,
+                            "the server at " + line_->address +
+                                " is too old to store requests and reports; upgrade the server"});
+    }
+    return status;
+  };
+  return call<Reply>(send_to_pages, kTries);
+}
+
+Result<pb::MissingPagesReply> PoolClient::missing_pages(const pb::MissingPages& asked) {
+  return call_pages<pb::MissingPagesReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Missing(context, asked, out); });
+}
+
+Result<pb::PutPageReply> PoolClient::put_page(const pb::PutPage& asked) {
+  return call_pages<pb::PutPageReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Put(context, asked, out); });
+}
+
+Result<pb::GetPageReply> PoolClient::get_page(const pb::GetPage& asked) {
+  return call_pages<pb::GetPageReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Get(context, asked, out); });
+}
+
+Status PoolClient::put_report(const std::string& job, uint32_t run, const std::string& report) {
+  pb::PutReport asked;
+  asked.set_job(job);
+  asked.set_run(run);
+  asked.set_report(report);
+  MUSTER_TRY_STATUS(call_pages<pb::PutReportReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Report(context, asked, out); }));
+  return {};
 }
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {

@@ -11,6 +11,12 @@
 namespace muster::v1 {
 class BeginUpload;
 class BeginUploadReply;
+class GetPage;
+class GetPageReply;
+class MissingPages;
+class MissingPagesReply;
+class PutPage;
+class PutPageReply;
 class UploadChunk;
 class UploadChunkReply;
 }  // namespace muster::v1
@@ -65,6 +71,13 @@ class PoolClient {
   Result<pb::BeginUploadReply> begin_upload(const pb::BeginUpload& asked);
   Result<pb::UploadChunkReply> upload(const pb::UploadChunk& chunk);
 
+  // The calls of pages.proto; job_pages.h is built on them. kUnsupported: the server is too old.
+  Result<pb::MissingPagesReply> missing_pages(const pb::MissingPages& asked);
+  Result<pb::PutPageReply> put_page(const pb::PutPage& asked);
+  Result<pb::GetPageReply> get_page(const pb::GetPage& asked);
+  // `run` 0 is the latest.
+  Status put_report(const std::string& job, uint32_t run, const std::string& report);
+
   // A new token, whose secret nobody but the caller ever has. Its id and hash are drawn here.
   struct MadeToken {
     identity::Token token;
@@ -87,6 +100,8 @@ class PoolClient {
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);
+  template <typename Reply, typename Call>
+  Result<Reply> call_pages(const Call& send);
   bool follow(Watching& watching, const std::function<bool(const pb::JobUpdate&)>& visit) const;
 
   std::unique_ptr<Line> line_;

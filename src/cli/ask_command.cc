@@ -1,0 +1,163 @@
+#include "cli/ask_command.h"
+
+#include <cstdio>
+#include <memory>
+
+#include "base/printable.h"
+#include "cli/ask_output.h"
+#include "cli/follow_job.h"
+#include "cli/job_flags.h"
+#include "cli/lm_eval_flags.h"
+#include "cli/server_address.h"
+#include "client/job_pages.h"
+#include "client/outage.h"
+#include "wire/asked_items.h"
+#include "wire/report.h"
+
+namespace muster::cli {
+namespace {
+
+struct AskOptions {
+  std::string file = "-";
+  client::RunOptions run;
+  LmEvalFlags model;
+  ServerAddress server;
+  client::ShareOptions share;
+  bool json = false, share_weights = false;
+};
+
+struct ReportOptions {
+  std::string job, file = "-";
+  uint32_t run = 0;
+  ServerAddress server;
+};
+
+Error in_input_file(const Error& error, const std::string& file) {
+  if (error.code != Code::kDataLoss) return error;  // Errors of the disk name the file themselves.
+  return error.in(file == "-" ? "standard input" : file);
+}
+
+Result<wire::AskedItems> read_asked_file(const std::string& file) {
+  wire::AskedItemsReader reader;
+  const Status read =
+      read_input_pieces(expanded(file), [&](std::string_view piece) { return reader.add(piece); });
+  auto asked = read.and_then([&] { return reader.finish(); });
+  if (!asked) return fail(in_input_file(asked.error(), file));
+  return asked;
+}
+
+void print_ask_event(const Json& event) { std::printf("%s\n", event.dump(-1, ' ', true).c_str()); }
+
+Status print_task_answers(client::PoolClient& pool, const pb::JobRow& row,
+                          const eval::TaskData& task, const std::vector<size_t>& positions) {
+  pb::ItemChunk chunk;
+  for (uint32_t item = 0; item < task.items.size(); ++item) {
+    if (item >= chunk.first() + static_cast<uint32_t>(chunk.results_size())) {
+      std::fflush(stdout);
+      MUSTER_TRY(chunk, client::through_outage(pool, [&] {
+                   return pool.answers(row.job(), row.run(), task.task, item);
+                 }));
+    }
+    const pb::ItemResult& result = chunk.results(static_cast<int>(item - chunk.first()));
+    MUSTER_TRY(const Json event,
+               answer_event(positions[item], task.task, task.items[item], result));
+    print_ask_event(event);
+  }
+  return {};
+}
+
+Result<client::RunOptions> resolve_ask_options(const AskOptions& options) {
+  client::RunOptions run = options.run;
+  MUSTER_TRY(const auto notes, apply_lm_eval_flags(options.model, run));
+  for (const std::string& note : notes) {
+    std::fprintf(stderr, "muster: %s\n", printable(note).c_str());
+  }
+  return run;
+}
+
+Status ask_pool(const AskOptions& options) {
+  watch_for_interrupt();
+  MUSTER_TRY(const auto server, options.server.access_of_person());
+  MUSTER_TRY(const client::RunOptions run, resolve_ask_options(options));
+  MUSTER_TRY(const wire::AskedItems asked, read_asked_file(options.file));
+  MUSTER_TRY(pb::JobRequest request, client::make_request(run));
+  client::PoolClient pool(server);
+  MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));
+  if (options.share_weights) {
+    client::ShareOptions share = options.share;
+    share.proxy = options.server.proxy;
+    share.say = pool.on_news;
+    MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
+    // Sending the weights can take longer than the server keeps pages that no job uses.
+    MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));
+  }
+  MUSTER_TRY(const pb::JobRow row, submit_and_wait(pool, request, options.json));
+  for (size_t task = 0; task < asked.tasks.size(); ++task) {
+    MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task]));
+  }
+  if (options.json) print_ask_event(done_event(row));
+  return {};
+}
+
+Result<std::string> read_report_file(const std::string& file) {
+  std::string text;
+  MUSTER_TRY_STATUS(read_input_pieces(expanded(file), [&](std::string_view piece) -> Status {
+    text += piece;
+    if (text.size() <= wire::kMaxReportBytes) return {};
+    return fail(Code::kDataLoss,
+                "the report is longer than " + std::to_string(wire::kMaxReportBytes) + " bytes");
+  }));
+  MUSTER_TRY_STATUS(wire::parse_report(text));
+  return text;
+}
+
+Status report_metrics(const ReportOptions& options) {
+  MUSTER_TRY(const auto server, options.server.access_of_person());
+  auto text = read_report_file(options.file);
+  if (!text) return fail(in_input_file(text.error(), options.file));
+  client::PoolClient pool(server);
+  return pool.put_report(options.job, options.run, *text);
+}
+
+void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload download) {
+  auto options = std::make_shared<AskOptions>();
+  options->share.download = std::move(download);
+  auto* command = app.add_subcommand(
+      "ask", "Send requests as JSON lines to the pool and print the model's answers");
+  command->add_option("file", options->file, "The items, one per line (default: standard input)")
+      ->type_name("FILE");
+  add_model_flags(*command, options->model);
+  command
+      ->add_flag("--json", options->json,
+                 "Print JSON lines of the types accepted, progress and done beside the answers")
+      ->group("Output");
+  add_job_flags(*command, options->run);
+  add_share_flags(*command, options->share_weights, options->share);
+  add_server_flags(*command, options->server);
+  command->footer("Example:\n  muster ask --llm_name EleutherAI/pythia-14m items.jsonl");
+  commands["ask"] = [options] { return ask_pool(*options); };
+}
+
+void add_report_command(CLI::App& app, Commands& commands) {
+  auto options = std::make_shared<ReportOptions>();
+  auto* command =
+      app.add_subcommand("report", "Attach your own metrics to a finished job from 'muster ask'");
+  command->add_option("job", options->job, "The job's id, or a prefix of it")->required();
+  command->add_option("file", options->file, "The metrics as JSON (default: standard input)")
+      ->type_name("FILE");
+  command->add_option("--run", options->run, "The run of the job (default: the latest)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1'000'000'000));
+  add_server_flags(*command, options->server);
+  command->footer("Example:\n  muster report 3f2a9c1e metrics.json");
+  commands["report"] = [options] { return report_metrics(*options); };
+}
+
+}  // namespace
+
+void add_ask_commands(CLI::App& app, Commands& commands, client::HubDownload download) {
+  add_ask_command(app, commands, std::move(download));
+  add_report_command(app, commands);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/item.h"
+#include "wire/pb.h"
+
+// The events that `muster ask` prints once its job has finished (docs/internals/ask.md).
+namespace muster::cli {
+
+// `position` is the item's place in the input. kFailed unless the result is settled and has one
+// response per request.
+Result<Json> answer_event(size_t position, const std::string& task, const eval::Item& item,
+                          const pb::ItemResult& result);
+
+Json done_event(const pb::JobRow& row);
+
+}  // namespace muster::cli

@@ -1,0 +1,44 @@
+#include "client/job_pages.h"
+
+#include "client/outage.h"
+#include "wire/page_upload.h"
+#include "wire/pages.h"
+
+namespace muster::client {
+
+Result<pb::JobRequest> upload_tasks(PoolClient& pool, pb::JobRequest request,
+                                    const std::vector<eval::TaskData>& tasks) {
+  MUSTER_TRY(const wire::PackedJob job, wire::pack_pages(tasks));
+  request.set_manifest(job.manifest);
+  request.clear_tasks();
+  request.clear_kinds();
+  for (const eval::TaskData& task : tasks) request.add_tasks(task.task);
+  for (const pb::RequestKind kind : wire::kinds_in(tasks)) request.add_kinds(kind);
+  MUSTER_TRY_STATUS(pool.check_release(request));
+  MUSTER_TRY_STATUS(wire::upload_pages(
+      job,
+      [&](const pb::MissingPages& asked) {
+        return through_outage(pool, [&] { return pool.missing_pages(asked); });
+      },
+      [&](const pb::PutPage& asked) {
+        return through_outage(pool, [&] { return pool.put_page(asked); });
+      }));
+  return request;
+}
+
+Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::JobRow& row,
+                                                   const std::string& only) {
+  const std::string& manifest = wire::manifest_of(row);
+  if (manifest.empty()) return fail(Code::kNotFound, "job " + row.job() + " has no pages");
+  const auto read = [&](const std::string& digest) -> Result<std::string> {
+    pb::GetPage asked;
+    asked.set_job(row.job());
+    asked.set_run(row.run());
+    asked.set_digest(digest);
+    MUSTER_TRY(pb::GetPageReply reply, through_outage(pool, [&] { return pool.get_page(asked); }));
+    return std::move(*reply.mutable_packed());
+  };
+  return wire::unpack_pages(manifest, read, only);
+}
+
+}  // namespace muster::client
