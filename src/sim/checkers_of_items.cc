@@ -6,6 +6,7 @@
 #include "eval/evaluate.h"
 #include "roles/coordinator/votes.h"
 #include "sim/stand_in_tasks.h"
+#include "sim/stand_in_text.h"
 #include "wire/item_marks.h"
 #include "wire/item_requests.h"
 #include "wire/short_id.h"
@@ -27,6 +28,18 @@ std::string name_of(const ItemKey& key) {
 bool has_swapper(const Plan& plan) {
   return std::any_of(plan.nodes.begin(), plan.nodes.end(),
                      [](const NodePlan& node) { return node.lie == kSwapsChoices; });
+}
+
+// Liars who say the same, or one vote an item: then a wrong value may win, of what they were
+// asked.
+bool only_liars_voted(const pb::Settled& settled, World& world, Ledger& ledger) {
+  return std::all_of(settled.votes().begin(), settled.votes().end(), [&](const auto& vote) {
+    const auto digest = Digest::from_bytes(vote);
+    const KnownRecord* known = digest ? ledger.find(*digest) : nullptr;
+    const Node* voter = known == nullptr ? nullptr : world.find(known->author);
+    const bool lies = voter != nullptr && (!voter->engine.lie.empty() || voter->insider);
+    return lies && ledger.was_asked(*known);
+  });
 }
 
 // The items of a job in order, over all its tasks.
@@ -266,7 +279,7 @@ class NumbersAreRight final : public Checker {
       // A machine that swaps choices can move a value by one tolerance beyond the honest noise.
       const double noise = plan_.noise * (has_swapper(plan_) ? 1 + 2 * kMaxHonestClaim : 1);
       if (!is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
-          !only_liars_voted(settled)) {
+          !only_liars_voted(settled, world_, ledger_)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
       if (items.task(i) >= answers.size()) return wrong("the result lacks a task");
@@ -286,18 +299,34 @@ class NumbersAreRight final : public Checker {
   }
 
  private:
-  // Liars who say the same, or one vote an item: then a wrong value may win, of what they were
-  // asked.
-  bool only_liars_voted(const pb::Settled& settled) const {
-    return std::all_of(settled.votes().begin(), settled.votes().end(), [&](const auto& vote) {
-      const auto digest = Digest::from_bytes(vote);
-      const KnownRecord* known = digest ? ledger_.find(*digest) : nullptr;
-      const Node* voter = known == nullptr ? nullptr : world_.find(known->author);
-      const bool lies = voter != nullptr && (!voter->engine.lie.empty() || voter->insider);
-      return lies && ledger_.was_asked(*known);
-    });
-  }
   std::map<ItemKey, std::vector<const KnownRecord*>> known_;
+};
+
+// A settled text is one that an honest machine may accept, even in a job that never ends.
+class NoWrongTextIsSettled final : public Checker {
+ public:
+  using Checker::Checker;
+  void on_send(const Node&, const pb::Envelope& envelope) override {
+    if (!envelope.has_grant()) return;
+    const pb::JobKey& key = envelope.grant().key();
+    for (const pb::ItemRequests& item : envelope.grant().items()) {
+      if (item.requests(0).kind() != pb::REQUEST_KIND_GENERATE) continue;
+      asked_.try_emplace({key.job(), key.run(), item.item()},
+                         wire::unpack_requests(item.requests()).front());
+    }
+  }
+  void on_acknowledged(const KnownRecord& known) override {
+    if (!known.record.has_settled()) return;
+    const pb::Settled& settled = known.record.settled();
+    const auto asked = asked_.find(item_key(known.record, settled.item()));
+    if (asked == asked_.end() || only_liars_voted(settled, world_, ledger_)) return;
+    if (!is_possible_text(settled.responses(0), asked->second)) {
+      wrong(name_of(asked->first) + " has a text that no honest machine accepts");
+    }
+  }
+
+ private:
+  std::map<ItemKey, Question> asked_;
 };
 
 // One machine neither raises an item's tolerance nor decides a near tie. Two votes that pick
@@ -429,6 +458,7 @@ void add_checkers_of_items(AllCheckers& all) {
   all.add<SettledNeverChanges>("a settled item never changes");
   all.add<VotesAreSound>("votes are of distinct machines and enough");
   all.add<NumbersAreRight>("the numbers equal one process alone");
+  all.add<NoWrongTextIsSettled>("no wrong text is settled");
   all.add<NoiseIsNotExploited>("one machine cannot exploit a model's noise");
   all.add<ItemsAreKept>("what became of the items is kept");
 }

@@ -94,7 +94,8 @@ class WhoMayLeaveHoldsNothing final : public Checker {
 
 // Nobody is asked for what they have answered, however late, once the coordinator has read it: it
 // has read what comes before the cursor from which it asks a store on. What was asked for under an
-// epoch that the row has forgotten counts no more.
+// epoch that the row has forgotten counts no more. A generation may be asked for again, because a
+// text that missed a draft is no vote.
 class NobodyIsAskedTwice final : public Checker {
  public:
   using Checker::Checker;
@@ -105,6 +106,7 @@ class NobodyIsAskedTwice final : public Checker {
     const pb::Grant& grant = envelope.grant();
     const auto& read = read_[epoch_key(grant.key())];
     for (const auto& item : grant.items()) {
+      if (item.requests(0).kind() == pb::REQUEST_KIND_GENERATE) continue;
       if (epochs_repeat_ || !read.contains({item.item(), envelope.to().machine()})) continue;
       wrong(world_.find(envelope.to().machine())->name + " is asked for item " +
             std::to_string(item.item()) + ", which it has answered");

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/probe.h"
 #include "sim/process.h"
+#include "sim/stand_in_text.h"
 #include "wire/item_requests.h"
 #include "wire/model_needs.h"
 
@@ -13,6 +14,26 @@ namespace muster::sim {
 namespace {
 
 constexpr const char* kNobodyHas = "ORG/nobody-has";  // A model that is on no machine.
+
+// Whether the lie is to give a wrong answer to every item.
+bool is_plain_lie(const std::string& lie) {
+  return !lie.empty() && lie != kOtherWeights && lie != kSwapsChoices && lie != kEchoesDrafts &&
+         lie != kWritesAtTheEdge;
+}
+
+void lower_loglikelihood(uint64_t hash, pb::Response& response) {
+  const double lie = 1.0 + static_cast<double>(hash % (1u << 30)) / 1024.0;
+  response.set_loglikelihood(response.loglikelihood() - lie);
+}
+
+// A generation can be wrong in its tokens, in its text alone, or in its log-likelihood.
+void falsify(uint64_t hash, pb::Response& response) {
+  const uint64_t way = response.token_ids().empty() ? 0 : (hash >> 32) % 3;
+  if (way == 0) return lower_loglikelihood(hash, response);
+  const auto wrong = static_cast<uint32_t>(10'000 + hash % 1'000'000);
+  response.set_text(" " + std::to_string(wrong));
+  if (way == 1) response.set_token_ids(0, wrong);
+}
 
 }  // namespace
 
@@ -75,6 +96,23 @@ std::string NodeEngine::model_digest() const {
   return sha256(model_.name() + model_.commit() + (has_others ? node_.name : "")).hex();
 }
 
+pb::Response NodeEngine::generated(const Question& question, const pb::ItemRequests& item,
+                                   uint64_t draw) const {
+  const ModelClass& its_class = node_.engine.model_class;
+  if (node_.engine.lie == kWritesAtTheEdge) return generate_at_the_edge(its_class, question, draw);
+  std::vector<Tokens> drafts;
+  for (const pb::Draft& draft : item.drafts()) {
+    drafts.emplace_back(draft.token_ids().begin(), draft.token_ids().end());
+  }
+  if (node_.engine.lie != kEchoesDrafts || drafts.empty()) {
+    return generate(its_class, question, drafts, draw);
+  }
+  MUSTER_PROBE("a lazy checker echoes a draft");
+  pb::Response echo = response_with(drafts.front(), its_class, question, draw);
+  lower_loglikelihood(mix(node_.name, draw), echo);
+  return echo;
+}
+
 Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   const std::vector<Question> questions = wire::unpack_requests(item.requests.requests());
   if (questions.empty()) return roles::Scores{{}, model_digest()};
@@ -89,14 +127,12 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   if (node_.engine.objects_to_items && question % 2 == 0) {
     return fail(Code::kUnsupported, "the request is longer than the model's context");
   }
-  auto responses = answers_of(node_.engine.model_class, questions, world_.rng.next());
-  if (node_.engine.lie == kSwapsChoices) {
-    swap_best_choices(responses);
-  } else if (!node_.engine.lie.empty() && node_.engine.lie != kOtherWeights) {
-    const uint64_t hash = mix(node_.engine.lie, question);
-    const double lie = 1.0 + static_cast<double>(hash % (1u << 30)) / 1024.0;
-    responses[0].set_loglikelihood(responses[0].loglikelihood() - lie);
-  }
+  const uint64_t draw = world_.rng.next();
+  auto responses = questions.front().kind == eval::Kind::kGenerate
+                       ? std::vector{generated(questions.front(), item.requests, draw)}
+                       : answers_of(node_.engine.model_class, questions, draw);
+  if (node_.engine.lie == kSwapsChoices) swap_best_choices(responses);
+  if (is_plain_lie(node_.engine.lie)) falsify(mix(node_.engine.lie, question), responses[0]);
   if (is_another_model(first_context)) {
     MUSTER_PROBE("a machine answers with another model");
     responses[0].set_loglikelihood(responses[0].loglikelihood() - 3);

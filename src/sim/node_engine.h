@@ -26,6 +26,8 @@ class NodeEngine final : public host::Engine {
   [[nodiscard]] bool is_another_model(const std::string& context) const;
   [[nodiscard]] std::string model_digest() const;
   Result<roles::Scores> outcome(const roles::ScoreItem& item);
+  [[nodiscard]] pb::Response generated(const Question& question, const pb::ItemRequests& item,
+                                       uint64_t draw) const;
   void while_scoring(Duration delay, roles::Event event);
   void later(Duration delay, pb::Role owner, roles::Event event);
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <functional>
 
+#include "sim/stand_in_tasks.h"
+
 namespace muster::sim {
 namespace {
 
@@ -125,6 +127,13 @@ void draw_jobs(Rng rng, Plan& plan) {
     job.force = one_in(rng, 8);
     job.researcher = i % 2 == 1 ? "ada" : "ben";
     plan.jobs.push_back(job);
+  }
+}
+
+void draw_request_kinds(Rng rng, Plan& plan) {
+  for (JobPlan& job : plan.jobs) {
+    const uint64_t which = rng.below(8);
+    if (which < 3) job.model += which == 0 ? kRollingModel : kGeneratingModel;
   }
 }
 
@@ -450,14 +459,17 @@ static void draw_large_job(Rng& rng, Plan& plan) {
   }
 }
 
+static bool has_liar(const Plan& plan) {
+  return std::any_of(plan.nodes.begin(), plan.nodes.end(),
+                     [](const NodePlan& node) { return !node.lie.empty(); });
+}
+
 // The models are as noisy as in bfloat16. If nobody else lies, one machine swaps choices and
 // reports a tolerance that is far too large, far too small or right.
 static void make_models_noisy(Rng& rng, Plan& plan) {
   if (plan.jobs.front().items > 1000) return;  // It would outlast a seed.
   plan.noise = 0.05 * static_cast<double>(1 + rng.below(6));
-  const bool has_liar = std::any_of(plan.nodes.begin(), plan.nodes.end(),
-                                    [](const NodePlan& node) { return !node.lie.empty(); });
-  const bool exploited = !has_liar && !one_in(rng, 4);
+  const bool exploited = !has_liar(plan) && !one_in(rng, 4);
   if (exploited) plan.nodes.push_back(one_more(rng, "x-swapper", plan));
   for (NodePlan& node : plan.nodes) {
     ModelClass& its = node.model_class;
@@ -472,6 +484,24 @@ static void make_models_noisy(Rng& rng, Plan& plan) {
   plan.no_excuse = true;
 }
 
+// The first job generates text, and the pool's only liar lies about that.
+static void bring_a_text_liar(Rng& rng, Plan& plan, const char* lie) {
+  JobPlan& job = plan.jobs.front();
+  if (has_liar(plan) || plan.no_excuse || job.items > 1000) return;
+  if (!job.model.ends_with(kGeneratingModel)) job.model += kGeneratingModel;
+  NodePlan liar = one_more(rng, "x-writer", plan);
+  liar.lie = lie;
+  plan.nodes.push_back(liar);
+}
+
+static void bring_a_lazy_checker(Rng& rng, Plan& plan) {
+  bring_a_text_liar(rng, plan, kEchoesDrafts);
+}
+
+static void bring_an_edge_writer(Rng& rng, Plan& plan) {
+  bring_a_text_liar(rng, plan, kWritesAtTheEdge);
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -484,6 +514,7 @@ constexpr NatureDraw kNatures[] = {
     {"slow freezing", 4, freeze_slowly},        {"same key", 16, copy_a_key},
     {"large job", 500, draw_large_job},         {"odd class", 16, bring_an_odd_class},
     {"other weights", 12, bring_other_weights}, {"noisy model", 6, make_models_noisy},
+    {"lazy checker", 10, bring_a_lazy_checker}, {"edge text", 10, bring_an_edge_writer},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -515,6 +546,7 @@ Plan draw_plan(uint64_t seed, const std::string& only) {
   draw_nodes(rng.fork("nodes"), plan);
   draw_natures(rng.fork("natures"), plan);
   draw_jobs(rng.fork("jobs"), plan);
+  draw_request_kinds(rng.fork("request kinds"), plan);
   if (anything) draw_objector(rng.fork("objector"), plan);
   draw_faults(rng.fork("faults"), plan, only);
   draw_more_faults(rng.fork("more faults"), plan, only);

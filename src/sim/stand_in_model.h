@@ -21,6 +21,12 @@ struct ModelClass {
 
 using Question = eval::Request;
 
+// Decides how an engine of the class rounds in one run; 0 if the class is `exact`.
+uint64_t rounding_of(const ModelClass& model_class, uint64_t draw);
+// How far such an engine is from the true log-likelihood of so many tokens. `noise` is any hash.
+double rounding_error(const ModelClass& model_class, uint32_t tokens, uint64_t noise);
+
+// Text is generated without drafts (stand_in_text.h).
 // `draw` makes the runs of an approximate class differ; others ignore it.
 std::vector<pb::Response> answers_of(const ModelClass& model_class,
                                      const std::vector<Question>& questions, uint64_t draw);

@@ -40,6 +40,10 @@ constexpr char kOtherWeights[] = "other weights";
 // The lie of a machine that swaps the two best choices, which is often within a noisy model's
 // tolerance.
 constexpr char kSwapsChoices[] = "swaps choices";
+// The lie of a machine that returns the first draft unchecked and guesses its log-likelihood.
+constexpr char kEchoesDrafts[] = "echoes drafts";
+// The lie of a machine that generates text which only some honest machines accept.
+constexpr char kWritesAtTheEdge[] = "writes at the edge";
 
 // How a node's disk behaves.
 struct DiskTraits {

@@ -5,6 +5,8 @@
 #include <sstream>
 #include <vector>
 
+#include "sim/stand_in_tasks.h"
+
 namespace muster::interaction {
 namespace {
 
@@ -66,7 +68,8 @@ pb::RoleFlag flag_of(const std::string& word) {
 pb::JobRequest request_of(const CommandLine& line) {
   pb::JobRequest request;
   for (const std::string& name : split(line.get("tasks", "tinyMMLU"), ',')) request.add_tasks(name);
-  request.set_model("/m");
+  request.set_model(line.get("kind") == "generate" ? std::string("/m") + sim::kGeneratingModel
+                                                   : "/m");
   request.set_limit(line.number("items", 2));
   const bool adaptive = line.get("redundancy") == "auto";
   request.set_adaptive(adaptive);
@@ -74,7 +77,7 @@ pb::JobRequest request_of(const CommandLine& line) {
   request.set_quorum_wait_ms(static_cast<uint32_t>(line.number("quorum_wait", 30) * 1000));
   request.set_force(line.get("force") == "yes");
   request.mutable_directory_pin()->set_name("m");
-  request.mutable_directory_pin()->set_path("/m");
+  request.mutable_directory_pin()->set_path(request.model());
   request.mutable_directory_pin()->set_commit(std::string(64, '1'));
   request.mutable_directory_pin()->set_dtype("float32");
   return request;
@@ -143,7 +146,7 @@ const std::vector<Command> kCommands = {
     // The researcher.
     {"job",
      "tasks=NAME items=N redundancy=N|auto quorum_wait=N force=yes|no key=NAME "
-     "researcher=NAME loud",
+     "researcher=NAME kind=generate loud",
      [](Stage& stage, const CommandLine& line) {
        stage.submit(request_of(line), line.get("key"), line.get("researcher"));
      }},

@@ -250,6 +250,9 @@ void Stage::on_send(const sim::Node& from, const pb::Envelope& e) {
     std::vector<uint32_t> items;
     for (const auto& item : e.grant().items()) items.push_back(item.item());
     text = "Grant lease=" + std::to_string(e.grant().lease().number()) + " items=" + range(items);
+    int drafts = 0;
+    for (const auto& item : e.grant().items()) drafts += item.drafts_size();
+    if (drafts > 0) text += " drafts=" + std::to_string(drafts);
   } else if (e.has_withdraw()) {
     text = "Withdraw lease=" + std::to_string(e.withdraw().lease().number());
   } else if (e.has_assign()) {
