@@ -12,6 +12,7 @@
 #include <stdexcept>
 
 #include "io/collecting_inbox.h"
+#include "wire/item_requests.h"
 
 namespace muster::io {
 namespace {
@@ -337,6 +338,45 @@ TEST_F(EngineProcessTest, WhatIsThrownIsAnAnswer) {
   load_first();
   score(1);
   EXPECT_TRUE(wait<roles::ItemScored>().scores);
+}
+
+pb::ItemRequests generate_item() {
+  pb::ItemRequests item;
+  wire::pack_requests(
+      {{"a", "", eval::Kind::kGenerate, {.until = {"x"}, .max_tokens = 2, .top_k = 0}}},
+      *item.mutable_requests());
+  item.set_digest(std::string(32, '\xff'));
+  item.add_drafts()->add_token_ids(7);
+  return item;
+}
+
+TEST(EngineMessages, CarryEachKindOfRequest) {
+  EXPECT_EQ(item_message({1, generate_item()})["requests"].dump(),
+            R"([{"kind":"generate","context":"a","until":["x"],"max_gen_toks":2,"end_tokens":[],)"
+            R"("noise_seed":9223372036854775807,"drafts":[[7]],"top_k":0}])");
+  pb::ItemRequests others;
+  wire::pack_requests({{"a", "b"}, {"", "c", eval::Kind::kRolling}}, *others.mutable_requests());
+  EXPECT_EQ(item_message({1, others})["requests"].dump(),
+            R"([["a","b"],{"kind":"rolling","text":"c"}])");
+}
+
+TEST(EngineMessages, AGenerationIsReadOnlyIfItFitsItsRequest) {
+  const auto read = [](const Json& change) {
+    Json result = Json::parse(R"({"text":"b","token_ids":[7,8],"loglikelihood":-1.5})");
+    result.update(change);
+    return read_scores({{"model_digest", "d"}, {"results", Json::array({result})}},
+                       generate_item());
+  };
+  const auto scores = read({{"is_greedy", false}});
+  ASSERT_TRUE(scores);
+  EXPECT_EQ(scores->responses[0].ShortDebugString(),
+            R"(loglikelihood: -1.5 tokens: 2 text: "b" token_ids: 7 token_ids: 8)");
+  for (const char* change :
+       {R"({"token_ids":[]})", R"({"token_ids":[1,2,3]})", R"({"token_ids":[-1]})",
+        R"({"token_ids":[4294967297]})", R"({"text":1})", R"({"loglikelihood":null})"}) {
+    EXPECT_FALSE(read(Json::parse(change))) << change;
+  }
+  EXPECT_FALSE(read({{"text", std::string(129, 'x')}}));
 }
 
 }  // namespace

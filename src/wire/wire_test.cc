@@ -8,6 +8,7 @@
 
 #include "wire/authority.h"
 #include "wire/bounds.h"
+#include "wire/generation_limits.h"
 #include "wire/join.h"
 #include "wire/line_rules.h"
 
@@ -234,6 +235,21 @@ TEST(Bounds, HoldWhereverAFieldStands) {
   std::vector<const FieldDescriptor*> path;
   try_each_bound(pb::Envelope::default_instance(), path);
   try_each_bound(pb::Record::default_instance(), path);
+}
+
+TEST(Bounds, TheLargestGenerationFitsARecord) {
+  pb::Record record;
+  pb::Response& response = *record.mutable_answer()->add_responses();
+  response.set_text(std::string(kMaxGeneratedBytes, 'x'));
+  response.mutable_token_ids()->Resize(kMaxGeneratedTokens, kTokenIdLimit - 1);
+  response.set_tokens(kMaxGeneratedTokens);
+  EXPECT_TRUE(is_valid_generation(response, kMaxGeneratedTokens));
+  // Room for the terms of a lease of one item, and for the answer's names and digests.
+  record.mutable_answer()->mutable_grant()->set_body(std::string(2048, 'x'));
+  EXPECT_TRUE(check_bounds(record));
+  pb::Envelope envelope;
+  envelope.mutable_put()->add_records()->set_body(record.SerializeAsString());
+  EXPECT_TRUE(check_bounds(envelope));
 }
 
 TEST(Bounds, WhatIsUnknownCounts) {

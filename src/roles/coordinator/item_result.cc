@@ -25,12 +25,9 @@ uint32_t marks_of(const Item& item, const eval::Scoring& scoring, bool is_right,
 }
 
 // Where the vote's generated tokens first differ from the value's; none if they are equal.
-std::optional<uint32_t> first_different_token(const Vote& vote, const Vote& value) {
+std::optional<uint32_t> parting_token(const Vote& vote, const Vote& value) {
   if (vote.responses.empty() || value.responses.empty()) return std::nullopt;
-  const auto &ours = vote.responses[0].token_ids(), &theirs = value.responses[0].token_ids();
-  const auto [a, b] = std::mismatch(ours.begin(), ours.end(), theirs.begin(), theirs.end());
-  if (a == ours.end() && b == theirs.end()) return std::nullopt;
-  return static_cast<uint32_t>(a - ours.begin());
+  return first_different_token(vote.responses[0], value.responses[0]);
 }
 
 pb::ItemVote vote_of(const Item& item, const Vote& vote) {
@@ -47,7 +44,7 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_same_bits(from_value.same_bits);
   out.set_difference(from_value.largest);
   out.set_allowed(from_value.allowed);
-  if (const auto token = first_different_token(vote, item.value)) {
+  if (const auto token = parting_token(vote, item.value)) {
     out.set_first_different_token(*token);
   }
   if (out.same_bits()) return out;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "eval/item.h"
+#include "eval/task_data.h"
 #include "roles/coordinator/votes.h"
 #include "roles/role.h"
 #include "wire/bounds.h"

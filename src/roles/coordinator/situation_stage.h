@@ -19,6 +19,7 @@ struct StageSetting {
   size_t items = 4;
   size_t bytes = 100;  // Of text, each item.
   bool adaptive = false;
+  uint32_t max_tokens = 0;  // Above 0, every item generates text.
 };
 
 // For tests: a job to decide about, made by hand. Values are of class "A" unless a test says
@@ -32,6 +33,9 @@ class SituationStage : public testing::Test {
       eval::Item& item = tasks->back().items.emplace_back();
       item.doc_id = static_cast<int64_t>(10 + i);
       item.requests.push_back({std::string(setting.bytes - 5, 'x'), " yes"});
+      if (setting.max_tokens == 0) continue;
+      item.requests[0].kind = eval::Kind::kGenerate;
+      item.requests[0].generation.max_tokens = setting.max_tokens;
     }
     Rng rng(1);
     items.set_classes({"A"});

@@ -11,13 +11,6 @@ namespace {
 
 bool is_generation(const pb::Response& response) { return response.token_ids_size() > 0; }
 
-std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b) {
-  const auto &x = a.token_ids(), &y = b.token_ids();
-  const auto [in_x, in_y] = std::mismatch(x.begin(), x.end(), y.begin(), y.end());
-  if (in_x == x.end() && in_y == y.end()) return std::nullopt;
-  return static_cast<uint32_t>(in_x - x.begin());
-}
-
 bool has_same_tokens(const pb::Response& a, const pb::Response& b) {
   return a.tokens() == b.tokens() && a.text() == b.text() && !first_different_token(a, b);
 }
@@ -95,6 +88,13 @@ bool agree(const Vote& a, const Vote& b, double tolerance) {
                     });
 }
 
+std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b) {
+  const auto &x = a.token_ids(), &y = b.token_ids();
+  const auto [in_x, in_y] = std::mismatch(x.begin(), x.end(), y.begin(), y.end());
+  if (in_x == x.end() && in_y == y.end()) return std::nullopt;
+  return static_cast<uint32_t>(in_x - x.begin());
+}
+
 Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
   const auto &a = vote.responses, &b = value.responses;
   Deviation out{.same_bits = std::equal(a.begin(), a.end(), b.begin(), b.end(), agree_exactly)};
@@ -105,7 +105,6 @@ Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
     if (i > 0 && by <= out.largest) continue;
     out.largest = by;
     out.allowed = exactly ? 0 : allowed_difference(b[i], tolerance);
-    out.first_different_token = first_different_token(a[i], b[i]);
   }
   return out;
 }

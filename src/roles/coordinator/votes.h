@@ -47,12 +47,14 @@ bool is_approximate(const std::string& numeric_class);
 // tokens and text; their greedy flags are not compared.
 bool agree(const Vote& a, const Vote& b, double tolerance = kMinTolerance);
 
+// Where the tokens of two generations part; none if they are equal.
+std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b);
+
 // How far one answer is from another to the same requests. Nats.
 struct Deviation {
   bool same_bits = false;  // In everything that agree() looks at in two of one class.
   double largest = 0;      // Of the log-likelihoods.
   double allowed = 0;      // For that one; 0: only equal bits agree.
-  std::optional<uint32_t> first_different_token;  // Of two generations; none if all are equal.
 };
 Deviation deviation(const Vote& vote, const Vote& value, double tolerance);
 

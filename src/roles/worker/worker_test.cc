@@ -216,5 +216,14 @@ TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
   EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
 }
 
+TEST_F(WorkerTest, LoadsTheModelAgainWhenTheNativeEngineCannotServeTheJob) {
+  lend(1, 4);
+  load();
+  EXPECT_FALSE(runs<LoadModel>(prepare("coordinator", 4)));
+  more_of_model.set_native_obstacle("the job generates text");
+  lend(2, 5);
+  EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 5)));
+}
+
 }  // namespace
 }  // namespace muster::roles::worker
