@@ -15,6 +15,7 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tests"))
 from pool.processes import NotSaid, Pool, free_port  # noqa: E402
+from pool.programs import NO_DATA_DOWNLOADS  # noqa: E402
 from pool.waiting import until  # noqa: E402
 
 
@@ -23,6 +24,8 @@ class DemoPool(Pool):
 
     def __init__(self, bin_dir, threads, insecure):
         super().__init__(bin_dir, "demo", insecure)
+        for name in NO_DATA_DOWNLOADS:  # --tasks may name tasks whose data is on the Hub.
+            del self.environment[name]
         self.threads, self.started = threads, time.monotonic()
         self.named, self.names = {}, {}  # Processes by name; names by the first half of a machine's id.
         self.printing, self.seen, self.stopping = threading.Lock(), set(), False

@@ -39,6 +39,9 @@ Result<ModelSummary> summarize(const Files& files,
   }
   MUSTER_TRY_STATUS(check_files(names, choice));
   reader.layout = choose_files(names, choice);
+  if (names.contains(kGenerationConfig)) {
+    reader.generation_config_bytes = files.at(kGenerationConfig).size();
+  }
   reader.read_start = [&](const std::string& name, uint64_t bytes) -> Result<std::string> {
     return files.at(name).substr(0, bytes);
   };
@@ -167,6 +170,55 @@ TEST(ModelSummary, CountsTheTensorsOfAGgufFile) {
   EXPECT_EQ(summarize({{"m.gguf", file}}, choice).value().parameters, 160u);
   EXPECT_EQ(summarize({{"m.gguf", file.substr(0, 99)}}, choice).error().code, Code::kDataLoss);
   EXPECT_EQ(summarize({{"m.gguf", "<html>"}}, choice).error().code, Code::kDataLoss);
+}
+
+// The pin of a model with these files besides its weights.
+pb::ModelPin pin_with(Files files) {
+  files.emplace("config.json", R"({"model_type":"gpt2","eos_token_id":7,"num_beams":4})");
+  files["model.safetensors"] = safetensors({{"w", {1}}});
+  pb::ModelPin pin;
+  summarize(files).value().fill({}, pin);
+  return pin;
+}
+
+TEST(GenerationConfig, ReplacesTheSettingsOfConfigJson) {
+  const pb::ModelPin pin = pin_with(
+      {{kGenerationConfig,
+        R"({"eos_token_id":[2,-1,9],"do_sample":true,"temperature":0.7,"top_k":0,"top_p":0.8,)"
+        R"("repetition_penalty":1.05,"max_length":20,"pad_token_id":0,"num_beams":1,)"
+        R"("suppress_tokens":[],"min_p":null,"token_healing":false,"length_penalty":2})"}});
+  EXPECT_EQ(pin.generation().ShortDebugString(),
+            "do_sample: true temperature: 0.7 top_k: 0 top_p: 0.8 repetition_penalty: 1.05 "
+            "end_tokens: 2 end_tokens: 9");
+  EXPECT_EQ(pin.generation_obstacle(), "");
+  EXPECT_FALSE(pin_with({{kGenerationConfig, "{}"}}).has_generation());
+  EXPECT_EQ(pin.bytes(), pin_with({}).bytes());
+}
+
+TEST(GenerationConfig, FallsBackToConfigJsonAndItsTextModel) {
+  EXPECT_EQ(pin_with({}).generation_obstacle(), "its config.json sets num_beams");
+  const char* nested = R"({"model_type":"x","top_k":5,"text_config":{"top_k":6,"eos_token_id":0}})";
+  EXPECT_EQ(pin_with({{"config.json", nested}}).generation().ShortDebugString(),
+            "top_k: 5 end_tokens: 0");
+}
+
+TEST(GenerationConfig, WhatCannotBeAppliedIsAnObstacleAndNoError) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"", "not a valid JSON object"},
+      {"[1]", "not a valid JSON object"},
+      {R"({"max_new_tokens":2048})", "sets max_new_tokens"},
+      {R"({"forced_bos_token_id":0})", "sets forced_bos_token_id"},
+      {R"({"bad_words_ids":[[1]]})", "sets bad_words_ids"},
+      {R"({"token_healing":true})", "sets token_healing"},
+      {R"({"temperature":"hot"})", "invalid temperature"},
+      {R"({"top_p":1.5})", "invalid top_p"},
+      {R"({"top_k":2.5})", "invalid top_k"},
+      {R"({"repetition_penalty":0})", "invalid repetition_penalty"},
+      {R"({"do_sample":"no"})", "invalid do_sample"},
+      {R"({"eos_token_id":4294967298})", "invalid eos_token_id"}};
+  for (const auto& [text, obstacle] : cases) {
+    EXPECT_THAT(pin_with({{kGenerationConfig, text}}).generation_obstacle(), HasSubstr(obstacle));
+  }
 }
 
 }  // namespace

@@ -32,7 +32,8 @@ Error split_unavailable(const eval::Split& split, const Error& cause) {
 }
 
 Error not_cached_error() {
-  return {Code::kTryLater, "it is not in the cache, and HF_HUB_OFFLINE is set"};
+  return {Code::kTryLater,
+          "it is not in the cache, and HF_HUB_OFFLINE or HF_DATASETS_OFFLINE is set"};
 }
 
 // Messages name a file by `shown` and its path, since `folder` may name the machine's owner.
@@ -71,7 +72,7 @@ Result<std::vector<HubFile>> files_in_snapshot(const Path& snapshot, const eval:
 }  // namespace
 
 DataSets::DataSets(const HubSettings& hub, DataSettings settings)
-    : offline_(hub.offline),
+    : offline_(hub.offline || hub.data_sets_offline),
       settings_(std::move(settings)),
       client_(hub, RepositoryType::kDataSet),
       cache_(hub.cache, hub.no_links, RepositoryType::kDataSet),

@@ -156,5 +156,41 @@ TEST_F(HubRepositories, OneGgufFileOfSeveral) {
   EXPECT_THAT(files_in(hub.obtain(*model, fetch)), ElementsAre("m.Q8_0.gguf"));
 }
 
+TEST_F(HubRepositories, GenerationSettingsComeFromTheSubfolder) {
+  publish("a/model", {{"generation_config.json", R"({"top_k":1})"},
+                      {"x/generation_config.json", R"({"top_k":2})"},
+                      {"x/config.json", kLargeLlama},
+                      {"x/tokenizer.json", "{}"},
+                      {"x/model.safetensors", "weights"}});
+  request.mutable_options()->set_subfolder("x");
+  const pb::ModelPin model = pin("a/model").value();
+  EXPECT_EQ(model.generation().top_k(), 2u);
+
+  // A worker's snapshot lacks the file. Offline, config.json must not silently take its place.
+  const Path snapshot = hub.obtain(model, fetch).value();
+  Hub offline(HubSettings{.cache = root, .offline = true});
+  EXPECT_THAT(offline.pin(request, fetch.stopped).value().generation_obstacle(),
+              HasSubstr("not in the coordinator's cache"));
+  ASSERT_TRUE(write_file_atomically(snapshot / "x/generation_config.json", R"({"top_k":2})"));
+  EXPECT_EQ(offline.pin(request, fetch.stopped).value().generation().top_k(), 2u);
+
+  {
+    const std::lock_guard lock(mutex);
+    pages.erase(std::string("/a/model/resolve/") + kCommit + "/x/generation_config.json");
+  }
+  EXPECT_THAT(pin("a/model").value().generation_obstacle(), HasSubstr("could not be read"));
+}
+
+TEST_F(HubRepositories, ALocalPickledAdapterMarksThePin) {
+  publish(
+      "a/model",
+      {{"config.json", kLargeLlama}, {"tokenizer.json", "{}"}, {"model.safetensors", "weights"}});
+  pb::ModelPart& adapter = *request.mutable_options()->mutable_adapter();
+  adapter.set_path("/lora");
+  EXPECT_FALSE(pin("a/model").value().has_pickle());
+  adapter.set_has_pickle(true);
+  EXPECT_TRUE(pin("a/model").value().has_pickle());
+}
+
 }  // namespace
 }  // namespace muster::io

@@ -111,6 +111,7 @@ Result<HubSettings> HubSettings::from_environment() {
   MUSTER_TRY_STATUS(read_token(home, settings));
   settings.authorities = read_authorities();
   settings.offline = is_true(first_of({"HF_HUB_OFFLINE", "TRANSFORMERS_OFFLINE"}));
+  settings.data_sets_offline = is_true(variable("HF_DATASETS_OFFLINE"));
   settings.no_links = is_true(variable("HF_HUB_DISABLE_SYMLINKS"));
   return settings;
 }

@@ -25,7 +25,9 @@ Result<std::string> IrtFile::read(const Path& path) const {
 
 Result<std::string> IrtFile::download(const std::function<bool()>& stopped) const {
   if (origin_.url.empty()) return fail(Code::kTryLater, "its download is turned off");
-  if (hub_.offline) return fail(Code::kTryLater, "HF_HUB_OFFLINE is set");
+  if (hub_.offline || hub_.data_sets_offline) {
+    return fail(Code::kTryLater, "HF_HUB_OFFLINE or HF_DATASETS_OFFLINE is set");
+  }
   std::string bytes;
   const auto keep = [&](std::string_view piece) {
     bytes += piece;

@@ -55,7 +55,7 @@ muster_fuzz_target(safetensors 550000 LIBS muster_engine_weights)
 muster_fuzz_target(checkpoint_index 100000 LIBS muster_engine_weights)
 # Of libraries that are not built here, for LibTorch's and gRPC's sake, these files need neither.
 muster_fuzz_target(hub_listing 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/hub_listing.cc"
-  "${CMAKE_SOURCE_DIR}/src/io/hub_response.cc" LIBS muster_host)
+  "${CMAKE_SOURCE_DIR}/src/io/hub_response.cc" "${CMAKE_SOURCE_DIR}/src/io/split_files.cc" LIBS muster_host)
 muster_fuzz_target(parameter_count 50000 LIBS muster_host)
 pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 muster_fuzz_target(database_address 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/database/address.cc"

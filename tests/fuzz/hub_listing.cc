@@ -2,7 +2,7 @@
 // zero byte between them (io/hub_listing.h). An accepted revision is a commit. An accepted listing
 // has weights, and each of its files has a name that stays in its folder, a hash and a size. Of the
 // shards, exactly those that the index names are used. The first text is also read as the value of
-// each header that io/hub_response.h knows.
+// each header that io/hub_response.h knows, and the listing also as that of a data set.
 #include "io/hub_listing.h"
 
 #include <algorithm>
@@ -13,6 +13,7 @@
 #include "base/printable.h"
 #include "input.h"
 #include "io/hub_response.h"
+#include "io/split_files.h"
 #include "memory.h"
 #include "target.h"
 
@@ -65,6 +66,18 @@ void check_listing(const HubListing& listing) {
   MUSTER_CHECK(layout.is_sharded() == !layout.shards.empty());
 }
 
+void check_split(const Json& tree) {
+  const auto files = io::split_files_in_tree(tree, {.repository = "a/b", .name = "test"});
+  if (!files) return;
+  for (HubFile file : *files) {
+    const Path path = Path("/cache") / file.path;
+    MUSTER_CHECK(path.lexically_normal() == "/cache/" + file.path &&
+                 path.extension() == ".parquet");
+    file.path = path.filename();
+    check_file(file);
+  }
+}
+
 void check_shards(std::string_view index, const HubListing& listing) {
   const auto used = host::shards_in_index(index, listing.layout);
   if (!used) return;
@@ -88,6 +101,7 @@ void run(std::string_view input) {
     check_revision(*answer, said.size());
   const auto tree = parse_json(text, io::kMaxListingBytes);
   if (!tree) return;
+  check_split(*tree);
   Result<HubListing> listing;
   const size_t memory =
       peak_bytes([&] { listing = io::read_hub_tree("a/b", *tree, {.needs_tokenizer = false}); });
@@ -122,6 +136,7 @@ std::vector<std::string> seeds() {
                   file("model-3.safetensors", true)}) +
               index,
           answer({file("model/../x.safetensors", true), file("pytorch_model.bin", true)}),
+          answer({file("data/test-0.parquet", true), file("../test.parquet", true)}),
           R"(<https://hub.invalid/tree?cursor=a>; rel="next")",
           R"("api";r=0;t=55)",
           "bytes 5-9/10"};

@@ -1,11 +1,14 @@
 // A config.json, a zero byte, and the start of a safetensors or GGUF file (host/parameter_count.h).
 // Every count stays within its limit, and every refusal is kDataLoss. A config that is strict JSON
 // is read unchanged. A GGUF header that is complete gives the same count whatever follows it.
+// The generation settings of the config (host/generation_config.h) are within their ranges.
 #include "host/parameter_count.h"
 
 #include "base/check.h"
+#include "host/generation_config.h"
 #include "input.h"
 #include "target.h"
+#include "wire/generation_limits.h"
 
 namespace muster::fuzz {
 namespace {
@@ -17,6 +20,14 @@ Json checked_config(std::string_view text) {
   if (!config) return Json::object();
   MUSTER_CHECK(host::parameters_from_config(*config).value_or(0) <= host::kMaxParameterCount);
   return *config;
+}
+
+void check_generation(const Json& config) {
+  const pb::Generation generation = host::generation_of_model_config(config).generation;
+  MUSTER_CHECK(generation.temperature() >= 0 && generation.top_p() >= 0 && generation.top_p() <= 1);
+  MUSTER_CHECK(!generation.has_repetition_penalty() || generation.repetition_penalty() > 0);
+  MUSTER_CHECK(static_cast<size_t>(generation.end_tokens_size()) <= wire::kMaxEndTokens);
+  for (const uint32_t id : generation.end_tokens()) MUSTER_CHECK(id < wire::kTokenIdLimit);
 }
 
 void check_gguf(std::string_view start) {
@@ -45,6 +56,7 @@ void run(std::string_view input) {
   const auto count = host::parameters_in_safetensors(start, start.size(), config);
   MUSTER_CHECK(count ? *count <= host::kMaxParameterCount : count.error().code == Code::kDataLoss);
   check_gguf(start);
+  check_generation(config);
 }
 
 std::vector<std::string> seeds() {
@@ -56,7 +68,11 @@ std::vector<std::string> seeds() {
   const std::string gguf = "GGUF" + field(3, 4) + field(1, 8) + field(1, 8) + sized("tokens") +
                            field(9, 4) + field(8, 4) + field(1, 8) + sized("a") + sized("w") +
                            field(1, 4) + field(32, 8) + field(0, 4) + field(0, 8);
-  return {llama + '\0' + safetensors, std::string(R"({"limit":[0.0,Infinity]})") + '\0' + gguf};
+  const std::string generation =
+      R"({"eos_token_id":[2,-1],"do_sample":true,"temperature":0.7,"top_k":20,"num_beams":1,)"
+      R"("text_config":{"top_p":0.8,"repetition_penalty":1.05,"suppress_tokens":[]}})";
+  return {generation, llama + '\0' + safetensors,
+          std::string(R"({"limit":[0.0,Infinity]})") + '\0' + gguf};
 }
 
 std::vector<std::string> words() {

@@ -14,10 +14,12 @@ LARGE = "model.safetensors"
 REPOSITORY = r"(?P<name>[^/]+(?:/[^/]+)?)"
 API = re.compile(rf"/api/models/{REPOSITORY}/(?P<kind>revision|tree)/(?P<revision>[^/]+)(?:/(?P<path>.*))?")
 RESOLVE = re.compile(rf"/{REPOSITORY}/(?P<kind>resolve|cdn)/(?P<revision>[0-9a-f]{{40}})/(?P<path>.*)")
+DATA_API = re.compile(r"/api/datasets/(?P<name>[^/]+/[^/]+)/(?P<kind>revision|tree)/(?P<revision>[^/]+)")
+DATA_RESOLVE = re.compile(r"/datasets/(?P<name>[^/]+/[^/]+)/(?P<kind>resolve|cdn)/(?P<revision>[0-9a-f]{40})/(?P<path>.*)")
 
 
 def is_large(path):
-    return path.endswith((".safetensors", ".bin", ".gguf"))
+    return path.endswith((".safetensors", ".bin", ".gguf", ".parquet"))
 
 
 class FakeHub:
@@ -33,12 +35,16 @@ class FakeHub:
     trouble       "cut", "wrong bytes" or "dribble" for LARGE, or "down" for everything
     downloads     the paths that were requested to their end
     offsets       where each download of LARGE was asked to begin
+    data_sets     the files of data sets, by name and path; every commit has them, and main is at `main`
+    data_trouble  "down" for all data sets; "no files", "cut once" or "wrong bytes" for their downloads
+    data_requests the kind (revision, tree, resolve or cdn) and the revision of each request for a data set
     """
 
     def __init__(self, tls=None):
         self.trouble, self.token, self.access, self.downloads, self.offsets = None, None, "private", [], []
         self.dribbling, self.over = threading.Semaphore(0), threading.Event()
         self.main, self.files, self.others = COMMIT, {}, {}
+        self.data_sets, self.data_trouble, self.data_requests = {}, None, []
         self.revisions, self.rate_limits, self.page_size = {"step1000", "refs/pr/3"}, [], 1000
         for name in ("config.json", "tokenizer.json", "tokenizer_config.json", LARGE):
             with open(os.path.join(NEOX, name), "rb") as file:
@@ -65,6 +71,8 @@ class FakeHub:
 
     def answer(self, request):
         url = urllib.parse.urlsplit(request.path)
+        if asked := DATA_API.fullmatch(url.path) or DATA_RESOLVE.fullmatch(url.path):
+            return self.answer_for_data_set(request, asked, url)
         asked = API.fullmatch(url.path) or RESOLVE.fullmatch(url.path)
         if self.trouble == "down" or not asked:
             return self.reply(request, 503 if asked else 404)
@@ -95,7 +103,28 @@ class FakeHub:
             return self.refuse(request, 404, "EntryNotFound")
         if kind == "resolve" and is_large(path):
             return self.reply(request, 302, headers={"Location": self.url + url.path.replace("/resolve/", "/cdn/")})
-        return self.send_file(request, path, files[path])
+        return self.send_file(request, path, files[path], self.trouble if path == LARGE else None)
+
+    def answer_for_data_set(self, request, asked, url):
+        kind, files = asked["kind"], self.data_sets.get(asked["name"])
+        self.data_requests.append((kind, asked["revision"]))
+        if "down" in (self.trouble, self.data_trouble) or (self.data_trouble == "no files" and kind == "resolve"):
+            return self.reply(request, 503)
+        if files is None:
+            return self.refuse(request, 401, "RepoNotFound")
+        if kind == "revision":
+            return self.describe(request, asked["revision"])
+        if kind == "tree":
+            folders = {os.path.dirname(path) for path in files} if "recursive=true" in url.query else {""}
+            entries = [entry for folder in sorted(folders) for entry in self.tree(files, folder, False)]
+            return self.list(request, entries, url)
+        if kind == "resolve":
+            return self.reply(request, 302, headers={"Location": self.url + url.path.replace("/resolve/", "/cdn/")})
+        path = urllib.parse.unquote(asked["path"])
+        trouble = self.data_trouble
+        if trouble == "cut once":
+            trouble, self.data_trouble = "cut", None
+        return self.send_file(request, path, files[path], trouble)
 
     def describe(self, request, revision):
         answer = {"sha": self.main if revision == "main" else COMMIT, "safetensors": {"total": 13_000_000}}
@@ -120,15 +149,16 @@ class FakeHub:
     def list(self, request, entries, url):
         if not entries:
             return self.refuse(request, 404, "EntryNotFound")
-        first = int(urllib.parse.parse_qs(url.query).get("cursor", ["0"])[0])
+        query = dict(urllib.parse.parse_qsl(url.query))
+        first = int(query.get("cursor", "0"))
         end = first + self.page_size
-        link = {"Link": f'<{self.url}{url.path}?cursor={end}>; rel="next"'} if end < len(entries) else {}
+        following = urllib.parse.urlencode({**query, "cursor": end})
+        link = {"Link": f'<{self.url}{url.path}?{following}>; rel="next"'} if end < len(entries) else {}
         return self.reply(request, 200, json.dumps(entries[first:end]).encode(), link)
 
-    def send_file(self, request, path, content):
+    def send_file(self, request, path, content, trouble):
         first, last = re.fullmatch(r"bytes=(\d+)-(\d*)", request.headers.get("Range", "bytes=0-")).groups()
         first, end = int(first), int(last) + 1 if last else len(content)
-        trouble = self.trouble if path == LARGE else None
         if not last:
             self.downloads.append(path)
             self.offsets += [first] if path == LARGE else []

@@ -18,7 +18,7 @@ import tempfile
 import threading
 import time
 
-from .programs import BIN
+from .programs import BIN, NO_DATA_DOWNLOADS
 from .relay import Relay
 from .waiting import WAIT_S
 
@@ -186,7 +186,8 @@ class Pool:
         self.daemons, self.runs, self.relays, self.started_count = [], [], [], 0
         self.insecure = ["--insecure"] if insecure else []
         # Where the server leaves the token that its machine's processes find; nothing of the user's is touched.
-        self.environment = {"XDG_STATE_HOME": self.path("state"), "XDG_CONFIG_HOME": self.path("config"), "MUSTER_TOKEN": ""}
+        self.environment = {"XDG_STATE_HOME": self.path("state"), "XDG_CONFIG_HOME": self.path("config"), "MUSTER_TOKEN": "",
+                            **NO_DATA_DOWNLOADS}
 
     def path(self, *parts):
         return os.path.join(self.folder, *parts)
