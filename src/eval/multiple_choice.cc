@@ -1,7 +1,5 @@
 #include "eval/multiple_choice.h"
 
-#include "eval/text.h"
-
 namespace muster::eval {
 
 Result<std::vector<std::string>> string_list(const Json& row, const char* key) {
@@ -13,21 +11,6 @@ Result<std::vector<std::string>> string_list(const Json& row, const char* key) {
   if (strings.empty())
     return fail(Code::kDataLoss, std::string(key) + " must be a list of strings");
   return strings;
-}
-
-Result<Item> multiple_choice_item(const Json& row, const std::string& context,
-                                  const std::vector<std::string>& choices) {
-  Item item;
-  MUSTER_TRY(item.gold, get_int(row, "gold"));
-  if (item.gold < 0 || item.gold >= static_cast<int64_t>(choices.size())) {
-    return fail(Code::kDataLoss, "gold names no choice");
-  }
-  for (const std::string& choice : choices) {
-    item.requests.push_back({context, " " + choice});
-    item.lengths.push_back(length(choice));
-  }
-  item.doc = row;
-  return item;
 }
 
 }  // namespace muster::eval

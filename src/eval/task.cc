@@ -2,40 +2,27 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
 #include <numeric>
+#include <utility>
 
-#include "eval/bundle.h"
-#include "eval/hellaswag.h"
-#include "eval/metric.h"
-#include "eval/mmlu.h"
+#include "eval/generation_kwargs.h"
+#include "eval/task_config.h"
+#include "eval/tasks/catalog.h"
+#include "eval/tasks/definition.h"
 
 namespace muster::eval {
 namespace {
 
-constexpr size_t kMaxRowBytes = 1 << 20;
-
-Result<std::vector<Json>> bundled_rows(std::string_view name) {
-  std::vector<Json> rows;
-  std::string_view rest = bundled(name);
-  while (!rest.empty()) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
-    MUSTER_TRY(auto row, parse_json(line, kMaxRowBytes));
-    rows.push_back(std::move(row));
+class NoData final : public DataSource {
+ public:
+  Result<Rows> read(const Split& split) override {
+    return fail(Code::kUnsupported,
+                "the " + split.name + " split of " + split.repository + " is not in the bundle");
   }
-  return rows;
-}
-
-Result<std::map<std::string, std::vector<Json>>> mmlu_examples() {
-  std::map<std::string, std::vector<Json>> by_subject;
-  MUSTER_TRY(auto rows, bundled_rows("mmlu_dev.jsonl"));
-  for (Json& row : rows) {
-    MUSTER_TRY(const auto subject, get_string(row, "subject"));
-    by_subject[subject].push_back(std::move(row));
+  Result<std::string> irt_file() override {
+    return fail(Code::kUnsupported, "the IRT parameters are not in the bundle");
   }
-  return by_subject;
-}
+};
 
 // Levenshtein distance, letters compared without case.
 size_t edit_distance(std::string_view a, std::string_view b) {
@@ -54,32 +41,89 @@ size_t edit_distance(std::string_view a, std::string_view b) {
   return row[b.size()];
 }
 
+const Task* task_named(std::string_view name) {
+  const auto found = std::ranges::find(tasks(), name, &Task::name);
+  return found == tasks().end() ? nullptr : &*found;
+}
+
+// The split of the examples; null if the task runs without any.
+const Split* examples_split(const Task& task, const TaskOptions& options) {
+  const auto shots = resolve_fewshot(task, options.num_fewshot, options.default_fewshot);
+  return task.examples && shots.value_or(0) > 0 ? &*task.examples : nullptr;
+}
+
+// The rows of a task's documents and examples.
+struct TaskRows {
+  Rows documents, examples;
+};
+
+Result<TaskRows> read_task_rows(const Task& task, const TaskOptions& options, DataSource& source) {
+  TaskRows rows;
+  if (task.is_bundled) {
+    MUSTER_TRY(rows.documents.rows, bundled_rows(task.name + ".jsonl"));
+  } else {
+    MUSTER_TRY(rows.documents, source.read(task.evaluation));
+  }
+  if (rows.documents.rows.empty()) {
+    return fail(Code::kDataLoss,
+                "the " + task.split + " split of " + task.dataset_path + " has no rows");
+  }
+  if (const Split* split = examples_split(task, options)) {
+    MUSTER_TRY(rows.examples, source.read(*split));
+  }
+  return rows;
+}
+
+Documents documents_from(const std::vector<Json>& rows, size_t count, RowReader read) {
+  return {count, [&rows, read](size_t index) { return read(rows[index]); }};
+}
+
+Result<Prompting> prompting_of(const Task& task, const TaskOptions& options) {
+  Prompting prompting{.output = task.scoring.output,
+                      .description = task.description,
+                      .sampler = task.sampler,
+                      .seed = options.fewshot_seed};
+  MUSTER_TRY(prompting.num_fewshot,
+             resolve_fewshot(task, options.num_fewshot, options.default_fewshot));
+  if (prompting.output == Output::kGenerate) {
+    MUSTER_TRY(prompting.generation, generation_of(task, options));
+  }
+  return prompting;
+}
+
+std::string task_note(const Task& task, const TaskOptions& options, const TaskRows& rows) {
+  std::string note;
+  if (!options.num_fewshot && task.default_fewshot > 0 && !examples_split(task, options)) {
+    note = "lm-eval's " + std::to_string(task.default_fewshot) +
+           " few-shot examples come from a split that is not in the bundle; running with 0";
+  }
+  for (const std::string* part : {&rows.documents.note, &rows.examples.note}) {
+    if (part->empty() || note == *part) continue;
+    note.append(note.empty() ? "" : "; ").append(*part);
+  }
+  return note;
+}
+
 }  // namespace
 
 const std::vector<Task>& tasks() {
-  static const std::vector<Task> known = {
-      {"tinyHellaswag", "0.0", 0, false,
-       "its ten few-shot examples come from a split that is not in the bundle; running with 0", 100,
-       "tinyBenchmarks/tinyHellaswag", "validation", std::string(kAccNormRaw)},
-      {"tinyMMLU", "0.0", 0, true, "", 100, "tinyBenchmarks/tinyMMLU", "test", std::string(kAcc)},
-  };
+  static const std::vector<Task> known = make_catalog();
   return known;
 }
 
 Result<const Task*> find_task(std::string_view name) {
-  const Task* nearest = &tasks().front();
-  for (const Task& task : tasks()) {
-    if (task.name == name) return &task;
-    if (edit_distance(task.name, name) < edit_distance(nearest->name, name)) nearest = &task;
-  }
+  if (const Task* task = task_named(name)) return task;
+  const std::string_view start = name.substr(0, 64);
+  const auto nearest = std::ranges::min_element(
+      tasks(), {}, [&](const Task& task) { return edit_distance(task.name, start); });
   return fail(Code::kUnsupported,
               "no task is called '" + std::string(name) + "'; the nearest is " + nearest->name);
 }
 
 const std::string& main_metric_of(std::string_view name) {
-  static const std::string unless_known(kAcc);
-  const auto task = find_task(name);
-  return task ? (*task)->main_metric : unless_known;
+  static const std::string unless_known = "acc";
+  const Task* task = task_named(name);
+  return task != nullptr ? task->main_metric : unless_known;
 }
 
 int64_t limited(int64_t documents, std::optional<double> limit) {
@@ -89,34 +133,75 @@ int64_t limited(int64_t documents, std::optional<double> limit) {
   return static_cast<int64_t>(count);
 }
 
-Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked) {
-  if (!asked || *asked == task.default_fewshot || task.fewshot_fixed) return task.default_fewshot;
-  return fail(Code::kUnsupported,
-              task.name + " with --num_fewshot " + std::to_string(*asked) +
-                  ": the examples come from a split that is not in the bundle; leave the flag out");
+Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked,
+                                bool default_fewshot) {
+  if (!task.examples) return 0;
+  if (!asked) return task.is_bundled && !default_fewshot ? 0 : task.default_fewshot;
+  if (*asked >= 0 && *asked <= task.examples->rows) return *asked;
+  return fail(Code::kUnsupported, task.name + " has " + std::to_string(task.examples->rows) +
+                                      " few-shot examples, so it cannot run with --num_fewshot " +
+                                      std::to_string(*asked));
 }
 
 std::string fewshot_note(const Task& task, std::optional<int64_t> asked) {
-  if (!asked) return task.fewshot_note;
-  if (!task.fewshot_fixed || *asked == task.default_fewshot) return "";
-  return "its examples are fixed; --num_fewshot " + std::to_string(*asked) + " changes nothing";
+  if (!task.fewshot_fixed || asked.value_or(0) == 0) return "";
+  const char* why = task.scoring.output == Output::kRolling ? "it has no prompt to put examples in"
+                                                            : "its examples are fixed";
+  return std::string(why) + "; --num_fewshot " + std::to_string(asked.value_or(0)) +
+         " changes nothing";
+}
+
+bool uses_fewshot_seed(const Task& task, const TaskOptions& options) {
+  return task.sampler != Sampler::kFirst && examples_split(task, options) != nullptr;
+}
+
+Result<Generation> generation_of(const Task& task, const TaskOptions& options) {
+  auto generation = generation_kwargs_of(task, options).and_then(to_generation);
+  if (!generation) return fail(generation.error().in("--gen_kwargs"));
+  if (generation->do_sample.value_or(false)) generation->seed = options.sampling_seed;
+  return generation;
+}
+
+std::vector<Split> needed_splits(const Task& task, const TaskOptions& options) {
+  std::vector<Split> splits;
+  if (!task.is_bundled) splits.push_back(task.evaluation);
+  const Split* examples = examples_split(task, options);
+  if (examples != nullptr && examples->name != task.split) splits.push_back(*examples);
+  return splits;
+}
+
+Result<TaskData> build_task(const Task& task, const TaskOptions& options, DataSource& source) {
+  MUSTER_TRY(const Prompting prompting, prompting_of(task, options));
+  MUSTER_TRY(const TaskRows rows, read_task_rows(task, options, source));
+  const std::vector<Json>&documents = rows.documents.rows, &examples = rows.examples.rows;
+  const auto total = static_cast<int64_t>(documents.size());
+  auto items = assemble_items(
+      documents_from(documents, static_cast<size_t>(limited(total, options.limit)), task.read),
+      documents_from(examples, examples.size(), task.read_example ? task.read_example : task.read),
+      prompting);
+  if (!items) return fail(items.error().in(task.name));
+  MUSTER_TRY(Json config, task_config(task, options));
+  const std::string& commit = task.is_bundled ? rows.examples.commit : rows.documents.commit;
+  if (!commit.empty()) config["metadata"]["dataset_revision"] = commit;
+  return TaskData{.task = task.name,
+                  .version = task.version,
+                  .num_fewshot = static_cast<int32_t>(prompting.num_fewshot),
+                  .documents = total,
+                  .note = task_note(task, options, rows),
+                  .items = *std::move(items),
+                  .scoring = task.scoring,
+                  .alias = task.alias,
+                  .config = std::move(config)};
 }
 
 Result<std::vector<Item>> build_items(const Task& task, const TaskOptions& options) {
-  MUSTER_TRY_STATUS(resolve_fewshot(task, options.num_fewshot));
-  MUSTER_TRY(auto rows, bundled_rows(task.name + ".jsonl"));
-  MUSTER_TRY(const auto examples, mmlu_examples());
-  rows.resize(static_cast<size_t>(limited(static_cast<int64_t>(rows.size()), options.limit)));
-  std::vector<Item> items;
-  for (const Json& row : rows) {
-    const std::string subject = get_string(row, "subject").value_or("");
-    const bool mmlu = task.name == "tinyMMLU";
-    auto item = mmlu ? mmlu_item(row, examples.at(subject)) : hellaswag_item(row);
-    if (!item) return fail(item.error().in(task.name + " " + std::to_string(items.size())));
-    item->doc_id = static_cast<int64_t>(items.size());
-    items.push_back(*std::move(item));
-  }
-  return items;
+  MUSTER_TRY(TaskData data, build_task(task, options, no_data()));
+  return std::move(data.items);
+}
+
+DataSource& no_data() {
+  static NoData source;
+  return source;
 }
 
 }  // namespace muster::eval

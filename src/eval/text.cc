@@ -95,6 +95,16 @@ int64_t length(std::string_view text) {
   return count;
 }
 
+int64_t count_space_runs(std::string_view text) {
+  int64_t runs = 0;
+  bool is_in_run = false;
+  for_each_character(text, [&](int32_t c, size_t, size_t) {
+    if (is_space(c) && !is_in_run) ++runs;
+    is_in_run = is_space(c);
+  });
+  return runs;
+}
+
 std::string replace_all(std::string_view text, std::string_view from, std::string_view to) {
   std::string out;
   for (size_t at = 0; at < text.size();) {

@@ -17,6 +17,8 @@ std::string capitalize(std::string_view text);
 std::string lower(std::string_view text);
 // Number of code points: len(str).
 int64_t length(std::string_view text);
+// Number of runs of white space.
+int64_t count_space_runs(std::string_view text);
 // Every occurrence of `from` replaced in one pass from the left: str.replace().
 std::string replace_all(std::string_view text, std::string_view from, std::string_view to);
 

@@ -1,36 +1,102 @@
 #include "host/frozen_tasks.h"
 
+#include <algorithm>
+#include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
+#include "eval/generation_kwargs.h"
+#include "eval/irt.h"
 #include "eval/task.h"
+#include "wire/item_requests.h"
+#include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
 
-Result<roles::FrozenTask> freeze_task(const std::string& name, const pb::JobRequest& request) {
-  eval::TaskOptions options;
-  if (request.has_limit()) options.limit = request.limit();
-  if (request.has_num_fewshot()) options.num_fewshot = request.num_fewshot();
-  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  roles::FrozenTask frozen{
-      .task = task->name, .version = task->version, .documents = task->documents};
-  MUSTER_TRY(const int64_t shots, eval::resolve_fewshot(*task, options.num_fewshot));
-  frozen.num_fewshot = static_cast<int32_t>(shots);
-  if (!request.has_num_fewshot()) frozen.note = task->fewshot_note;
-  MUSTER_TRY(frozen.items, eval::build_items(*task, options));
-  return frozen;
+constexpr uint32_t kTransformersTopK = 50;
+
+// lm-eval always passes do_sample, so the model's own value never decides whether text is sampled.
+void complete_generation(const eval::Generation& model, eval::Generation& asked) {
+  if (asked.max_tokens == 0) asked.max_tokens = eval::kDefaultGeneratedTokens;
+  if (asked.end_tokens.empty()) asked.end_tokens = model.end_tokens;
+  if (!asked.repetition_penalty) asked.repetition_penalty = model.repetition_penalty.value_or(1);
+  const bool samples = asked.do_sample.value_or(asked.temperature.value_or(0) > 0);
+  asked.do_sample = samples;
+  if (samples) {
+    if (!asked.temperature) asked.temperature = model.temperature.value_or(1);
+    if (!asked.top_k) asked.top_k = model.top_k.value_or(kTransformersTopK);
+    if (!asked.top_p) asked.top_p = model.top_p.value_or(1);
+    return;
+  }
+  asked.temperature = 0;
+  asked.top_k = 0;
+  asked.top_p = 1;
+  asked.seed = 0;
+  asked.repeat = 0;
+}
+
+// The parameters were fitted to whole runs, and those of HellaSwag to runs with examples.
+bool can_have_estimate(const roles::FrozenTask& task) {
+  if (task.scoring.irt_scenario.empty()) return false;
+  if (task.task == "tinyHellaswag" && task.num_fewshot == 0) return false;
+  return std::cmp_equal(task.items.size(), task.documents);
 }
 
 }  // namespace
 
-Result<std::shared_ptr<const roles::FrozenTasks>> freeze_tasks(const pb::JobRequest& request) {
-  auto tasks = std::make_shared<roles::FrozenTasks>();
-  for (const std::string& name : request.tasks()) {
-    MUSTER_TRY(auto task, freeze_task(name, request));
-    tasks->push_back(std::move(task));
+Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource& source) {
+  const eval::TaskOptions options = wire::task_options(row.request());
+  roles::FrozenTasks tasks;
+  for (const std::string& name : row.request().tasks()) {
+    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+    MUSTER_TRY(auto built, eval::build_task(*task, options, source));
+    tasks.push_back(std::move(built));
   }
-  return std::shared_ptr<const roles::FrozenTasks>(std::move(tasks));
+  return tasks;
+}
+
+std::vector<eval::Split> needed_splits(const pb::JobRequest& request) {
+  std::vector<eval::Split> splits;
+  if (wire::is_upload(request)) return splits;
+  const eval::TaskOptions options = wire::task_options(request);
+  const auto key = [](const eval::Split& split) {
+    return std::tie(split.repository, split.folder, split.name);
+  };
+  for (const std::string& name : request.tasks()) {
+    const auto task = eval::find_task(name);
+    if (!task) continue;
+    for (const eval::Split& split : eval::needed_splits(**task, options)) {
+      const auto is_same = [&](const eval::Split& other) { return key(other) == key(split); };
+      if (std::ranges::none_of(splits, is_same)) splits.push_back(split);
+    }
+  }
+  return splits;
+}
+
+Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& tasks) {
+  const eval::Generation defaults = wire::from_message(model.generation());
+  for (roles::FrozenTask& task : tasks) {
+    for (eval::Item& item : task.items) {
+      for (eval::Request& request : item.requests) {
+        if (request.kind != eval::Kind::kGenerate) continue;
+        MUSTER_TRY_STATUS(wire::check_can_generate(model));
+        complete_generation(defaults, request.generation);
+      }
+    }
+  }
+  return {};
+}
+
+void attach_irt(roles::FrozenTasks& tasks, eval::DataSource& source) {
+  if (std::ranges::none_of(tasks, can_have_estimate)) return;
+  const Result<std::string> file = source.irt_file();
+  if (!file) return;
+  for (roles::FrozenTask& task : tasks) {
+    if (!can_have_estimate(task)) continue;
+    task.irt = eval::read_irt_parameters(*file, task.scoring.irt_scenario).value_or(nullptr);
+  }
 }
 
 }  // namespace muster::host

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <memory>
 #include <vector>
 
 #include "base/result.h"
@@ -13,10 +12,6 @@ namespace muster::host {
 // Builds every item of a job's built-in tasks, in order and without the model's generation
 // defaults. A large task takes seconds. Errors are those of eval::build_task().
 Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource& source);
-
-// The same for a request that needs only the bundle.
-Result<std::shared_ptr<const roles::FrozenTasks>> freeze_bundled_tasks(
-    const pb::JobRequest& request);
 
 // The splits that freeze_tasks() reads, each once. Empty for an upload, and for a job that needs
 // only the bundle.

@@ -16,7 +16,13 @@ inline bool is_upload(const pb::JobRequest& request) { return !request.manifest(
 // Whether a coordinator needs data from the Hub or from --data_dir to build the job's requests.
 bool needs_data(const pb::JobRequest& request);
 
+// Whether the job is an upload or needs data. Servers and coordinators of release 1 cannot run it.
+bool needs_pages(const pb::JobRequest& request);
+
 // Whether the job has requests of this kind.
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind);
+
+// kUnsupported if the pool cannot apply the model's generation_config.json.
+Status check_can_generate(const pb::ModelPin& model);
 
 }  // namespace muster::wire

@@ -1,0 +1,54 @@
+#include "eval/tasks/definition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "eval/bundle.h"
+#include "eval/multiple_choice.h"
+#include "eval/text.h"
+
+namespace muster::eval {
+
+Json config_from(std::string_view text) {
+  auto config = parse_json(text, text.size());
+  MUSTER_CHECK(config && config->is_object());
+  return *std::move(config);
+}
+
+Scoring accuracy_scoring() {
+  return {.output = Output::kMultipleChoice, .metrics = {{.name = "acc", .is_main = true}}};
+}
+
+Scoring normalized_accuracy_scoring() {
+  return {
+      .output = Output::kMultipleChoice,
+      .metrics = {{.name = "acc"},
+                  {.name = "acc_norm", .measure = Measure::kAccuracyPerLength, .is_main = true}}};
+}
+
+Result<std::vector<Json>> bundled_rows(std::string_view name) {
+  std::vector<Json> rows;
+  std::string_view rest = bundled(name);
+  while (!rest.empty()) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    MUSTER_TRY(auto row, parse_json(line, line.size()));
+    rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
+Result<Document> labelled_choices(const Json& row) {
+  Document document{.doc = row};
+  const Json& choices = get_or_null(row, "choices");
+  MUSTER_TRY(document.choices, string_list(choices, "text"));
+  MUSTER_TRY(const auto labels, string_list(choices, "label"));
+  MUSTER_TRY(const auto key, get_string(row, "answerKey"));
+  const auto found = std::ranges::find(labels, strip(key));
+  if (found == labels.end()) return fail(Code::kDataLoss, "answerKey is not in choices.label");
+  document.gold = found - labels.begin();
+  return document;
+}
+
+}  // namespace muster::eval

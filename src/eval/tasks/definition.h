@@ -1,0 +1,39 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/task.h"
+
+// Building blocks for the definitions of built-in tasks.
+namespace muster::eval {
+
+// One configuration of a data set on the Hub.
+struct DataSet {
+  std::string repository, folder, revision;
+
+  [[nodiscard]] Split split(const std::string& name, int64_t rows) const {
+    return {repository, folder, name, revision, rows};
+  }
+};
+
+// Task::config from the text of a JSON object (checked). Where lm-eval logs the source of a Python
+// function, the value is "built in".
+Json config_from(std::string_view text);
+
+// Multiple choice, scored by `acc`.
+Scoring accuracy_scoring();
+// Multiple choice, scored by `acc` and by `acc_norm`, which is the main metric.
+Scoring normalized_accuracy_scoring();
+
+// The rows of a file in the bundle.
+Result<std::vector<Json>> bundled_rows(std::string_view name);
+
+// The choices and the answer of a row in ARC's format: `choices.text`, `choices.label` and
+// `answerKey`.
+Result<Document> labelled_choices(const Json& row);
+
+}  // namespace muster::eval

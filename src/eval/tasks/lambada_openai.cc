@@ -1,0 +1,42 @@
+// LAMBADA: D. Paperno et al., ACL 2016, with OpenAI's preprocessing.
+
+#include "eval/tasks/catalog.h"
+#include "eval/tasks/definition.h"
+
+namespace muster::eval {
+namespace {
+
+// The model predicts the text after the last space.
+Result<Document> read_lambada(const Json& row) {
+  MUSTER_TRY(const auto text, get_string(row, "text"));
+  const size_t space = text.rfind(' ');
+  if (space == std::string::npos) return Document{.target = " " + text, .doc = row};
+  return Document{.context = text.substr(0, space), .target = text.substr(space), .doc = row};
+}
+
+}  // namespace
+
+Task lambada_openai_task() {
+  const DataSet data{"EleutherAI/lambada_openai", "default",
+                     "900124bf3b8235c6daf21033af9948b3f07346c4"};
+  const Split test = data.split("test", 5153);
+  return {.name = "lambada_openai",
+          .version = "1.0",
+          .summary = "The last word of a passage",
+          .evaluation = test,
+          .read = read_lambada,
+          .examples = test,  // The only split. lm-eval may draw a document as its own example.
+          .scoring = {.output = Output::kLoglikelihood,
+                      .metrics = {{.name = "perplexity",
+                                   .measure = Measure::kLoglikelihood,
+                                   .aggregation = Aggregation::kPerplexity},
+                                  {.name = "acc", .measure = Measure::kGreedy, .is_main = true}}},
+          .config = config_from(R"json({
+            "tag": ["lambada"],
+            "test_split": "test",
+            "doc_to_text": "{{text.split(' ')[:-1]|join(' ')}}",
+            "doc_to_target": "{{' '+text.split(' ')[-1]}}",
+            "doc_to_decontamination_query": "{{text}}"})json")};
+}
+
+}  // namespace muster::eval

@@ -1,0 +1,34 @@
+// OpenBookQA: T. Mihaylov et al., EMNLP 2018.
+
+#include "eval/tasks/catalog.h"
+#include "eval/tasks/definition.h"
+
+namespace muster::eval {
+namespace {
+
+Result<Document> read_openbookqa(const Json& row) {
+  MUSTER_TRY(Document document, labelled_choices(row));
+  MUSTER_TRY(document.context, get_string(row, "question_stem"));
+  return document;
+}
+
+}  // namespace
+
+Task openbookqa_task() {
+  const DataSet data{"allenai/openbookqa", "main", "388097ea7776314e93a529163e0fea805b8a6454"};
+  return {.name = "openbookqa",
+          .version = "1.0",
+          .summary = "Elementary science facts, applied",
+          .evaluation = data.split("test", 500),
+          .read = read_openbookqa,
+          .examples = data.split("train", 4957),
+          .scoring = normalized_accuracy_scoring(),
+          .config = config_from(R"json({
+            "training_split": "train", "validation_split": "validation", "test_split": "test",
+            "doc_to_text": "question_stem",
+            "doc_to_target": "{{choices.label.index(answerKey.lstrip())}}",
+            "doc_to_choice": "{{choices.text}}",
+            "doc_to_decontamination_query": "question_stem"})json")};
+}
+
+}  // namespace muster::eval

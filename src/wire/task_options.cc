@@ -1,0 +1,60 @@
+#include "wire/task_options.h"
+
+#include <algorithm>
+
+namespace muster::wire {
+namespace {
+
+template <typename Predicate>
+bool any_built_in_task(const pb::JobRequest& request, Predicate holds) {
+  return !is_upload(request) &&
+         std::any_of(request.tasks().begin(), request.tasks().end(), [&](const std::string& name) {
+           const auto task = eval::find_task(name);
+           return task && holds(**task);
+         });
+}
+
+pb::RequestKind kind_of_output(eval::Output output) {
+  if (output == eval::Output::kGenerate) return pb::REQUEST_KIND_GENERATE;
+  return output == eval::Output::kRolling ? pb::REQUEST_KIND_ROLLING
+                                          : pb::REQUEST_KIND_LOGLIKELIHOOD;
+}
+
+}  // namespace
+
+eval::TaskOptions task_options(const pb::JobRequest& request) {
+  eval::TaskOptions options{.default_fewshot = request.default_fewshot(),
+                            .gen_kwargs = request.gen_kwargs()};
+  if (request.has_limit()) options.limit = request.limit();
+  if (request.has_num_fewshot()) options.num_fewshot = request.num_fewshot();
+  if (request.has_fewshot_seed()) options.fewshot_seed = request.fewshot_seed();
+  if (request.has_sampling_seed()) options.sampling_seed = request.sampling_seed();
+  return options;
+}
+
+bool needs_data(const pb::JobRequest& request) {
+  const eval::TaskOptions options = task_options(request);
+  return any_built_in_task(
+      request, [&](const eval::Task& task) { return !eval::needed_splits(task, options).empty(); });
+}
+
+bool needs_pages(const pb::JobRequest& request) {
+  return is_upload(request) || needs_data(request);
+}
+
+bool has_kind(const pb::JobRequest& request, pb::RequestKind kind) {
+  if (is_upload(request)) {
+    return std::find(request.kinds().begin(), request.kinds().end(), kind) != request.kinds().end();
+  }
+  return any_built_in_task(
+      request, [&](const eval::Task& task) { return kind_of_output(task.scoring.output) == kind; });
+}
+
+Status check_can_generate(const pb::ModelPin& model) {
+  if (model.generation_obstacle().empty()) return {};
+  return fail(Code::kUnsupported,
+              "the pool cannot generate text with this model's generation_config.json: " +
+                  model.generation_obstacle());
+}
+
+}  // namespace muster::wire
