@@ -17,6 +17,7 @@
 #include "wire/envelope.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -33,6 +34,12 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
   *call.mutable_submit() = submission.submit;
   *call.mutable_submit()->mutable_request()->mutable_directory_pin() = pin;
   return call;
+}
+
+Error old_coordinator() {
+  return {Code::kUnsupported,
+          "the pool's coordinator runs an older release of muster, which cannot run this job; "
+          "upgrade it"};
 }
 
 // What is asked for, with what it leaves to the server.
@@ -121,6 +128,12 @@ void Calls::on_pinned(Instant now, const std::string& from, const pb::Pinned& pi
                       Effects& effects) {
   const auto found = submissions_.take_pinned(from, pinned.call());
   if (!found) return;
+  // A look-up passes to any other coordinator when its own is lost. One of release 1 neither checks
+  // the data nor reads the model's generation settings.
+  const Nodes::Node* node = pool_.nodes.find(from);
+  if (needs_pages(found->submit.request()) && node != nullptr && node->hello.release() < 2) {
+    return effects.send.push_back({submit_failure(found->client, old_coordinator())});
+  }
   const auto pin = pin_found(found->submit.request(), pinned);
   if (!pin) return effects.send.push_back({submit_failure(found->client, pin.error())});
   accept(now, server::pinned(*found, *pin), nullptr, effects);
@@ -212,13 +225,10 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
     return;
   }
   if (!submissions_.has_room()) return effects.send.push_back({too_many_jobs(client)});
-  const std::string coordinator =
-      least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_release_2(request));
+  const bool needs_new = needs_release_2(request) || needs_pages(request);
+  const std::string coordinator = least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_new);
   if (coordinator.empty() && !least_busy(pool_.nodes, pool_.standings, pool_.jobs).empty()) {
-    const Error error{Code::kUnsupported,
-                      "the pool's coordinator runs an older release of muster, which cannot run "
-                      "this job; upgrade it"};
-    return effects.send.push_back({submit_failure(client, error)});
+    return effects.send.push_back({submit_failure(client, old_coordinator())});
   }
   if (!needs_look_up(request)) return accept(now, call, nullptr, effects);
   if (coordinator.empty()) {
@@ -236,10 +246,13 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
                    Effects& effects) {
   const std::string& client = call.from().machine();
   const pb::Submit& submit = call.submit();
-  const pb::ModelPin& pin = submit.request().directory_pin();
-  const Status checked =
-      check_pin(pin).and_then([&] { return check_options_kept(submit.request(), pin); });
-  const auto id = checked ? job_id(complete(submit.request()), pin) : fail(checked.error());
+  const pb::ModelPin pin = pin_for_tasks(submit.request());
+  const Status checked = check_pin(pin)
+                             .and_then([&] { return check_options_kept(submit.request(), pin); })
+                             .and_then([&] { return check_generation(submit.request(), pin); });
+  const auto id = checked
+                      ? job_id(complete(submit.request()), pin, researcher_of(acting_holder(call)))
+                      : fail(checked.error());
   if (!id) {
     effects.send.push_back({submit_failure(client, id.error())});
     return;
@@ -282,7 +295,7 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
       !may) {
     return effects.send.push_back({submit_failure(client, may.error())});
   }
-  pb::JobRow row = next_run(id, before, call.submit(), complete(request), request.directory_pin());
+  pb::JobRow row = next_run(id, before, call.submit(), complete(request), pin_for_tasks(request));
   row.set_researcher(researcher);
   const pb::Envelope reply = submit_reply(client, row, false);
   parts_.jobs.write({std::move(row), {reply}, submit_failure(client, cannot_write()), {}}, effects);

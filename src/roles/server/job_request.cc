@@ -6,15 +6,18 @@
 
 #include "eval/model_name.h"
 #include "eval/task.h"
+#include "eval/task_group.h"
 #include "wire/failure.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
 #include "wire/shared_weights.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
 
 constexpr int kMostTasks = 256;
+constexpr size_t kMaxTaskNameBytes = 64, kManifestDigestBytes = 32;
 constexpr uint32_t kLongestQuorumWaitMs = 86'400'000;
 constexpr double kMostLimit = 1e9;
 
@@ -25,20 +28,59 @@ bool is_text(const std::string& text, size_t most) {
                                              [](unsigned char c) { return c < 0x20 || c == 0x7f; });
 }
 
+Status check_upload(const pb::JobRequest& request) {
+  if (request.manifest().size() != kManifestDigestBytes) {
+    return refuse("a manifest's digest has 32 bytes");
+  }
+  for (const std::string& name : request.tasks()) {
+    if (name.empty() || !is_text(name, kMaxTaskNameBytes)) {
+      return refuse("a task's name has 1 to 64 bytes, all of them printable");
+    }
+  }
+  const auto& kinds = request.kinds();
+  if (kinds.empty() || !std::all_of(kinds.begin(), kinds.end(), pb::RequestKind_IsValid)) {
+    return refuse("an upload must list its kinds of request, and only known ones");
+  }
+  return request.groups().empty() ? Status() : refuse("an upload cannot have groups");
+}
+
+Status check_groups(const pb::JobRequest& request, const std::set<std::string>& tasks) {
+  std::set<std::string> names;
+  for (const std::string& name : request.groups()) {
+    const eval::Group* group = eval::find_group(name);
+    if (group == nullptr) return fail(Code::kUnsupported, "no group is called '" + name + "'");
+    if (!names.insert(name).second) return refuse("group " + name + " is named twice");
+    const auto is_listed = [&](const std::string& task) { return tasks.contains(task); };
+    if (!std::ranges::all_of(eval::tasks_of(*group), is_listed)) {
+      return refuse("a job with the group " + name + " must list all of the group's tasks");
+    }
+  }
+  return {};
+}
+
+Status check_built_in(const std::string& name, const eval::TaskOptions& options) {
+  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+  MUSTER_TRY_STATUS(eval::resolve_fewshot(*task, options.num_fewshot));
+  if (task->scoring.output == eval::Output::kGenerate) {
+    MUSTER_TRY_STATUS(eval::generation_of(*task, options));
+  }
+  return {};
+}
+
 Status check_tasks(const pb::JobRequest& request) {
   if (request.tasks().empty()) return refuse("a job names at least one task");
   if (request.tasks_size() > kMostTasks) return refuse("a job names 256 tasks at most");
+  if (request.num_fewshot() < 0 || request.num_fewshot() > wire::kMostShots) {
+    return refuse("--num_fewshot is 0 to 100");
+  }
   std::set<std::string> names;
   for (const std::string& name : request.tasks()) {
-    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    if (!names.insert(task->name).second) return refuse("task " + task->name + " is named twice");
-    std::optional<int64_t> asked;
-    if (request.has_num_fewshot()) asked = request.num_fewshot();
-    if (asked && (*asked < 0 || *asked > wire::kMostShots))
-      return refuse("--num_fewshot is 0 to 100");
-    MUSTER_TRY([[maybe_unused]] const int64_t shots, eval::resolve_fewshot(*task, asked));
+    if (!names.insert(name).second) return refuse("task " + name + " is named twice");
   }
-  return {};
+  if (wire::is_upload(request)) return check_upload(request);
+  const eval::TaskOptions options = wire::task_options(request);
+  for (const std::string& name : request.tasks()) MUSTER_TRY_STATUS(check_built_in(name, options));
+  return check_groups(request, names);
 }
 
 // A directory is called as its last folder is, so that none passes for another model.
@@ -96,7 +138,23 @@ std::string requested_digest(pb::ModelOptions options) {
 bool needs_look_up(const pb::JobRequest& request) {
   const pb::ModelOptions& options = request.directory_pin().options();
   return !request.has_directory_pin() || is_hub_part(options.tokenizer()) ||
-         is_hub_part(options.adapter());
+         is_hub_part(options.adapter()) || wire::needs_data(request);
+}
+
+pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
+  pb::ModelPin pin = request.directory_pin();
+  if (!pin.native_obstacle().empty()) return pin;
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
+    pin.set_native_obstacle("the job generates text");
+  } else if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) {
+    pin.set_native_obstacle("the job measures perplexity over whole texts");
+  }
+  return pin;
+}
+
+Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin) {
+  const bool generates = wire::has_kind(request, pb::REQUEST_KIND_GENERATE);
+  return generates ? wire::check_can_generate(pin) : Status();
 }
 
 Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin) {

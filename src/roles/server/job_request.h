@@ -20,8 +20,14 @@ Status check_pin(const pb::ModelPin& pin);
 // why it did not, or kFailed.
 Status check_found(const std::string& model, const pb::Pinned& found);
 
-// Whether a coordinator has to look something up on the Hub: the model, its tokenizer or adapter.
+// Whether a coordinator has to look something up on the Hub: the model, its tokenizer or adapter,
+// or the data of a task.
 bool needs_look_up(const pb::JobRequest& request);
+// The request's `directory_pin`, with a native_obstacle if only the transformers engine can answer
+// the job's kinds of request.
+pb::ModelPin pin_for_tasks(const pb::JobRequest& request);
+// kUnsupported if the job generates text and the model cannot.
+Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin);
 // The pin of a request after that look-up. Of a directory, only the options come from `found`.
 Result<pb::ModelPin> pin_found(const pb::JobRequest& request, const pb::Pinned& found);
 // Whether the pin has the dtype and the options of the request. A coordinator of release 1 drops

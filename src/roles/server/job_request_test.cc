@@ -64,6 +64,18 @@ TEST(JobRequest, WhatNoCommandSendsIsRefused) {
       {"limit 1e300", [](auto& r) { r.set_limit(1e300); }},
       {"shots -1", [](auto& r) { r.set_num_fewshot(-1); }},
       {"shots 1000000", [](auto& r) { r.set_num_fewshot(1'000'000); }},
+      {"more shots than the task has",
+       [](auto& r) {
+         r.add_tasks("mmlu_anatomy");
+         r.set_num_fewshot(6);
+       }},
+      {"an unknown group", [](auto& r) { r.add_groups("nonsense"); }},
+      {"a group without its tasks", [](auto& r) { r.add_groups("tinyBenchmarks"); }},
+      {"beams",
+       [](auto& r) {
+         r.add_tasks("gsm8k");
+         r.set_gen_kwargs(R"({"num_beams":4})");
+       }},
       {"redundancy 6", [](auto& r) { r.set_redundancy(6); }},
       {"a wait of years", [](auto& r) { r.set_quorum_wait_ms(UINT32_MAX); }},
       {"no model", [](auto& r) { r.clear_model(); }},
@@ -130,6 +142,50 @@ TEST(JobRequest, WhatIsFoundIsOfTheNameThatWasAskedForAndACommit) {
   EXPECT_FALSE(check_found("ORG/NAME", found)) << "that is a directory's";
   found.mutable_failure()->set_message("no such model");
   EXPECT_EQ(check_found("ORG/NAME", found).error().message, "no such model");
+}
+
+TEST(JobRequest, AnUploadNamesItsTasksFreely) {
+  pb::JobRequest upload = good_request();
+  upload.set_manifest(std::string(32, 'm'));
+  upload.add_kinds(pb::REQUEST_KIND_LOGLIKELIHOOD);
+  upload.add_tasks("my questions <1>");
+  EXPECT_TRUE(check_request(upload));
+  const std::function<void(pb::JobRequest&)> faults[] = {
+      [](auto& r) { r.set_manifest("short"); },
+      [](auto& r) { r.add_tasks(""); },
+      [](auto& r) { r.add_tasks("a\nb"); },
+      [](auto& r) { r.add_tasks(std::string(65, 'x')); },
+      [](auto& r) { r.add_tasks("tinyMMLU"); },
+      [](auto& r) { r.clear_kinds(); },
+      [](auto& r) { r.add_kinds(static_cast<pb::RequestKind>(3)); },
+      [](auto& r) { r.add_groups("mmlu"); }};
+  for (const auto& fault : faults) {
+    pb::JobRequest request = upload;
+    fault(request);
+    EXPECT_FALSE(check_request(request)) << request.ShortDebugString();
+  }
+}
+
+TEST(JobRequest, TasksDecideTheLookUpAndTheEngine) {
+  pb::JobRequest request = good_request();
+  *request.mutable_directory_pin() = good_directory();
+  request.mutable_directory_pin()->set_generation_obstacle("it sets num_beams");
+  EXPECT_FALSE(needs_look_up(request));
+  request.add_tasks("piqa");
+  EXPECT_TRUE(needs_look_up(request));
+  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
+  request.add_tasks("wikitext");
+  EXPECT_NE(pin_for_tasks(request).native_obstacle(), "");
+  EXPECT_TRUE(check_generation(request, request.directory_pin()));
+  request.add_tasks("gsm8k");
+  EXPECT_FALSE(check_generation(request, request.directory_pin()));
+
+  // The names of an upload's tasks mean nothing.
+  request.set_manifest(std::string(32, 'm'));
+  EXPECT_FALSE(needs_look_up(request));
+  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
+  request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "the job generates text");
 }
 
 }  // namespace

@@ -1,13 +1,14 @@
 #include "roles/server/job_row.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 
 #include "base/digest.h"
 #include "base/name_key.h"
 #include "eval/task.h"
+#include "wire/item_requests.h"
 #include "wire/model_needs.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -31,20 +32,46 @@ void forget_between(google::protobuf::RepeatedPtrField<pb::Assignment>& assignme
   if (is_between) assignments.DeleteSubrange(last - 1, 1);
 }
 
+// A setting is added only where it changes the task's requests, so that the jobs of release 1 keep
+// their ids and equal jobs have equal ids.
+Status hash_task(const std::string& name, const eval::TaskOptions& options, Hasher& hasher) {
+  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+  MUSTER_TRY(const int64_t shots,
+             eval::resolve_fewshot(*task, options.num_fewshot, options.default_fewshot));
+  for (const std::string& field : {task->name, task->version, text_of(shots)}) {
+    hasher.add_field(field);
+  }
+  if (eval::uses_fewshot_seed(*task, options)) hasher.add_field(text_of(options.fewshot_seed));
+  if (task->scoring.output == eval::Output::kGenerate) {
+    MUSTER_TRY(const eval::Generation generation, eval::generation_of(*task, options));
+    hasher.add_field(wire::to_message(generation).SerializeAsString());
+  }
+  return {};
+}
+
+Status hash_tasks(const pb::JobRequest& request, const std::string& researcher, Hasher& hasher) {
+  if (wire::is_upload(request)) {
+    hasher.add_field("upload");
+    hasher.add_field(key_of(researcher));
+    hasher.add_field(request.manifest());
+    for (const std::string& name : request.tasks()) hasher.add_field(name);
+    return {};
+  }
+  const eval::TaskOptions options = wire::task_options(request);
+  for (const std::string& name : request.tasks()) {
+    MUSTER_TRY_STATUS(hash_task(name, options, hasher));
+  }
+  for (const std::string& group : request.groups()) hasher.add_field("group " + group);
+  return {};
+}
+
 }  // namespace
 
-Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pin) {
+Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pin,
+                           const std::string& researcher) {
   Hasher hasher;
   for (const std::string& field : {pin.name(), pin.commit(), pin.dtype()}) hasher.add_field(field);
-  for (const std::string& name : request.tasks()) {
-    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    std::optional<int64_t> asked;
-    if (request.has_num_fewshot()) asked = request.num_fewshot();
-    MUSTER_TRY(const int64_t shots, eval::resolve_fewshot(*task, asked));
-    for (const std::string& field : {task->name, task->version, text_of(shots)}) {
-      hasher.add_field(field);
-    }
-  }
+  MUSTER_TRY_STATUS(hash_tasks(request, researcher, hasher));
   hasher.add_field(request.has_limit() ? text_of(request.limit()) : "all");
   hasher.add_field(request.adaptive() ? "auto" : text_of(request.redundancy()));
   // With how few votes it may end up, and where its model is looked for.
@@ -52,6 +79,9 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   hasher.add_field(pin.path());
   // Release 2 adds fields only for requests that release 1 could not express.
   if (has_options(pin.options())) hasher.add_field(options_digest(pin.options()));
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
+    hasher.add_field(pin.generation().SerializeAsString());
+  }
   if (pin.has_shared()) {
     std::set<std::string> owners;
     for (const std::string& owner : pin.shared().owners()) owners.insert(key_of(owner));

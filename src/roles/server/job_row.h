@@ -10,8 +10,10 @@ namespace muster::roles::server {
 
 // The id of a job: a hash of everything that determines its scores, and with how few votes it may
 // end (--quorum_wait).
-// kUnsupported for a task that is not known.
-Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pin);
+// An upload's id also depends on `researcher`, who submits it and owns its pages; that is empty for
+// an operator. kUnsupported for a task that is not known.
+Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pin,
+                           const std::string& researcher = "");
 
 // It was this very submission that began one of the job's runs.
 bool began(const pb::JobRow& row, const pb::Submit& submit);

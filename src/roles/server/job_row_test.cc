@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <set>
+#include <tuple>
 
 namespace muster::roles::server {
 namespace {
@@ -130,6 +132,54 @@ TEST(JobRow, EndsAsItsCoordinatorSays) {
   EXPECT_EQ(ill.reason(), "no model");
   EXPECT_EQ(ill.settled_items(), 3);
   EXPECT_EQ(ill.epoch(), row.epoch());
+}
+
+TEST(JobRow, ASettingChangesTheIdOnlyWhereItChangesTheRequests) {
+  using Change = std::function<void(pb::JobRequest&, pb::ModelPin&)>;
+  const Change seed = [](auto& r, auto&) { r.set_fewshot_seed(7); };
+  const Change default_seed = [](auto& r, auto&) { r.set_fewshot_seed(1234); };
+  const Change default_shots = [](auto& r, auto&) { r.set_default_fewshot(true); };
+  const Change no_shots = [](auto& r, auto&) { r.set_num_fewshot(0); };
+  const Change length = [](auto& r, auto&) { r.set_gen_kwargs(R"({"max_gen_toks":8})"); };
+  const Change sampling_seed = [](auto& r, auto&) { r.set_sampling_seed(7); };
+  const Change end_token = [](auto&, auto& pin) { pin.mutable_generation()->add_end_tokens(2); };
+  const Change group = [](auto& r, auto&) { r.add_groups("mmlu"); };
+  const std::tuple<const char*, Change, bool> cases[] = {{"gsm8k", seed, true},
+                                                         {"gsm8k", default_seed, false},
+                                                         {"piqa", seed, false},
+                                                         {"tinyHellaswag", seed, false},
+                                                         {"tinyHellaswag", default_shots, true},
+                                                         {"tinyHellaswag", no_shots, false},
+                                                         {"tinyMMLU", default_shots, false},
+                                                         {"gsm8k", length, true},
+                                                         {"tinyMMLU", length, false},
+                                                         {"gsm8k", sampling_seed, false},
+                                                         {"gsm8k", end_token, true},
+                                                         {"tinyMMLU", end_token, false},
+                                                         {"mmlu_anatomy", group, true}};
+  for (const auto& [task, change, differs] : cases) {
+    pb::JobRequest request = request_of(task);
+    pb::ModelPin pin = a_pin();
+    const std::string before = *job_id(request, pin);
+    change(request, pin);
+    EXPECT_EQ(*job_id(request, pin) != before, differs) << request.ShortDebugString();
+  }
+  pb::JobRequest sampled = request_of("gsm8k");
+  sampled.set_gen_kwargs(R"({"do_sample":true,"temperature":1})");
+  const std::string before = *job_id(sampled, a_pin());
+  sampled.set_sampling_seed(7);
+  EXPECT_NE(*job_id(sampled, a_pin()), before);
+}
+
+TEST(JobRow, AnUploadsIdDependsOnItsOwnerAndItsManifest) {
+  pb::JobRequest request = request_of("tinyMMLU");
+  std::set<std::string> ids = {*job_id(request, a_pin(), "ada")};
+  EXPECT_TRUE(ids.contains(*job_id(request, a_pin(), "bob")));
+  request.set_manifest(std::string(32, 'm'));
+  for (const char* owner : {"ada", "bob", ""}) ids.insert(*job_id(request, a_pin(), owner));
+  request.set_manifest(std::string(32, 'n'));
+  ids.insert(*job_id(request, a_pin(), "ada"));
+  EXPECT_EQ(ids.size(), 5u);
 }
 
 }  // namespace

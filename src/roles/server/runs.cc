@@ -11,6 +11,7 @@
 #include "wire/job_state.h"
 #include "wire/model_needs.h"
 #include "wire/short_id.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -58,7 +59,7 @@ void Runs::assign(Instant now, Effects& effects) {
 // After a start the one that had it gets time to come back.
 std::string Runs::next_coordinator(Instant now, const JobTable::Job& job) const {
   const std::string& before = job.tenure.before();
-  const bool needs_new = needs_release_2(job.row.model());
+  const bool needs_new = needs_release_2(job.row.model()) || needs_pages(job.row.request());
   if (!start_.in_grace(now) || before.empty()) {
     return least_busy(parts_.nodes, parts_.standings, parts_.jobs, needs_new);
   }
@@ -128,12 +129,13 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_frozen_committed()->mutable_key() = commit.key();
   answer.mutable_frozen_committed()->set_digest(commit.digest());
-  if (job->row.frozen_digest() == commit.digest()) {
+  if (job->row.frozen_digest() == commit.digest() && job->row.manifest() == commit.manifest()) {
     effects.send.push_back({std::move(answer)});
     return;
   }
   pb::JobRow row = job->row;
   row.set_frozen_digest(commit.digest());
+  row.set_manifest(commit.manifest());
   row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
   if (const Status may = parts_.limits.add(counted_run(row, items)); !may) {
