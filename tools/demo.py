@@ -14,7 +14,7 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tests"))
-from pool.processes import NotSaid, Pool, free_port  # noqa: E402
+from pool.processes import NotSaid, Pool, free_port, from_the_bundle  # noqa: E402
 from pool.programs import NO_DATA_DOWNLOADS  # noqa: E402
 from pool.waiting import until  # noqa: E402
 
@@ -125,8 +125,9 @@ def gather(pool, workers):
 
 def ask(pool, args):
     """The words of a `muster run`, which are told."""
-    pool.say("researcher", f"muster run --llm_name {os.path.basename(args.model)} --tasks {args.tasks} --limit {args.limit}")
-    return ["--llm_name", args.model, "--tasks", args.tasks, "--limit", args.limit]
+    job = from_the_bundle(["--tasks", args.tasks, "--limit", args.limit])
+    pool.say("researcher", f"muster run --llm_name {os.path.basename(args.model)} {' '.join(job)}")
+    return ["--llm_name", args.model, *job]
 
 
 def begin_asking(pool, args):

@@ -29,7 +29,7 @@ static void group_commands(CLI::App& app) {
     for (const char* name : names) app.get_subcommand(name)->group(heading);
   };
   group(muster::cli::kForResearchers,
-        {"run", "status", "jobs", "cancel", "why", "compare", "login", "logout"});
+        {"run", "ls", "status", "jobs", "cancel", "why", "compare", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "health"});
   group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
                                      "machine", "pardon", "user", "backup", "restore"});
@@ -51,6 +51,7 @@ int main(int argc, char** argv) {
   muster::cli::Commands commands;
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
+  muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_compare_command(app, commands);
   muster::cli::add_machine_commands(app, commands);

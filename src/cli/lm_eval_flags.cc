@@ -2,17 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include "cli/flag_checks.h"
 #include "cli/model_args.h"
-#include "eval/task.h"
+#include "cli/task_flags.h"
 
 namespace muster::cli {
 namespace {
 
-constexpr int64_t kFewshotSeed = 1234;  // lm-eval's default.
 constexpr const char *kModelGroup = "Model and tasks", *kOutputGroup = "Output",
                      *kOtherGroup = "Other lm-eval flags";
 
@@ -27,25 +25,20 @@ struct OtherFlag {
 };
 
 constexpr std::string_view kNoUploads = "muster uploads no results; use --output_path";
-constexpr std::string_view kNoChatTemplates =
-    "muster does not apply chat templates; remove the flag to evaluate plain prompts";
+constexpr std::string_view kNoChatTemplates = "only lm-eval applies chat templates";
 
-// --seed and --fewshot_as_multiturn are harmless for some values only; see check_other_flag().
+// --fewshot_as_multiturn is harmless if it is false; see check_other_flag().
 constexpr OtherFlag kOtherFlags[] = {
     {"--batch_size", "-b", Takes::kOneValue, Verdict::kNote,
      "each worker chooses its own batch size"},
     {"--max_batch_size", "", Takes::kOneValue, Verdict::kNote,
      "each worker chooses its own batch size"},
     {"--device", "", Takes::kOneValue, Verdict::kNote, "each worker chooses its own devices"},
-    {"--seed", "", Takes::kOneValue, Verdict::kNote,
-     "muster accepts it only where no few-shot example depends on it"},
     {"--use_cache", "-c", Takes::kOneValue, Verdict::kNote,
      "the pool keeps finished jobs and returns their results"},
     {"--cache_requests", "", Takes::kOptionalValue, Verdict::kNote,
      "the pool builds the prompts itself"},
     {"--check_integrity", "", Takes::kNothing, Verdict::kNote, "the tasks are built into muster"},
-    {"--gen_kwargs", "", Takes::kManyValues, Verdict::kNote,
-     "it applies only to tasks that generate text"},
     {"--metadata", "", Takes::kManyValues, Verdict::kNote, "no built-in task reads metadata"},
     {"--verbosity", "-v", Takes::kOneValue, Verdict::kNote,
      "'muster why JOB' shows the details of a job"},
@@ -64,18 +57,18 @@ constexpr OtherFlag kOtherFlags[] = {
     {"--fewshot_as_multiturn", "", Takes::kOptionalValue, Verdict::kRefuse, kNoChatTemplates},
     {"--apply_chat_template", "", Takes::kOptionalValue, Verdict::kRefuse, kNoChatTemplates},
     {"--system_instruction", "", Takes::kOneValue, Verdict::kRefuse,
-     "muster does not change the prompts of a task; remove the flag"},
+     "only lm-eval changes the prompts of a task"},
     {"--samples", "-E", Takes::kOneValue, Verdict::kRefuse,
      "use --limit N, or run every item with --log_samples and select from the samples file"},
     {"--include_path", "", Takes::kOneValue, Verdict::kRefuse,
-     "muster runs only its built-in tasks; remove the flag"},
+     "only lm-eval reads task definitions"},
     {"--config", "-C", Takes::kOneValue, Verdict::kRefuse,
      "muster reads no configuration file; pass its settings as flags"},
 };
 
-constexpr std::string_view kAppliedFlags[] = {"--model",       "--model_args",  "--tasks",
-                                              "--limit",       "--num_fewshot", "--output_path",
-                                              "--log_samples", "--predict_only"};
+constexpr std::string_view kAppliedFlags[] = {
+    "--model",       "--model_args",  "--tasks",        "--limit", "--num_fewshot",
+    "--output_path", "--log_samples", "--predict_only", "--seed",  "--gen_kwargs"};
 
 void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags) {
   const std::string name(flag.name);
@@ -104,9 +97,12 @@ void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags
   if (flag.takes == Takes::kManyValues) option->expected(1, -1)->allow_extra_args();
 }
 
-void add_task_flags(CLI::App& command, client::RunOptions& run) {
+void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
   run.tasks = {"tinyMMLU", "tinyHellaswag"};
-  command.add_option("-t,--tasks", run.tasks, "The tasks, separated by commas or spaces")
+  command
+      .add_option("-t,--tasks", run.tasks,
+                  "The tasks, separated by commas or spaces: names and groups from 'muster ls "
+                  "tasks', patterns such as 'arc_*', or a file with your own benchmark")
       ->type_name("TASK")
       ->delimiter(',')
       ->default_str("tinyMMLU,tinyHellaswag")
@@ -122,10 +118,26 @@ void add_task_flags(CLI::App& command, client::RunOptions& run) {
         return positive ? "" : "must be more than 0: a number of items, or a fraction below 1";
       })
       ->group(kModelGroup);
-  command.add_option("-f,--num_fewshot", run.num_fewshot, "The number of examples in each prompt")
+  command
+      .add_option("-f,--num_fewshot", run.num_fewshot,
+                  "The number of examples in each prompt (default: lm-eval's for each task)")
       ->type_name("N")
       ->take_last()
       ->check(CLI::Range(0, 1'000'000))
+      ->group(kModelGroup);
+  command
+      .add_option("--seed", flags.seed,
+                  "The seed for few-shot examples and for sampling, or lm-eval's four seeds, of "
+                  "which the third is for sampling and the fourth for examples (default: 1234)")
+      ->type_name("SEED")
+      ->take_last()
+      ->group(kModelGroup);
+  command
+      .add_option("--gen_kwargs", flags.gen_kwargs,
+                  "Settings for tasks that generate text, as KEY=VALUE pairs or a JSON object: "
+                  "until, max_gen_toks, do_sample, temperature, top_k, top_p and "
+                  "repetition_penalty")
+      ->type_name("ARGS")
       ->group(kModelGroup);
 }
 
@@ -151,46 +163,25 @@ void add_output_flags(CLI::App& command, LmEvalFlags& flags) {
       ->group(kOutputGroup);
 }
 
-// The seed for few-shot examples; nothing for "None". --seed has one value for all four of
-// lm-eval's generators, or three or four values, of which the fourth is this one.
-Result<std::optional<int64_t>> fewshot_seed(const std::string& text) {
-  const Error malformed{Code::kInvalidArgument,
-                        "--seed must be one integer, or four separated by commas, such as "
-                        "0,1234,1234,1234"};
-  std::vector<std::optional<int64_t>> seeds;
-  for (const std::string& part : CLI::detail::split(text, ',')) {
-    const std::string word = CLI::detail::to_lower(CLI::detail::trim_copy(part));
-    int64_t seed = 0;
-    if (word != "none" && !CLI::detail::lexical_cast(word, seed)) return fail(malformed);
-    seeds.push_back(word == "none" ? std::nullopt : std::optional(seed));
-  }
-  if (seeds.size() == 3) return std::optional(kFewshotSeed);
-  if (seeds.size() != 1 && seeds.size() != 4) return fail(malformed);
-  return seeds.back();
-}
-
-Status check_seed(const std::string& text, const client::RunOptions& run) {
-  MUSTER_TRY(const auto seed, fewshot_seed(text));
-  if (seed == kFewshotSeed) return {};
-  for (const std::string& name : run.tasks) {
-    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    if (task->fewshot_fixed || run.num_fewshot.value_or(task->default_fewshot) == 0) continue;
-    return fail(Code::kUnsupported, "--seed would change the few-shot examples of " + task->name +
-                                        ", and muster supports only seed 1234; remove the flag");
-  }
-  return {};
-}
-
 // The note for a flag that cannot change this job's scores, or the refusal.
-Result<std::string> check_other_flag(const OtherFlag& flag, const std::string& value,
-                                     const client::RunOptions& run) {
+Result<std::string> check_other_flag(const OtherFlag& flag, const std::string& value) {
   const std::string name(flag.name), word = CLI::detail::to_lower(value);
-  if (name == "--seed") MUSTER_TRY_STATUS(check_seed(value, run));
   if (name == "--fewshot_as_multiturn" && (word == "false" || word == "0" || word == "no")) {
     return name + " has no effect: it is already off";
   }
   if (flag.verdict == Verdict::kNote) return name + " has no effect: " + std::string(flag.text);
   return fail(Code::kUnsupported, name + " is not supported: " + std::string(flag.text));
+}
+
+Result<std::vector<std::string>> check_other_flags(const LmEvalFlags& flags) {
+  std::vector<std::string> notes;
+  for (const OtherFlag& flag : kOtherFlags) {
+    const auto given = flags.others.find(std::string(flag.name));
+    if (given == flags.others.end()) continue;
+    MUSTER_TRY(std::string note, check_other_flag(flag, given->second));
+    notes.push_back(std::move(note));
+  }
+  return notes;
 }
 
 Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
@@ -240,7 +231,7 @@ void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
 
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
   add_model_flags(command, flags);
-  add_task_flags(command, run);
+  add_task_flags(command, flags, run);
   add_output_flags(command, flags);
 }
 
@@ -250,16 +241,27 @@ void add_other_lm_eval_flags(CLI::App& command, LmEvalFlags& flags) {
 
 Result<std::vector<std::string>> apply_lm_eval_flags(const LmEvalFlags& flags,
                                                      client::RunOptions& run) {
-  std::vector<std::string> notes;
-  for (const OtherFlag& flag : kOtherFlags) {
-    const auto given = flags.others.find(std::string(flag.name));
-    if (given == flags.others.end()) continue;
-    MUSTER_TRY(std::string note, check_other_flag(flag, given->second, run));
-    notes.push_back(std::move(note));
+  MUSTER_TRY(std::vector<std::string> notes, check_other_flags(flags));
+  const auto add_notes = [&](const std::vector<std::string>& more) {
+    notes.insert(notes.end(), more.begin(), more.end());
+  };
+  if (!flags.gen_kwargs.empty()) {
+    MUSTER_TRY_STATUS(apply_gen_kwargs(flags.gen_kwargs, run).map(add_notes));
   }
-  MUSTER_TRY(const auto model_notes, apply_model_flags(flags, run));
-  notes.insert(notes.end(), model_notes.begin(), model_notes.end());
+  if (!flags.seed.empty()) MUSTER_TRY_STATUS(apply_seed(flags.seed, run).map(add_notes));
+  MUSTER_TRY_STATUS(apply_model_flags(flags, run).map(add_notes));
   return notes;
+}
+
+bool is_plugin_flag(const std::string& name) {
+  return std::ranges::any_of(kOtherFlags, [&](const OtherFlag& flag) {
+    return flag.name == name && flag.verdict == Verdict::kRefuse;
+  });
+}
+
+Status check_plugin_flags(const LmEvalFlags& flags) {
+  MUSTER_TRY_STATUS(check_other_flags(flags));
+  return {};
 }
 
 std::string find_lm_eval_flag(const std::string& word) {

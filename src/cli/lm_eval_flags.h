@@ -17,6 +17,8 @@ struct LmEvalFlags {
   std::string llm_name;  // muster's short form of --model_args pretrained=...
   std::string model = "hf";
   std::vector<std::string> model_args;
+  std::string seed;
+  std::vector<std::string> gen_kwargs;
   std::string output_path;
   bool log_samples = false;
   // The flags that are not applied, by long name, with their last value.
@@ -31,11 +33,17 @@ void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions
 // Declares the flags that get a note or are refused. --help lists flags in this order.
 void add_other_lm_eval_flags(CLI::App& command, LmEvalFlags& flags);
 
-// After parsing: sets the model, its revision and its options in `run`, and returns the notes for
-// the user, one line each. kUnsupported: a flag could change a score and is not implemented.
-// kInvalidArgument: the model is not named, or named twice, or a value is malformed.
+// After parsing: sets the model, its options, the seeds and the generation settings in `run`, and
+// returns the notes for the user, one line each. kUnsupported: a flag could change a score and is
+// not implemented. kInvalidArgument: the model is not named, or named twice, or a value is
+// malformed.
 Result<std::vector<std::string>> apply_lm_eval_flags(const LmEvalFlags& flags,
                                                      client::RunOptions& run);
+
+// Whether `muster run` refuses the flag, which lm-eval itself applies with muster's plugin.
+bool is_plugin_flag(const std::string& name);
+// kUnsupported if one of those flags was given. apply_lm_eval_flags() includes this check.
+Status check_plugin_flags(const LmEvalFlags& flags);
 
 // The long flag of lm-eval that `word` names or abbreviates, as Python's argparse resolves it:
 // "--task" gives "--tasks". Empty if there is none or more than one.

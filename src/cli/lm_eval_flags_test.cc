@@ -9,6 +9,7 @@
 
 #include "cli/arguments.h"
 #include "cli/model_args.h"
+#include "cli/plugin_command.h"
 
 namespace muster::cli {
 namespace {
@@ -161,8 +162,8 @@ TEST(LmEvalFlags, EverySpellingGivesTheSameJob) {
 
 TEST(LmEvalFlags, HarmlessFlagsGetOneNote) {
   const Words cases = CLI::detail::split(
-      "--batch_size auto:4|-b 8|--batch 1 --batch 2|--max_batch_size 8|--device cuda:0|--seed 42|"
-      "--seed 0,None,8,52|--seed 1,2,3 -f 5|--seed 1234 -f 5|--seed 7 -f 5 -t tinyMMLU|"
+      "--batch_size auto:4|-b 8|--batch 1 --batch 2|--max_batch_size 8|--device cuda:0|"
+      "--seed 42 -f 0|--seed 0,None,8,None -t piqa|--seed 7 -f 5 -t tinyMMLU,mmlu|"
       "--use_cache db|-c db|--cache_requests|--cache_requests refresh|--check_integrity|"
       "--gen_kwargs temperature=0 top_p=1|--metadata a=1 b=2|--verbosity DEBUG|-v INFO|--write_out|"
       "-w|--show_config|--wandb_args project=p name=n|--wandb_config_args a=1|--trackio_args a=1|"
@@ -183,7 +184,8 @@ TEST(LmEvalFlags, FlagsThatCouldChangeAScoreAreRefused) {
        {"--model vllm", "--apply_chat_template", "--apply_chat_template tool_use",
         "--fewshot_as_multiturn", "--fewshot_as_multiturn True", "--system_instruction x",
         "--samples {}", "-E {}", "--include_path x", "--config x.yaml", "-C x.yaml",
-        "--seed 42 -f 5", "--seed 0,1,2,None -f 5"}) {
+        "--seed 4294967296 -f 5", "--seed 0,1,2,None -f 5", "-t gsm8k --gen_kwargs num_beams=4",
+        "-t gsm8k --gen_kwargs do_sample=True", "-t gsm8k --gen_kwargs max_gen_toks=5000"}) {
     const Parsed parsed = parse_with_model(flags);
     ASSERT_FALSE(parsed.notes) << flags;
     EXPECT_EQ(parsed.notes.error().code, Code::kUnsupported) << flags;
@@ -199,6 +201,31 @@ TEST(LmEvalFlags, MistakesAreUsageErrors) {
   EXPECT_EQ(parse({"run"}).notes.error().code, Code::kInvalidArgument);
   EXPECT_THROW(parse_with_model("--mod hf"), CLI::ExtrasError);
   EXPECT_THROW(parse_with_model("--predict_only"), CLI::RequiresError);
+}
+
+TEST(LmEvalFlags, SeedsAndGenerationSettingsAreApplied) {
+  EXPECT_EQ(parse_with_model("--seed 42").run.fewshot_seed, 42);
+  EXPECT_EQ(parse_with_model("--seed 1,2,3").run.fewshot_seed, 1234);
+  const Parsed parsed = parse_with_model(
+      R"(-t gsm8k --seed 1,2,3,4 --gen_kwargs temperature=.5,do_sample=True until=["a,b"])");
+  ASSERT_TRUE(parsed.notes) << parsed.notes.error().message;
+  EXPECT_THAT(*parsed.notes, ElementsAre());
+  EXPECT_EQ(parsed.run.sampling_seed, 3);
+  EXPECT_EQ(parsed.run.fewshot_seed, 4);
+  EXPECT_EQ(parsed.run.gen_kwargs, R"({"do_sample":true,"temperature":0.5,"until":["a,b"]})");
+  EXPECT_THAT(*parse_with_model("-t gsm8k --gen_kwargs temperature=1").notes,
+              ElementsAre(HasSubstr("without do_sample=True")));
+}
+
+TEST(LmEvalFlags, ThePluginCommandAsksForTheSameRun) {
+  const Parsed parsed = parse({"run", "--llm_name", "lab/m@step1", "-a", "dtype=half,token=secret",
+                               "-t", "drop,arc_*", "-L", "5", "-b", "8", "--apply_chat_template",
+                               "--system_instruction", "Don't guess", "-o", "out"});
+  EXPECT_EQ(plugin_command(parsed.flags, parsed.run, {.ip = "pool", .port = 30001}),
+            "lm_eval --model muster --model_args "
+            "pretrained=lab/m,revision=step1,dtype=half,server=pool:30001 --tasks 'drop,arc_*' "
+            R"(--limit 5 --apply_chat_template --system_instruction 'Don'\''t guess' )"
+            "--output_path out");
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 // it shares with lm-eval, and follow_job.h everything after the submission.
 #include "cli/run_command.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -10,11 +11,13 @@
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/lm_eval_flags.h"
+#include "cli/plugin_command.h"
 #include "cli/server_address.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
 #include "eval/model_name.h"
 #include "eval/task.h"
+#include "eval/task_group.h"
 
 namespace muster::cli {
 namespace {
@@ -27,19 +30,56 @@ struct RunCommandOptions {
   bool json = false, share_weights = false;
 };
 
-// Resolves lm-eval's flags and prints the notes on them and on the tasks.
+void print_run_note(const std::string& note) {
+  std::fprintf(stderr, "muster: %s\n", printable(note, 1000).c_str());
+}
+
+Error leave_to_plugin(const Error& error, const RunCommandOptions& options) {
+  return with_plugin_advice(error, plugin_command(options.lm_eval, options.run, options.server));
+}
+
+// Resolves lm-eval's flags and prints the notes on them.
 Result<client::RunOptions> resolve_run_options(const RunCommandOptions& options) {
+  if (const Status alone = check_plugin_flags(options.lm_eval); !alone) {
+    return fail(leave_to_plugin(alone.error(), options));
+  }
   client::RunOptions run = options.run;
-  MUSTER_TRY(auto notes, apply_lm_eval_flags(options.lm_eval, run));
-  for (const std::string& name : run.tasks) {
-    const auto task = eval::find_task(name);
-    const std::string note = task ? eval::fewshot_note(**task, run.num_fewshot) : "";
-    if (!note.empty()) notes.push_back(std::string(name).append(": ").append(note));
-  }
-  for (const std::string& note : notes) {
-    std::fprintf(stderr, "muster: %s\n", printable(note).c_str());
-  }
+  MUSTER_TRY(const auto notes, apply_lm_eval_flags(options.lm_eval, run));
+  std::ranges::for_each(notes, print_run_note);
   return run;
+}
+
+// Checks that --tasks names built-in tasks, and prints the notes on them.
+Status check_built_in_tasks(const RunCommandOptions& options) {
+  const auto selection = eval::select_tasks(options.run.tasks);
+  if (!selection) {
+    const bool is_unknown = selection.error().code == Code::kUnsupported;
+    return fail(is_unknown ? leave_to_plugin(selection.error(), options) : selection.error());
+  }
+  if (std::ranges::any_of(options.run.tasks, eval::is_task_pattern)) {
+    print_run_note("--tasks selects " + std::to_string(selection->tasks.size()) +
+                   " built-in tasks; in lm-eval a pattern may match more");
+  }
+  for (const std::string& name : selection->tasks) {
+    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+    const std::string note = eval::fewshot_note(*task, options.run.num_fewshot);
+    if (!note.empty()) print_run_note(std::string(name).append(": ").append(note));
+  }
+  return {};
+}
+
+// A command that ran without the Hub's data sets in release 1 still does, with a warning.
+Status submit_built_in_tasks(client::PoolClient& pool, const pb::JobRequest& request,
+                             const JobOutput& output) {
+  Status done = submit_and_follow(pool, request, output);
+  if (done) return done;
+  const auto fallback = client::without_default_examples(request, done.error());
+  if (!fallback) return done;
+  print_run_note(
+      "warning: running tinyHellaswag with 0 few-shot examples instead of lm-eval's 10, so its "
+      "score is not lm-eval's. Pass --num_fewshot 0 to ask for this. Cause: " +
+      done.error().message);
+  return submit_and_follow(pool, *fallback, output);
 }
 
 results::TypedNames names_as_typed(const client::RunOptions& run, const pb::JobRequest& request) {
@@ -59,6 +99,7 @@ Status run_job(const RunCommandOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const auto run, resolve_run_options(options));
   client::PoolClient pool(server);
+  MUSTER_TRY_STATUS(check_built_in_tasks(options));
   MUSTER_TRY(auto request, client::make_request(run));
   const results::TypedNames names = names_as_typed(run, request);
   if (options.share_weights) {
@@ -67,11 +108,11 @@ Status run_job(const RunCommandOptions& options) {
     share.say = pool.on_news;
     MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
   }
-  return submit_and_follow(pool, request,
-                           {.json = options.json,
-                            .output_path = options.lm_eval.output_path,
-                            .log_samples = options.lm_eval.log_samples,
-                            .names = names});
+  return submit_built_in_tasks(pool, request,
+                               {.json = options.json,
+                                .output_path = options.lm_eval.output_path,
+                                .log_samples = options.lm_eval.log_samples,
+                                .names = names});
 }
 
 }  // namespace

@@ -5,7 +5,9 @@
 #include "client/directory_pin.h"
 #include "eval/model_name.h"
 #include "eval/task.h"
+#include "eval/task_group.h"
 #include "wire/model_needs.h"
+#include "wire/task_options.h"
 
 namespace muster::client {
 namespace {
@@ -92,22 +94,58 @@ Status set_model_and_options(const RunOptions& run, pb::JobRequest& request) {
   return {};
 }
 
+// Whether pb::JobRequest.default_fewshot changes the task.
+bool has_unbundled_default(const eval::Task& task) {
+  return task.is_bundled && task.default_fewshot > 0;
+}
+
+Status set_tasks_and_options(const RunOptions& run, pb::JobRequest& request) {
+  if (run.limit) request.set_limit(*run.limit);
+  if (run.num_fewshot) request.set_num_fewshot(static_cast<int32_t>(*run.num_fewshot));
+  if (run.fewshot_seed) request.set_fewshot_seed(*run.fewshot_seed);
+  if (run.sampling_seed) request.set_sampling_seed(*run.sampling_seed);
+  request.set_gen_kwargs(run.gen_kwargs);
+  MUSTER_TRY(const eval::Selection selection, eval::select_tasks(run.tasks));
+  for (const std::string& name : selection.tasks) {
+    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+    MUSTER_TRY_STATUS(eval::resolve_fewshot(*task, run.num_fewshot));
+    if (!run.num_fewshot && has_unbundled_default(*task)) request.set_default_fewshot(true);
+    request.add_tasks(name);
+  }
+  for (const std::string& name : selection.groups) request.add_groups(name);
+  return {};
+}
+
+// Only an error's code and text cross the wire, so the cause is recognized by the text.
+bool prevents_default_examples(const Error& refusal, const pb::JobRequest& fallback) {
+  const auto mentions = [&](std::string_view text) {
+    return refusal.message.find(text) != std::string::npos;
+  };
+  if (refusal.code == Code::kFailed) return false;  // The job was accepted.
+  const auto lacks_data = [&](const eval::Task& task) {
+    return has_unbundled_default(task) && mentions(task.dataset_path);
+  };
+  if (std::ranges::any_of(eval::tasks(), lacks_data)) return true;
+  if (wire::needs_pages(fallback)) return false;
+  return (mentions("runs an older release") && !wire::needs_release_2(fallback)) ||
+         (mentions("no coordinator is connected") && fallback.has_directory_pin());
+}
+
 }  // namespace
+
+std::optional<pb::JobRequest> without_default_examples(const pb::JobRequest& request,
+                                                       const Error& refusal) {
+  if (!request.default_fewshot()) return std::nullopt;
+  pb::JobRequest fallback = request;
+  fallback.clear_default_fewshot();
+  if (!prevents_default_examples(refusal, fallback)) return std::nullopt;
+  return fallback;
+}
 
 Result<pb::JobRequest> make_request(const RunOptions& options) {
   pb::JobRequest request;
-  for (const std::string& name : options.tasks) {
-    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    if (std::count(request.tasks().begin(), request.tasks().end(), task->name) > 0) {
-      return fail(Code::kInvalidArgument, "--tasks names " + task->name + " twice");
-    }
-    MUSTER_TRY([[maybe_unused]] const auto shots,
-               eval::resolve_fewshot(*task, options.num_fewshot));
-    request.add_tasks(task->name);
-  }
+  MUSTER_TRY_STATUS(set_tasks_and_options(options, request));
   MUSTER_TRY_STATUS(set_model_and_options(options, request));
-  if (options.limit) request.set_limit(*options.limit);
-  if (options.num_fewshot) request.set_num_fewshot(static_cast<int32_t>(*options.num_fewshot));
   request.set_adaptive(options.redundancy == "auto");
   request.set_redundancy(
       request.adaptive() ? 2 : static_cast<uint32_t>(std::stoul(options.redundancy)));

@@ -16,10 +16,13 @@ struct RunOptions {
   std::string revision;  // From revision=. Ignored for a directory, as in lm-eval.
   // From --model_args. The tokenizer and the adapter have only `name`: the text that was typed.
   pb::ModelOptions model_options;
-  std::vector<std::string> tasks;
+  std::vector<std::string> tasks;  // Names of tasks and groups, and patterns.
   std::optional<double> limit;
   std::optional<int64_t> num_fewshot;
-  std::string redundancy = "2";  // Votes each item wants, or "auto".
+  std::optional<uint32_t> fewshot_seed;   // Absent: 1234.
+  std::optional<uint64_t> sampling_seed;  // Absent: 1234.
+  std::string gen_kwargs;                 // As in pb::JobRequest.
+  std::string redundancy = "2";           // Votes each item wants, or "auto".
   double quorum_wait_seconds = 30;
   std::string username;
   bool force = false;
@@ -29,5 +32,10 @@ struct RunOptions {
 // that muster-engine reads, and is pinned by its bytes. kUnsupported or kNotFound says what cannot
 // work.
 Result<pb::JobRequest> make_request(const RunOptions& options);
+
+// tinyHellaswag's default few-shot examples are not in the bundle. If `refusal`, the pool's answer
+// to `request`, means that the pool cannot get them, this returns the request without them.
+std::optional<pb::JobRequest> without_default_examples(const pb::JobRequest& request,
+                                                       const Error& refusal);
 
 }  // namespace muster::client

@@ -29,6 +29,7 @@
 #include "wire/failure.h"
 #include "wire/model_needs.h"
 #include "wire/release.h"
+#include "wire/task_options.h"
 
 namespace muster::client {
 namespace {
@@ -291,7 +292,7 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
 }
 
 Status PoolClient::check_release(const pb::JobRequest& request) {
-  if (request.manifest().empty() && !wire::needs_release_2(request)) return {};
+  if (!wire::needs_pages(request) && !wire::needs_release_2(request)) return {};
   const auto send = [&](auto& stub, auto* context, auto* out) {
     return stub.Status(context, pb::GetStatus(), out);
   };

@@ -95,7 +95,7 @@ class ContainerTest(unittest.TestCase):
         """Step 5: send.py."""
         return docker.begin("docker", "run", "--rm", "--label", "muster.test", "-v", f"{MODELS}:/models:ro", "-e",
                             "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.1.0", "run", "--ip", HOST, "--port", "30000",
-                            "--llm_name", SMOL_THERE, "--limit", str(LIMIT))
+                            "--llm_name", SMOL_THERE, "--num_fewshot", "0", "--limit", str(LIMIT))
 
     def assert_table(self, run):
         code = run.wait(600)
@@ -172,7 +172,7 @@ class WholePool(ContainerTest):
         self.assertTrue(until(lambda: self.states() == whole), "not all came in")
         say(f"the pool is up after {time.monotonic() - began:.1f} s")
         run = docker.begin("docker-compose", "-f", f"{CHECKOUT}/docker-compose.yml", "-f", self.models, "run", "--rm", "-T", "run",
-                           "--llm_name", SMOL_THERE, "--limit", str(LIMIT))
+                           "--llm_name", SMOL_THERE, "--num_fewshot", "0", "--limit", str(LIMIT))
         self.assert_table(run)
         for name in self.of_the_pool():
             eventually(lambda name=name: docker.state(name, ".State.Health.Status") == "healthy", "a container is not healthy")

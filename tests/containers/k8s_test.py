@@ -156,7 +156,7 @@ class Kubernetes(unittest.TestCase):
         """A researcher outside of the cluster, at the node's port."""
         token = muster("token", "create", "--role", "researcher").strip()
         return subprocess.run([os.path.join(BIN, "muster"), "run", "--ip", "127.0.0.1", "--port", "30000", "--llm_name", SMOL,
-                               "--limit", str(LIMIT)], env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
+                               "-f", "0", "--limit", str(LIMIT)], env={**os.environ, "MUSTER_TOKEN": token, "XDG_CONFIG_HOME": FOLDER},
                               capture_output=True, text=True, timeout=600)
 
     def test_the_manuals_lines(self):

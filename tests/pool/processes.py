@@ -43,6 +43,18 @@ def has_no_reuse(program):
     return "--no_reuse" in subprocess.run([program, "server", "--help"], capture_output=True, text=True, check=False).stdout
 
 
+def from_the_bundle(arguments):
+    """The arguments of `muster run`, with 0 shots for a job of the bundled tasks that does not say how many. By default
+    tinyHellaswag has ten, which the coordinator would look up on the Hub."""
+    words = [str(word) for word in arguments]
+    flags = [word.partition("=")[0] for word in words]
+    named = [words[at + 1] for at, word in enumerate(words[:-1]) if word in ("--tasks", "-t")]
+    tasks = set(",".join(named or ["tinyHellaswag"]).split(","))
+    is_bundled = "tinyHellaswag" in tasks and tasks <= {"tinyHellaswag", "tinyMMLU"}
+    says_shots = "--num_fewshot" in flags or "-f" in flags
+    return ("--num_fewshot", "0", *arguments) if is_bundled and not says_shots else arguments
+
+
 def files_up_to(size_bytes):
     """For `in_child`: none of its files may grow beyond, as on a full disk."""
     return lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (size_bytes, size_bytes))
@@ -179,6 +191,7 @@ class Pool:
       insecure  every process is told to do without TLS"""
 
     reuse = False  # Whether jobs may reuse earlier answers. Most tests need every item computed.
+    default_shots = False  # True: `muster run` gets no --num_fewshot from from_the_bundle().
 
     def __init__(self, bin_dir=BIN, purpose="test", insecure=False):
         self.program = os.path.join(os.path.abspath(bin_dir), "muster")
@@ -236,12 +249,15 @@ class Pool:
 
     def muster(self, *arguments, env=None, seconds=RUN_S, typed=None):
         """A command of muster, once it has ended: a CompletedProcess. `typed`: what it reads from stdin."""
-        insecure = self.insecure if arguments[0] != "requests" else []
+        insecure = self.insecure if arguments[0] not in ("requests", "ls") else []
+        if arguments[0] == "run" and not self.default_shots:
+            arguments = ("run", *from_the_bundle(arguments[1:]))
         return subprocess.run([self.program, *arguments, *insecure], capture_output=True, text=True, timeout=seconds, input=typed,
                               env={**os.environ, **self.address(), **(env or {})})
 
     def begin_run(self, *arguments, port=None, env=None, kind=Run, **more):
         """A `muster run` that goes on in the background. `port`: of a relay before the server."""
+        arguments = arguments if self.default_shots else from_the_bundle(arguments)
         run = kind([self.program, "run", *self.insecure, *arguments], env={**self.address(port), **(env or {})}, **more)
         self.runs.append(run)
         return run

@@ -34,7 +34,7 @@ class BadInput(PoolTest):
 
     def test_words_that_cannot_work(self):
         self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "tinyMLU"), 78, "nearest is tinyMMLU")
-        self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--num_fewshot", "10"), 78, "num_fewshot")
+        self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "mmlu_anatomy", "--num_fewshot", "10"), 78, "num_fewshot")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--limit", "0"), 2, "--limit", "must be more than 0")
         self.assert_fails(self.muster("frobnicate"), 2, "unknown command 'frobnicate'")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--nonsense"), 2, "nonsense")

@@ -16,7 +16,7 @@ from pool.programs import BIN, MUSTER, NEOX
 from pool.test_cases import HubPoolTest
 
 SEND = Path(__file__).resolve().parents[2] / "send.py"
-SMALL_JOB = ("--tasks", "tinyHellaswag", "--limit", "2")
+SMALL_JOB = ("--tasks", "tinyHellaswag", "--num_fewshot", "0", "--limit", "2")
 
 
 class LmEvalCommand(HubPoolTest):
@@ -83,7 +83,7 @@ class LmEvalCommand(HubPoolTest):
     def test_send_detaches_on_ctrl_c(self):
         self.start_pool([], env=self.env)
         with subprocess.Popen(
-            [*self.copy_of_send(), "--llm_name", NEOX, "--json"],
+            [*self.copy_of_send(), "--llm_name", NEOX, "--num_fewshot", "0", "--json"],
             env={**os.environ, **self.address()},
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,

@@ -57,7 +57,7 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
         for worker in workers:
             worker.wait_for(rf"connected to the server at {self.beyond}:.* through the proxy at {self.proxy.address} \(HTTPS")
         self.log_in()
-        run = ["muster run --limit 2 --tasks tinyHellaswag --llm_name", NEOX, "--proxy", self.proxy.url_for(RIGHT)]
+        run = ["muster run --limit 2 --tasks tinyHellaswag -f 0 --llm_name", NEOX, "--proxy", self.proxy.url_for(RIGHT)]
         done = self.run_inside(*run)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("acc_norm", done.stdout)
@@ -79,7 +79,7 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
             self.start("worker", "--role", "storage")
         self.log_in()
         model = shutil.copytree(NEOX, self.path("checkpoint"))
-        run = self.begin_inside("muster run --limit 2 --tasks tinyHellaswag --redundancy 1 --share_weights --llm_name",
+        run = self.begin_inside("muster run --limit 2 --tasks tinyHellaswag -f 0 --redundancy 1 --share_weights --llm_name",
                                 model, "--proxy", self.proxy.url)
         run.wait_for("job .* accepted")
         shutil.rmtree(model)

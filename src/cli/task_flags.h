@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "client/job_request.h"
+
+// lm-eval's flags that change the requests of a task. Each function returns the notes for the user,
+// and expects `run.tasks` and `run.num_fewshot` to be set.
+namespace muster::cli {
+
+// --seed has one value for all four of lm-eval's generators, or three or four values. The third
+// (PyTorch's) becomes the sampling seed and the fourth the few-shot seed. Call it after
+// apply_gen_kwargs(). kUnsupported: a seed that matters is None or out of range.
+Result<std::vector<std::string>> apply_seed(const std::string& text, client::RunOptions& run);
+
+// --gen_kwargs, as KEY=VALUE pairs or a JSON object. If no task generates text, it gets a note.
+// kUnsupported names a setting that the pool cannot apply.
+Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>& words,
+                                                  client::RunOptions& run);
+
+}  // namespace muster::cli
