@@ -160,5 +160,19 @@ TEST(NextLoans, AreNotOfWhoIsLeaving) {
   EXPECT_EQ(lend.loans_size(), 1);
 }
 
+TEST(LendMessage, MarksStorageNodesAndTheMachinesOfTheirOwners) {
+  PoolForTest pool({"s", "t"});
+  pool.commit("j");
+  for (const auto& [machine, owner] :
+       {std::pair{"a", "lab"}, {"b", "other"}, {"c", ""}, {"s", "lab"}, {"t", ""}}) {
+    pool.join(machine, pb::ROLE_FLAG_AUTO, owner);
+    pool.loans.lend(machine, "j");
+  }
+  const pb::Lend lend = message(pool, "j");
+  std::string marked;
+  for (const pb::Loan& loan : lend.loans()) marked += loan.reads_answers() ? loan.machine() : "";
+  EXPECT_EQ(marked, "ast");
+}
+
 }  // namespace
 }  // namespace muster::roles::server
