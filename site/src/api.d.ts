@@ -3839,26 +3839,26 @@ export interface operations {
                      *         "task": "mmlu",
                      *         "number": 2,
                      *         "items": 14042,
-                     *         "question": "Which of the following is true regarding the complications of a large goitre?",
+                     *         "question": "Which of these statements about the human skeleton is true for a healthy adult?",
                      *         "choices": [
                      *           {
                      *             "label": "A",
-                     *             "text": "It causes stridor due to compression of the oesophagus",
+                     *             "text": "The skull consists of a single bone without any seams",
                      *             "loglikelihood": -10.475037
                      *           },
                      *           {
                      *             "label": "B",
-                     *             "text": "Dysphagia is an indication for surgery",
+                     *             "text": "The thigh bone is the longest bone",
                      *             "loglikelihood": -5.8865772
                      *           },
                      *           {
                      *             "label": "C",
-                     *             "text": "It causes hoarseness due to compression of the trachea",
+                     *             "text": "Each hand has fewer bones than the forearm above it",
                      *             "loglikelihood": -8.3400083
                      *           },
                      *           {
                      *             "label": "D",
-                     *             "text": "It causes a more florid thyrotoxicosis than a smaller goitre",
+                     *             "text": "The ribs are attached to the pelvis instead of the spine",
                      *             "loglikelihood": -10.946673
                      *           }
                      *         ],
@@ -4917,7 +4917,7 @@ export interface operations {
                      *         {
                      *           "number": 0,
                      *           "subject": "high_school_statistics",
-                     *           "question": "The number of days it takes to build a new house has a variance of 386. A sample of 40 new homes shows an average building time of 83 days. With what confidence can we assert that ",
+                     *           "question": "A fair coin is tossed three times. What is the probability of at least one head?",
                      *           "settled": true,
                      *           "gold": "D",
                      *           "chosen": "C",
@@ -4999,14 +4999,14 @@ export interface operations {
                      *       "output_type": "multiple_choice",
                      *       "settled": true,
                      *       "settled_at_ms": 1795599950000,
-                     *       "prompt": "The following are multiple choice questions (with answers) about anatomy.\n\nAt which of the following locations does bile enter the digestive tract?\nA. Gastroesophageal sphincter\nB. Duodenum\nC. Ileocecum\nD. Jejunum\nAnswer:",
+                     *       "prompt": "The following are multiple choice questions (with answers) about anatomy.\n\nWhich of the following bones lies between the hip and the knee of a human?\nA. Proximal phalanx of a toe\nB. Femur\nC. Shoulder blade\nD. Ulna\nAnswer:",
                      *       "prompt_characters": 221,
                      *       "fewshot_characters": 0,
                      *       "digest": "fd508f4cd4efb6449a9c5f406d5dfca9a361b851089b5183e22693b0f3207deb",
                      *       "choices": [
                      *         {
                      *           "label": "A",
-                     *           "text": " Gastroesophageal sphincter",
+                     *           "text": " Proximal phalanx of a toe",
                      *           "loglikelihood": -5.3109853,
                      *           "tokens": 7,
                      *           "is_greedy": false,
@@ -5016,7 +5016,7 @@ export interface operations {
                      *         },
                      *         {
                      *           "label": "B",
-                     *           "text": " Duodenum",
+                     *           "text": " Femur",
                      *           "loglikelihood": -6.3372616,
                      *           "tokens": 3,
                      *           "is_greedy": false,
@@ -5026,7 +5026,7 @@ export interface operations {
                      *         },
                      *         {
                      *           "label": "C",
-                     *           "text": " Ileocecum",
+                     *           "text": " Shoulder blade",
                      *           "loglikelihood": -8.8793285,
                      *           "tokens": 3,
                      *           "is_greedy": false,
@@ -5036,7 +5036,7 @@ export interface operations {
                      *         },
                      *         {
                      *           "label": "D",
-                     *           "text": " Jejunum",
+                     *           "text": " Ulna",
                      *           "loglikelihood": -7.2718083,
                      *           "tokens": 2,
                      *           "is_greedy": false,
@@ -5935,7 +5935,7 @@ export interface operations {
                      *       "items": [
                      *         {
                      *           "number": 0,
-                     *           "question": "The number of days it takes to build a new house has a variance of 386. A sample of 40 new homes shows an average building time of 83 days. With what confidence can we assert that ",
+                     *           "question": "A fair coin is tossed three times. What is the probability of at least one head?",
                      *           "gold": "D",
                      *           "a": {
                      *             "chosen": "C",
