@@ -12,9 +12,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-import invented_rows
 import pyarrow
 import pyarrow.parquet
+
+import invented_rows
 from make_bundle import selection
 from olmo_wheel import OLMO, OLMO_EVAL, Row, Wheel
 

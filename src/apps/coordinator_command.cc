@@ -25,6 +25,9 @@ Status coordinate(const CoordinatorOptions& options) {
   hub.proxy = options.server.proxy;
   MUSTER_TRY(auto local_data, data_settings(options.data));
   io::DataSets data(hub, std::move(local_data));
+  if (!options.data.irt_file.empty()) {  // Later, a wrong file would only cost jobs their estimate.
+    if (const auto file = data.irt_file(); !file) return fail(file.error().in("--irt_file"));
+  }
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
   io::PagesClient pages(server, node->credentials());
   io::Freezer freezer(node->loop(), pages, data);

@@ -14,13 +14,9 @@ constexpr std::chrono::seconds kIrtDownloadDeadline{60};
 Result<std::string> IrtFile::read(const Path& path) const {
   auto bytes = read_file(path, kMaxIrtFileBytes);
   if (bytes && sha256(*bytes).hex() == origin_.sha256) return bytes;
-  // Results show this text, so it leaves out the path.
-  if (!bytes && bytes.error().code != Code::kDataLoss) {
-    return fail(bytes.error().code, std::string(kName) + " cannot be read on the coordinator");
-  }
-  return fail(Code::kDataLoss, std::string("the coordinator's ") + kName +
-                                   " is not the published file, whose SHA-256 is " +
-                                   origin_.sha256);
+  if (!bytes && bytes.error().code != Code::kDataLoss) return bytes;
+  return fail(Code::kDataLoss, path.string() + " is not the published " + kName +
+                                   ", whose SHA-256 is " + origin_.sha256);
 }
 
 Result<std::string> IrtFile::download(const std::function<bool()>& stopped) const {

@@ -202,11 +202,17 @@ class Jobs(DataTest):
         self.hub.data_trouble = None
         self.assertEqual(run.wait(120), 0)
 
-        files["ARC-Challenge/test-00000-of-00001.parquet"] = files[ARC_TEST]
+        changed = ARC_TEST.replace("Easy", "Challenge")
+        files[changed] = files[ARC_TEST]
         Path(self.path("hf/hub/datasets--allenai--ai2_arc")).rename(self.path("earlier"))
         done = self.muster("run", *self.flags("arc_challenge"))
         self.assertNotIn(done.returncode, (0, 75))
-        self.assertIn("ARC-Challenge/test-00000-of-00001.parquet has 2376 rows instead of the published 1172", done.stderr)
+        self.assertIn(f"{changed} has 2376 rows instead of the published 1172", done.stderr)
+
+    def test_a_coordinator_refuses_a_wrong_irt_file(self):
+        coordinator = self.start("coordinator", "--irt_file", str(case("empty")))
+        self.assertEqual(coordinator.wait(), 78)
+        self.assertIn("is not the published tinyBenchmarks.pkl", "".join(coordinator.lines))
 
     def test_another_row_count_in_data_dir_is_noted(self):
         fewer = Path(DATASETS, ARC, "ARC-Easy/validation-00000-of-00001.parquet").read_bytes()
