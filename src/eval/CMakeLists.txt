@@ -1,3 +1,4 @@
+add_subdirectory(files)
 add_subdirectory(statistics)
 muster_library(eval DEPS muster_base LIBS onig utf8proc)
 file(GLOB task_definitions CONFIGURE_DEPENDS tasks/*.cc)

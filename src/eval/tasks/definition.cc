@@ -27,6 +27,19 @@ Scoring normalized_accuracy_scoring() {
                   {.name = "acc_norm", .measure = Measure::kAccuracyPerLength, .is_main = true}}};
 }
 
+Scoring perplexity_scoring() {
+  const auto metric = [](const char* name, Aggregation aggregation) {
+    return Metric{.name = name,
+                  .measure = Measure::kLoglikelihood,
+                  .aggregation = aggregation,
+                  .is_main = aggregation == Aggregation::kWordPerplexity};
+  };
+  return {.output = Output::kRolling,
+          .metrics = {metric("word_perplexity", Aggregation::kWordPerplexity),
+                      metric("byte_perplexity", Aggregation::kBytePerplexity),
+                      metric("bits_per_byte", Aggregation::kBitsPerByte)}};
+}
+
 Result<std::vector<Json>> bundled_rows(std::string_view name) {
   std::vector<Json> rows;
   std::string_view rest = bundled(name);

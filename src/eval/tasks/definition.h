@@ -28,6 +28,8 @@ Json config_from(std::string_view text);
 Scoring accuracy_scoring();
 // Multiple choice, scored by `acc` and by `acc_norm`, which is the main metric.
 Scoring normalized_accuracy_scoring();
+// Rolling log-likelihood, scored by the two perplexities and by `bits_per_byte`.
+Scoring perplexity_scoring();
 
 // The rows of a file in the bundle.
 Result<std::vector<Json>> bundled_rows(std::string_view name);

@@ -64,19 +64,6 @@ Result<Document> read_wikitext(const Json& row) {
                   .doc = row};
 }
 
-Scoring wikitext_scoring() {
-  const auto metric = [](const char* name, Aggregation aggregation) {
-    return Metric{.name = name,
-                  .measure = Measure::kLoglikelihood,
-                  .aggregation = aggregation,
-                  .is_main = aggregation == Aggregation::kWordPerplexity};
-  };
-  return {.output = Output::kRolling,
-          .metrics = {metric("word_perplexity", Aggregation::kWordPerplexity),
-                      metric("byte_perplexity", Aggregation::kBytePerplexity),
-                      metric("bits_per_byte", Aggregation::kBitsPerByte)}};
-}
-
 }  // namespace
 
 Task wikitext_task() {
@@ -87,7 +74,7 @@ Task wikitext_task() {
           .summary = "Perplexity on Wikipedia articles",
           .evaluation = data.split("test", 62),
           .read = read_wikitext,
-          .scoring = wikitext_scoring(),
+          .scoring = perplexity_scoring(),
           .config = config_from(R"json({
             "training_split": "train", "validation_split": "validation", "test_split": "test",
             "doc_to_text": "", "doc_to_target": "built in", "process_results": "built in",

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "eval/files/documents.h"
+#include "eval/files/settings.h"
+#include "eval/files/table.h"
+#include "eval/task.h"
+#include "eval/task_data.h"
+
+// Turns a user's benchmark file into a task (docs/own-benchmark.md). The steps are read_table() or
+// table_of_objects(), read_documents() and build_benchmark(). No message names the file.
+namespace muster::eval::files {
+
+// Reads CSV, TSV or JSON rows in any supported encoding. The content decides which, except that
+// `is_json` rules out CSV.
+Result<Table> read_table(std::string_view bytes, bool is_json, const Settings& settings);
+
+// The task's name for a file called `stem` without its extension. It has at most 64 letters,
+// digits and characters of "_-.", and is never the name of a built-in task or group.
+std::string benchmark_name(std::string_view stem);
+
+// The task with its prompts. Few-shot examples come from `examples`, or if that is null from the
+// file's other rows. `given` overrides the settings.
+//
+// kUnsupported or kDataLoss: too few examples, prompts over a limit, or an invalid pattern or
+// generation setting.
+Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& file,
+                                 const FileDocuments* examples, const Settings& settings,
+                                 const TaskOptions& given);
+
+}  // namespace muster::eval::files

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/few_shot.h"
+#include "eval/files/gold.h"
+#include "eval/files/settings.h"
+#include "eval/files/table.h"
+
+namespace muster::eval::files {
+
+// The rows of a benchmark file as documents. Document::doc has only `context`, `choices` and
+// `gold`, or `context` and `target`, or `text`, so it does not depend on how the file was saved.
+struct FileDocuments {
+  Output type = Output::kMultipleChoice;
+  std::vector<Document> documents;  // At least one.
+  std::optional<GoldFormat> gold_format;
+  std::vector<std::string> notes;  // How the file was read, for the user.
+};
+
+// Checks and converts every row. `preferred` settles answers that fit several formats.
+// kDataLoss names the first bad cell by its line and column, or a limit that is exceeded.
+Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
+                                     std::optional<GoldFormat> preferred = std::nullopt);
+
+// The bytes of the document's context, choices and target.
+size_t document_bytes(const Document& document);
+
+}  // namespace muster::eval::files

@@ -1,0 +1,329 @@
+#include "eval/files/layout.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <set>
+#include <span>
+#include <string_view>
+
+#include "base/lower_case.h"
+#include "base/suggestion.h"
+#include "eval/files/messages.h"
+#include "eval/files/prompt.h"
+#include "eval/text.h"
+
+namespace muster::eval::files {
+namespace {
+
+using Names = std::span<const std::string_view>;
+using Columns = std::vector<size_t>;
+
+// All names are in the form that column_key() returns.
+constexpr std::string_view kContextNames[] = {
+    "context", "question", "questions", "questiontext", "questionstem", "prompt",
+    "query",   "input",    "problem",   "passage",      "instruction"};
+constexpr std::string_view kTextNames[] = {"text", "sentence", "document", "content"};
+constexpr std::string_view kListNames[] = {"choices", "options", "endings", "answerchoices",
+                                           "answeroptions"};
+constexpr std::string_view kAnswerNames[] = {
+    "gold",          "target",        "answer",    "label",       "correct",        "correctanswer",
+    "correctoption", "correctchoice", "answerkey", "answerindex", "goldanswer",     "goldlabel",
+    "solution",      "output",        "expected",  "reference",   "expectedanswer", "groundtruth"};
+// Followed by a letter or a number, these name the column of one choice.
+constexpr std::string_view kChoicePrefixes[] = {"",    "choice", "choices", "option",
+                                                "opt", "answer", "ending",  "sol"};
+
+// "Correct Answer" and "correct_answer" are both "correctanswer".
+std::string column_key(std::string_view name) {
+  std::string key = lower(strip(name));
+  std::erase_if(key, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0; });
+  return key;
+}
+
+bool is_among(Names names, std::string_view key) { return std::ranges::count(names, key) > 0; }
+
+struct ChoiceName {
+  std::string series;  // The prefix, followed by "a" for letters or "1" for numbers.
+  int position = 0;    // A is 1.
+};
+
+std::optional<ChoiceName> as_choice_name(std::string_view key) {
+  for (const std::string_view prefix : kChoicePrefixes) {
+    if (!key.starts_with(prefix)) continue;
+    const std::string rest(key.substr(prefix.size()));
+    if (rest.size() == 1 && rest[0] >= 'a' && rest[0] <= 'z') {
+      // "choices", "options" and "answers" are plurals.
+      if (rest == "s" && !prefix.empty()) continue;
+      return ChoiceName{std::string(prefix) + "a", rest[0] - 'a' + 1};
+    }
+    if (!rest.empty() && rest.size() <= 2 && rest.find_first_not_of("0123456789") == rest.npos) {
+      return ChoiceName{std::string(prefix) + "1", std::stoi(rest)};
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> names_of(const Table& table, const Columns& columns) {
+  std::vector<std::string> names;
+  for (const size_t column : columns) names.push_back(table.columns()[column]);
+  return names;
+}
+
+Columns prompt_columns(const Layout& layout) {
+  Columns columns;
+  for (const Layout::Part& part : layout.prompt) {
+    if (part.column && std::ranges::count(columns, *part.column) == 0) {
+      columns.push_back(*part.column);
+    }
+  }
+  return columns;
+}
+
+// The columns that have a name and no meaning, other than an index.
+Columns unused_columns(const Layout& layout, const Table& table) {
+  constexpr std::string_view kIndexNames[] = {"", "id", "idx", "index", "unnamed0", "no", "nr"};
+  Columns used = prompt_columns(layout), unused;
+  used.insert(used.end(), layout.choices.begin(), layout.choices.end());
+  if (layout.type != Output::kRolling) used.push_back(layout.answer);
+  for (size_t column = 0; column < table.columns().size(); ++column) {
+    const bool is_index = is_among(kIndexNames, column_key(table.columns()[column]));
+    if (!is_index && std::ranges::count(used, column) == 0) unused.push_back(column);
+  }
+  return unused;
+}
+
+class LayoutFinder {
+ public:
+  LayoutFinder(const Table& table, const Settings& settings) : table_(table), settings_(settings) {
+    for (const std::string& name : table.columns()) keys_.push_back(column_key(name));
+  }
+
+  Result<Layout> find() const {
+    Layout layout;
+    const bool may_have_choices =
+        settings_.task_type.value_or(Output::kMultipleChoice) == Output::kMultipleChoice;
+    if (may_have_choices) {
+      MUSTER_TRY(layout.choices, choice_columns());
+    }
+    const bool has_choices = !layout.choices.empty() || !settings_.choices.empty();
+    layout.type = settings_.task_type.value_or(inferred_type(has_choices));
+    MUSTER_TRY(layout.prompt, prompt(layout.type));
+    if (layout.type == Output::kRolling) return layout;
+    if (layout.type == Output::kMultipleChoice && !has_choices) {
+      return missing("choices", "--choice_columns");
+    }
+    MUSTER_TRY(layout.answer, answer_column(layout));
+    if (layout.type == Output::kGenerate && !settings_.task_type) {
+      MUSTER_TRY_STATUS(check_exact_match_is_meant(layout));
+    }
+    return layout;
+  }
+
+ private:
+  [[nodiscard]] Columns columns_among(Names names) const {
+    Columns columns;
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      if (is_among(names, keys_[i])) columns.push_back(i);
+    }
+    return columns;
+  }
+
+  [[nodiscard]] Columns columns_like(std::string_view key) const {
+    return columns_among(Names(&key, 1));
+  }
+
+  [[nodiscard]] Output inferred_type(bool has_choices) const {
+    if (has_choices) return Output::kMultipleChoice;
+    const bool has_answer = !settings_.gold_column.empty() || !columns_among(kAnswerNames).empty();
+    const bool has_question = !columns_among(kContextNames).empty();
+    const bool has_text = !columns_among(kTextNames).empty();
+    return has_text && !has_answer && !has_question ? Output::kRolling : Output::kGenerate;
+  }
+
+  [[nodiscard]] std::string found_columns() const {
+    return "the file has " + quote_all(table_.columns());
+  }
+
+  [[nodiscard]] tl::unexpected<Error> missing(const std::string& name,
+                                              const std::string& option) const {
+    return bad_file("no column is called " + quote(name) + "; " + found_columns() +
+                    ". Rename a column or pass " + option +
+                    ". The header needs context, choices and gold for multiple choice, context and "
+                    "target for exact match, or text for perplexity");
+  }
+
+  Result<size_t> only_one(const Columns& columns, const std::string& what,
+                          const std::string& advice) const {
+    if (columns.size() == 1) return columns.front();
+    return bad_file("each of the columns " + quote_all(names_of(table_, columns)) + " could be " +
+                    what + "; " + advice);
+  }
+
+  // The column that an option names. Its exact spelling wins over similar ones.
+  Result<size_t> named_column(const std::string& name, const std::string& option) const {
+    Columns columns;
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      if (table_.columns()[i] == name) columns.push_back(i);
+    }
+    if (columns.empty() && !column_key(name).empty()) columns = columns_like(column_key(name));
+    if (!columns.empty()) return only_one(columns, quote(name), "rename one");
+    const std::string nearest = suggest(name, table_.columns());
+    return bad_file(option + " names the column " + quote(name) + ", but " + found_columns() +
+                    (nearest.empty() ? "" : "; did you mean " + quote(nearest) + "?"));
+  }
+
+  // Columns such as A, B, C or option1, option2. A series has its first two members at least.
+  Result<std::vector<Columns>> choice_series() const {
+    std::map<std::string, std::multimap<int, size_t>> by_series;
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      if (const auto name = as_choice_name(keys_[i])) {
+        by_series[name->series].emplace(name->position, i);
+      }
+    }
+    std::vector<Columns> found;
+    for (const auto& [series, members] : by_series) {
+      if (members.size() < 2 || members.begin()->first > 1) continue;
+      Columns& columns = found.emplace_back();
+      bool is_consecutive = true;
+      for (int expected = members.begin()->first; const auto& [position, column] : members) {
+        is_consecutive &= position == expected++;
+        columns.push_back(column);
+      }
+      if (is_consecutive) continue;
+      return bad_file("the choice columns " + quote_all(names_of(table_, columns)) +
+                      " are not consecutive; list the choices with --choice_columns");
+    }
+    return found;
+  }
+
+  Result<Columns> choice_columns() const {
+    Columns columns;
+    if (!settings_.choices.empty()) return columns;
+    for (const std::string& name : settings_.choice_columns) {
+      MUSTER_TRY(const size_t column, named_column(name, "choice_columns"));
+      columns.push_back(column);
+    }
+    if (!columns.empty()) return columns;
+    MUSTER_TRY(std::vector<Columns> candidates, choice_series());
+    for (const size_t list : columns_among(kListNames)) candidates.push_back({list});
+    if (candidates.empty()) return columns;
+    for (const Columns& candidate : candidates) columns.push_back(candidate.front());
+    MUSTER_TRY_STATUS(only_one(columns, "or begin the choices", "name them with --choice_columns"));
+    return candidates.front();
+  }
+
+  Result<std::vector<Layout::Part>> template_prompt(const std::string& text) const {
+    MUSTER_TRY(const std::vector<PromptPart> parts, parse_prompt(text));
+    if (parts.size() == 1 && !text.empty()) {
+      return bad_file(
+          "the prompt has no placeholder, so every item would be the same; write a column's name "
+          "in single braces, such as {question}");
+    }
+    std::vector<Layout::Part> prompt;
+    for (const PromptPart& part : parts) {
+      prompt.push_back({part.text, std::nullopt});
+      if (part.column.empty()) continue;
+      MUSTER_TRY(prompt.back().column, named_column(part.column, "the prompt"));
+    }
+    return prompt;
+  }
+
+  Result<std::vector<Layout::Part>> prompt(Output type) const {
+    if (settings_.prompt) return template_prompt(*settings_.prompt);
+    const bool is_text = type == Output::kRolling;
+    Columns columns = columns_among(kTextNames);
+    const Columns contexts = columns_among(kContextNames);
+    if (!is_text || columns.empty())
+      columns.insert(columns.end(), contexts.begin(), contexts.end());
+    if (columns.empty()) return missing(is_text ? "text" : "context", "--prompt '{COLUMN}'");
+    std::ranges::sort(columns);
+    const std::vector<std::string> names = names_of(table_, columns);
+    const std::string example = quote("{" + names.front() + "} {" + names.back() + "}");
+    MUSTER_TRY(const size_t column, only_one(columns, "the prompt",
+                                             "choose or combine them, as in --prompt " + example));
+    return std::vector<Layout::Part>{{"", column}};
+  }
+
+  Result<size_t> answer_column(const Layout& layout) const {
+    if (!settings_.gold_column.empty()) return named_column(settings_.gold_column, "gold_column");
+    const std::string usual = layout.type == Output::kMultipleChoice ? "gold" : "target";
+    Columns columns = columns_like(usual);
+    if (columns.empty()) columns = columns_among(kAnswerNames);
+    if (columns.empty()) return missing(usual, "--gold_column");
+    return only_one(columns, "the answer", "choose one with --gold_column");
+  }
+
+  // Exact match is inferred only if nothing suggests another type. Otherwise choices under an
+  // unknown name would silently turn multiple choice into exact match.
+  Status check_exact_match_is_meant(const Layout& layout) const {
+    const std::string& key = keys_[layout.answer];
+    const Columns unused = unused_columns(layout, table_);
+    const auto names_a_choice = [&](const Row& row) {
+      const Json& answer = row.at(layout.answer);
+      const auto repeats_answer = [&](const auto& cell) {
+        return cell.second == answer && std::ranges::binary_search(unused, cell.first);
+      };
+      return cell_text(answer).value_or("").size() == 1 ||
+             std::ranges::any_of(row.cells, repeats_answer);
+    };
+    const bool has_similar_name = std::ranges::any_of(unused, [&](size_t column) {
+      return keys_[column].size() > 3 && !suggest(keys_[column], {"choices", "options"}).empty();
+    });
+    const bool may_be_perplexity = !settings_.prompt && !columns_among(kTextNames).empty();
+    const bool may_name_choices =
+        !unused.empty() && std::ranges::all_of(table_.rows(), names_a_choice);
+    const bool is_suspect = key == "gold" || key == "label" || has_similar_name ||
+                            (key != "target" && (may_be_perplexity || may_name_choices));
+    if (!is_suspect) return {};
+    return bad_file("no column is called 'choices'; " + found_columns() +
+                    ". For multiple choice, rename the column or pass --choice_columns; otherwise "
+                    "pass --task_type exact_match or --task_type perplexity");
+  }
+
+  const Table& table_;
+  const Settings& settings_;
+  std::vector<std::string> keys_;
+};
+
+}  // namespace
+
+Result<Layout> find_layout(const Table& table, const Settings& settings) {
+  if (table.columns().empty()) return bad_file("the file is empty");
+  return LayoutFinder(table, settings).find();
+}
+
+std::string describe(const Layout& layout, const Table& table) {
+  std::string text;
+  const auto add = [&](const char* role, const Columns& columns) {
+    if (columns.empty()) return;
+    text.append(text.empty() ? "" : "; ").append(role).append(quote_all(names_of(table, columns)));
+  };
+  add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
+  add("choices from ", layout.choices);
+  if (layout.type != Output::kRolling) add("answer from ", {layout.answer});
+  add("not used: ", unused_columns(layout, table));
+  return text;
+}
+
+HeaderScore header_score(const Settings& settings) {
+  std::set<std::string> prompts, choices;
+  if (const auto parts = parse_prompt(settings.prompt.value_or(""))) {
+    for (const PromptPart& part : *parts) prompts.insert(column_key(part.column));
+  }
+  for (const std::string& name : settings.choice_columns) choices.insert(column_key(name));
+  return [prompts, choices, answer = column_key(settings.gold_column)](const auto& cells) {
+    bool has_prompt = false, has_choices = false, has_answer = false;
+    for (const std::string& cell : cells) {
+      const std::string key = column_key(cell);
+      if (key.empty()) continue;
+      has_prompt |=
+          prompts.contains(key) || is_among(kContextNames, key) || is_among(kTextNames, key);
+      has_choices |= choices.contains(key) || is_among(kListNames, key);
+      has_answer |= key == answer || is_among(kAnswerNames, key);
+    }
+    return int{has_prompt} + int{has_choices} + int{has_answer};
+  };
+}
+
+}  // namespace muster::eval::files

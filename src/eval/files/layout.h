@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/files/csv.h"
+#include "eval/files/settings.h"
+#include "eval/files/table.h"
+#include "eval/scoring.h"
+
+namespace muster::eval::files {
+
+// What the columns of a table mean. All numbers are column indexes.
+struct Layout {
+  struct Part {
+    std::string text;
+    std::optional<size_t> column;  // Its cell follows the text.
+  };
+
+  Output type = Output::kMultipleChoice;
+  std::vector<Part> prompt;  // For perplexity, the text.
+  // One column with a list, or one column per choice. Empty if the settings list the choices.
+  std::vector<size_t> choices;
+  size_t answer = 0;  // Not for perplexity.
+};
+
+// Finds the columns by the settings, and otherwise by their names. Letter case, spaces and
+// punctuation in a name do not matter.
+//
+// kDataLoss: a column is missing, or several could be meant. The message names the option to give.
+Result<Layout> find_layout(const Table& table, const Settings& settings);
+
+// For the user: "prompt from 'question', answer from 'answer'; not used: 'id'".
+std::string describe(const Layout& layout, const Table& table);
+
+// Scores a row by the kinds of column that it names.
+HeaderScore header_score(const Settings& settings);
+
+}  // namespace muster::eval::files

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/files/gold.h"
+#include "eval/scoring.h"
+
+namespace muster::eval::files {
+
+// How a benchmark file is read and asked. The keys of a task file have the same names
+// (docs/own-benchmark.md). An empty or absent value is inferred from the file.
+struct Settings {
+  std::string name;
+  std::optional<Output> task_type;
+  std::string encoding;
+  bool keep_spaces = false;
+
+  std::optional<std::string> prompt;  // With {column} placeholders.
+  std::string description;            // Begins every prompt.
+  std::vector<std::string> choice_columns;
+  std::vector<std::string> choices;  // The same for every row.
+  std::string choice_separator;
+  std::string gold_column;
+  std::optional<GoldFormat> gold_format;
+
+  std::string fewshot_file;  // Relative to the benchmark file's folder.
+  int64_t num_fewshot = 0;
+  bool first_examples = false;  // The key fewshot_sampler is "first_n".
+
+  Json generation_kwargs = Json::object();  // The keys until and max_gen_toks.
+  std::string pattern;
+  bool last_match = false;  // The key match is "last".
+  bool ignore_case = false, ignore_punctuation = false;
+  std::vector<std::string> regexes_to_ignore;
+
+  std::vector<std::string> given;  // The keys that were set.
+};
+
+// The JSON object in a task file. kDataLoss if the file is anything else.
+Result<Json> parse_task_file(std::string_view bytes);
+
+// kDataLoss names an unknown key with the nearest known one, or a value of the wrong type.
+Result<Settings> to_settings(const Json& object);
+
+// kDataLoss if a key was given that means nothing for this type of benchmark.
+Status check_keys_apply(const Settings& settings, Output type);
+
+// "multiple_choice", "exact_match" or "perplexity".
+std::string task_type_name(Output type);
+
+}  // namespace muster::eval::files

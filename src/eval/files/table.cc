@@ -1,0 +1,89 @@
+#include "eval/files/table.h"
+
+#include <algorithm>
+
+#include "eval/files/limits.h"
+#include "eval/files/messages.h"
+#include "eval/text.h"
+
+namespace muster::eval::files {
+namespace {
+
+// The depth is bounded by parse_json().
+size_t count_values(const Json& value) {
+  size_t count = 1;
+  if (!value.is_structured()) return count;
+  for (const Json& element : value) count += count_values(element);
+  return count;
+}
+
+}  // namespace
+
+const Json& Row::at(size_t column) const {
+  static const Json kEmpty;
+  const auto found = std::ranges::lower_bound(cells, column, {}, &std::pair<size_t, Json>::first);
+  return found != cells.end() && found->first == column ? found->second : kEmpty;
+}
+
+Status Table::add_column(std::string name) {
+  if (columns_.size() == kMaxColumns) return bad_file("more than 1,000 columns; remove some");
+  column_by_name_.emplace(name, columns_.size());
+  columns_.push_back(std::move(name));
+  return {};
+}
+
+Status Table::add_row(Row row) {
+  if (row.cells.empty()) return {};
+  for (const auto& cell : row.cells) values_ += count_values(cell.second);
+  if (rows_.size() == kMaxRows) return bad_file("more than 1,000,000 rows; split the file");
+  if (values_ > kMaxValues) return bad_file("more than 4,000,000 values; split the file");
+  rows_.push_back(std::move(row));
+  return {};
+}
+
+Status Table::add_object(size_t number, Json object) {
+  if (!object.is_object()) {
+    return bad_file(place(number) + R"(: a row must be a JSON object, such as {"text": "..."})");
+  }
+  std::map<size_t, Json> cells;
+  for (auto& [name, value] : object.get_ref<Json::object_t&>()) {
+    if (!column_by_name_.contains(name)) MUSTER_TRY_STATUS(add_column(name));
+    const bool is_empty =
+        value.is_null() || (value.is_string() && value.get_ref<const std::string&>().empty());
+    if (!is_empty) cells.emplace(column_by_name_.at(name), std::move(value));
+  }
+  Row row{number, {}};
+  row.cells.reserve(cells.size());
+  for (auto& [column, value] : cells) row.cells.emplace_back(column, std::move(value));
+  return add_row(std::move(row));
+}
+
+std::string Table::place(size_t number) const { return unit_ + " " + std::to_string(number); }
+
+std::string Table::place(const Row& row, size_t column) const {
+  return place(row.number) + ", column " + quote(columns_[column]);
+}
+
+Result<Table> table_of_objects(std::vector<Json> objects) {
+  Table table("row");
+  for (size_t i = 0; i < objects.size(); ++i) {
+    MUSTER_TRY_STATUS(table.add_object(i + 1, std::move(objects[i])));
+  }
+  return table;
+}
+
+Result<std::string> cell_text(const Json& cell) {
+  if (cell.is_string()) return cell.get<std::string>();
+  if (cell.is_null()) return std::string();
+  if (cell.is_boolean()) return std::string(cell.get<bool>() ? "True" : "False");
+  if (cell.is_number()) return cell.dump();
+  return bad_file(std::string("expected one value, but found ") +
+                  (cell.is_array() ? "a list" : "an object"));
+}
+
+bool is_blank(std::string_view text) {
+  const bool starts_visibly = !text.empty() && text.front() > ' ' && text.front() < '\x7F';
+  return !starts_visibly && strip(text).empty();
+}
+
+}  // namespace muster::eval::files

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+
+namespace muster::eval::files {
+
+struct Row {
+  size_t number = 0;  // Its first line, or its position in a file without lines. From 1.
+  std::vector<std::pair<size_t, Json>> cells;  // By column index. Empty cells are left out.
+
+  // Null for an empty cell.
+  [[nodiscard]] const Json& at(size_t column) const;
+};
+
+// The rows of a file in any format, before the columns have a meaning.
+class Table {
+ public:
+  // `unit` is "line" or "row": what Row::number counts.
+  explicit Table(std::string_view unit) : unit_(unit) {}
+
+  // These three fail with kDataLoss when the table exceeds a limit. Empty rows are skipped.
+  Status add_column(std::string name);
+  Status add_row(Row row);
+  // Adds a JSON object as a row, and its new keys as columns.
+  Status add_object(size_t number, Json object);
+
+  [[nodiscard]] const std::vector<std::string>& columns() const { return columns_; }
+  [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
+
+  // "line 7", and "line 7, column 'gold'".
+  [[nodiscard]] std::string place(size_t number) const;
+  [[nodiscard]] std::string place(const Row& row, size_t column) const;
+
+  // What the reader assumed or changed, for the user.
+  std::vector<std::string> notes;
+
+ private:
+  std::string unit_;
+  std::vector<std::string> columns_;
+  std::map<std::string, size_t, std::less<>> column_by_name_;
+  std::vector<Row> rows_;
+  size_t values_ = 0;
+};
+
+// A table of JSON objects that have no line numbers, such as the rows of a Parquet file.
+Result<Table> table_of_objects(std::vector<Json> objects);
+
+// A cell as text. Numbers and booleans are written as Python writes them, and null is empty.
+// kDataLoss for a list or an object.
+Result<std::string> cell_text(const Json& cell);
+
+// Whether the text has only white space.
+bool is_blank(std::string_view text);
+
+}  // namespace muster::eval::files

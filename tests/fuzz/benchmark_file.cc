@@ -1,0 +1,91 @@
+// A user's benchmark file (eval/files/). An input that begins with 0x01 has a task file first, up
+// to a zero byte. Whatever is accepted gives items that the pool can judge, in valid UTF-8, and the
+// same documents when it is saved again as JSON Lines. Whatever is refused exits with code 78.
+#include "base/check.h"
+#include "base/printable.h"
+#include "eval/evaluate.h"
+#include "eval/files/benchmark.h"
+#include "input.h"
+#include "target.h"
+
+namespace muster::fuzz {
+namespace {
+
+namespace files = eval::files;
+
+Result<files::FileDocuments> documents_of(std::string_view bytes, const files::Settings& settings) {
+  MUSTER_TRY(const files::Table table, files::read_table(bytes, false, settings));
+  return files::read_documents(table, settings);
+}
+
+void check_round_trip(const files::FileDocuments& file) {
+  std::string lines;
+  for (const eval::Document& document : file.documents) lines.append(document.doc.dump()) += '\n';
+  files::Settings settings;
+  if (file.gold_format) settings.gold_format = files::GoldFormat::kIndex0;
+  const auto again = documents_of(lines, settings);
+  MUSTER_CHECK(again && again->type == file.type);
+  MUSTER_CHECK(again->documents.size() == file.documents.size());
+  for (size_t i = 0; i < file.documents.size(); ++i) {
+    MUSTER_CHECK(again->documents[i].doc == file.documents[i].doc);
+  }
+}
+
+Status read_and_check(std::string_view task_file, std::string_view bytes) {
+  MUSTER_TRY(const auto settings, files::parse_task_file(task_file).and_then(files::to_settings));
+  MUSTER_TRY(const auto file, documents_of(bytes, settings));
+  // An empty prompt gives empty contexts, which a file cannot have.
+  if (settings.prompt != "") check_round_trip(file);
+  const std::string name = files::benchmark_name(settings.name);
+  MUSTER_CHECK(!name.empty() && name.size() <= 64 && !eval::find_task(name));
+  MUSTER_TRY(const auto task, files::build_benchmark(name, file, nullptr, settings, {}));
+  MUSTER_CHECK(!task.items.empty() && eval::scoring_from_json(eval::to_json(task.scoring)));
+  for (const eval::Item& item : task.items) {
+    MUSTER_CHECK(eval::check_item(task.scoring, item));
+    for (const eval::Request& request : item.requests) {
+      MUSTER_CHECK(is_utf8(request.context) && is_utf8(request.continuation));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+void run(std::string_view input) {
+  const bool has_task_file = input.starts_with('\x01');
+  Input in(input.substr(has_task_file ? 1 : 0));
+  const std::string_view task_file = has_task_file ? in.text() : "{}";
+  const Status status = read_and_check(task_file, in.rest());
+  MUSTER_CHECK(status || exit_code(status.error().code) == 78);
+}
+
+std::vector<std::string> seeds() {
+  const auto with_task_file = [](const char* task_file, const char* bytes) {
+    return std::string("\x01").append(task_file).append(1, '\0').append(bytes);
+  };
+  std::string utf16 = "\xFF\xFE";
+  for (const char c : std::string_view("text\r\nsome words\r\n")) utf16.append({c, '\0'});
+  return {"context,choices,gold\n\"a,\n\"\"b\"\"\",\"['x', \"\"\\u00e9\"\"]\",0\nc,['y' 'z'],1.0\n",
+          "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
+          "question\tanswer\n\"a\" b\t12\n",
+          utf16,
+          R"({"context": "a", "choices": {"text": ["x", "y"], "label": ["A", "B"]}, "gold": "B"})",
+          R"([{"text": "a"}, {"text": 1.5, "id": [null]}])",
+          R"({"context": {"0": "a", "1": "b"}, "target": {"0": true, "1": "d"}})",
+          with_task_file(R"({"prompt": "{{Q}} {q}:", "choice_columns": ["x", "y"], "name": "mmlu",
+                             "gold_format": "index1", "num_fewshot": 1})",
+                         "q,x,y,gold\na,b,c,1\nd,e,f,2\n"),
+          with_task_file(R"-({"pattern": "(\\d+)", "match": "last", "until": ["\n"],
+                              "regexes_to_ignore": [","], "encoding": "latin1"})-",
+                         "context,target\na,1\n")};
+}
+
+std::vector<std::string> words() {
+  return {"context",     "choices",  "gold",      "target", "text",
+          "option1",     "sep=",     "\"\"",      "\r\n",   "\t",
+          "|",           "['",       "\\ud83d",   "\\x",    "“",
+          "\xC2\xA0",    "np.str_(", "\"data\":", "1e308",  "\"prompt\":\"\"",
+          "\xEF\xBB\xBF"};
+}
+
+}  // namespace muster::fuzz
