@@ -7,10 +7,12 @@
 #include <memory>
 
 #include "apps/commands.h"
+#include "apps/data_source.h"
 #include "apps/hub_download.h"
 #include "cli/ask_command.h"
 #include "cli/command.h"
 #include "cli/help.h"
+#include "cli/requests_command.h"
 #include "cli/run_command.h"
 #include "identity/channels/server_credentials.h"
 
@@ -57,7 +59,7 @@ int main(int argc, char** argv) {
   muster::cli::add_machine_commands(app, commands);
   muster::cli::add_token_commands(app, commands);
   muster::cli::add_login_commands(app, commands);
-  muster::cli::add_requests_command(app, commands);
+  muster::cli::add_requests_command(app, commands, muster::apps::open_data_source);
   muster::apps::add_server_command(app, commands);
   muster::apps::add_worker_command(app, commands);
   muster::apps::add_coordinator_command(app, commands);

@@ -13,7 +13,6 @@ namespace muster::cli {
 // under its name.
 using Commands = std::map<std::string, std::function<Status()>>;
 
-void add_requests_command(CLI::App& app, Commands& commands);
 void add_pool_commands(CLI::App& app, Commands& commands);  // status, jobs, cancel, why, pardon
 void add_ls_command(CLI::App& app, Commands& commands);
 void add_compare_command(CLI::App& app, Commands& commands);

@@ -7,12 +7,14 @@
 #include <memory>
 
 #include "base/printable.h"
+#include "cli/benchmark_flags.h"
 #include "cli/flag_checks.h"
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/lm_eval_flags.h"
 #include "cli/plugin_command.h"
 #include "cli/server_address.h"
+#include "client/job_pages.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
 #include "eval/model_name.h"
@@ -25,6 +27,7 @@ namespace {
 struct RunCommandOptions {
   client::RunOptions run;
   LmEvalFlags lm_eval;
+  BenchmarkFlags benchmark;
   ServerAddress server;
   client::ShareOptions share;
   bool json = false, share_weights = false;
@@ -94,12 +97,33 @@ results::TypedNames names_as_typed(const client::RunOptions& run, const pb::JobR
   return names;
 }
 
+// The tasks of the files that --tasks names; none if it names built-in tasks. One job cannot have
+// both, because only tasks that the pool built itself are ranked.
+Result<std::vector<eval::TaskData>> read_task_files(const RunCommandOptions& options,
+                                                    const client::RunOptions& run) {
+  MUSTER_TRY(const TaskWords words, split_task_words(run.tasks, options.benchmark));
+  if (words.files.empty() || words.built_in.empty()) {
+    return load_benchmarks(words.files, options.benchmark, task_options_of(run));
+  }
+  const auto command = [&](const std::vector<std::string>& tasks) {
+    return "'muster run --llm_name " + run.model + " --tasks " + CLI::detail::join(tasks) + "'";
+  };
+  return fail(Code::kUnsupported, "files and built-in tasks need separate jobs; run " +
+                                      command(words.files) + " and " + command(words.built_in) +
+                                      ", each with your other flags");
+}
+
 Status run_job(const RunCommandOptions& options) {
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
-  MUSTER_TRY(const auto run, resolve_run_options(options));
+  MUSTER_TRY(auto run, resolve_run_options(options));
+  MUSTER_TRY(const auto files, read_task_files(options, run));
   client::PoolClient pool(server);
-  MUSTER_TRY_STATUS(check_built_in_tasks(options));
+  if (files.empty()) {
+    MUSTER_TRY_STATUS(check_built_in_tasks(options));
+  } else {
+    run.tasks.clear();  // upload_tasks() names them.
+  }
   MUSTER_TRY(auto request, client::make_request(run));
   const results::TypedNames names = names_as_typed(run, request);
   if (options.share_weights) {
@@ -108,11 +132,13 @@ Status run_job(const RunCommandOptions& options) {
     share.say = pool.on_news;
     MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
   }
-  return submit_built_in_tasks(pool, request,
-                               {.json = options.json,
-                                .output_path = options.lm_eval.output_path,
-                                .log_samples = options.lm_eval.log_samples,
-                                .names = names});
+  const JobOutput output{.json = options.json,
+                         .output_path = options.lm_eval.output_path,
+                         .log_samples = options.lm_eval.log_samples,
+                         .names = names};
+  if (files.empty()) return submit_built_in_tasks(pool, request, output);
+  MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), files));
+  return submit_and_follow(pool, request, output);
 }
 
 }  // namespace
@@ -126,6 +152,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
       ->add_flag("--json", options->json,
                  "Print JSON lines of the types accepted, progress and done instead of the table")
       ->group("Output");
+  add_benchmark_flags(*command, options->benchmark);
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);
   add_server_flags(*command, options->server);

@@ -1,1 +1,1 @@
-muster_library(client DEPS muster_host muster_eval muster_wire muster_services muster_dial muster_identity_channels LIBS sodium)
+muster_library(client DEPS muster_host muster_eval muster_eval_files muster_wire muster_services muster_dial muster_identity_channels LIBS sodium)

@@ -1,0 +1,170 @@
+#include "client/benchmark_file.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+
+#include "base/file.h"
+#include "base/lower_case.h"
+#include "eval/files/benchmark.h"
+#include "eval/files/limits.h"
+#include "host/parquet_rows.h"
+
+namespace muster::client {
+namespace {
+
+namespace files = eval::files;
+
+constexpr std::string_view kTaskFileSuffix = ".task.json";
+constexpr std::string_view kJsonExtensions[] = {".jsonl", ".json", ".ndjson"};
+// Some of these are only recognized in order to be refused with advice.
+constexpr std::string_view kOtherExtensions[] = {".csv", ".tsv",  ".tab", ".txt", ".parquet",
+                                                 ".pq",  ".xlsx", ".xls", ".ods", ".numbers",
+                                                 ".gz",  ".zst",  ".xz",  ".zip"};
+
+std::string extension_of(const Path& path) { return lower(path.extension().string()); }
+
+bool has_json_extension(const Path& path) {
+  return std::ranges::count(kJsonExtensions, extension_of(path)) > 0;
+}
+
+template <typename T>
+Result<T> naming_file(const Path& path, Result<T> result) {
+  if (result) return result;
+  return fail(result.error().in(path.string()));
+}
+
+Status check_is_data_file(const Path& path) {
+  std::error_code error;
+  const auto refuse = [&](const std::string& why) {
+    return fail(Error{Code::kUnsupported, why}.in(path.string()));
+  };
+  if (std::filesystem::is_directory(path, error)) return refuse("it is a folder; name its files");
+  if (path.string().ends_with(kTaskFileSuffix)) {
+    return refuse("it is a task file; name the data file beside it");
+  }
+  if (extension_of(path) == ".yaml" || extension_of(path) == ".yml") {
+    return refuse("muster does not read lm-eval's YAML; run it with 'lm_eval --model muster'");
+  }
+  const uintmax_t size = std::filesystem::file_size(path, error);
+  if (error || size <= files::kMaxFileBytes) return {};
+  return refuse("it has " + std::to_string(size) + " bytes, but at most " +
+                std::to_string(files::kMaxFileBytes) + " are allowed; split the file");
+}
+
+// "a.csv.task.json" or "a.task.json"; empty if there is neither.
+Result<Path> find_task_file(const Path& path) {
+  const Path full = Path(path).concat(kTaskFileSuffix);
+  const Path shortened = Path(path).replace_extension().concat(kTaskFileSuffix);
+  std::error_code error;
+  const auto is_there = [&](const Path& file) {
+    return std::filesystem::exists(std::filesystem::symlink_status(file, error));
+  };
+  if (!is_there(full)) return is_there(shortened) ? shortened : Path();
+  if (full == shortened || !is_there(shortened)) return full;
+  return fail(Code::kUnsupported,
+              "both " + full.string() + " and " + shortened.string() + " exist; remove one");
+}
+
+Result<files::Settings> read_benchmark_settings(const Path& task_file, const Json& overrides) {
+  Json object = Json::object();
+  if (!task_file.empty()) {
+    MUSTER_TRY(const std::string bytes, read_file(task_file, files::kMaxTaskFileBytes));
+    MUSTER_TRY(object, naming_file(task_file, files::parse_task_file(bytes)));
+    MUSTER_TRY_STATUS(naming_file(task_file, files::to_settings(object)));
+  }
+  object.update(overrides);
+  return files::to_settings(object);
+}
+
+Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
+                                                std::optional<files::GoldFormat> preferred) {
+  MUSTER_TRY_STATUS(check_is_data_file(path));
+  MUSTER_TRY(const std::string bytes, read_input(path, files::kMaxFileBytes));
+  const bool is_parquet = bytes.starts_with("PAR1") || extension_of(path) == ".parquet";
+  auto table = is_parquet ? host::read_parquet(path).and_then(files::table_of_objects)
+                          : files::read_table(bytes, has_json_extension(path), settings);
+  if (!table) return fail(table.error().in(path.string()));
+  return naming_file(path, files::read_documents(*table, settings, preferred));
+}
+
+void add_file_notes(const Path& path, const std::vector<std::string>& notes, Benchmarks& all) {
+  for (const std::string& note : notes)
+    all.notes.push_back(path.string().append(": ").append(note));
+}
+
+// Nothing if the examples come from the benchmark file itself.
+Result<std::optional<files::FileDocuments>> read_example_file(const Path& path,
+                                                              const files::FileDocuments& file,
+                                                              const files::Settings& settings,
+                                                              Benchmarks& all) {
+  if (settings.fewshot_file.empty()) return std::nullopt;
+  const Path examples_path = path.parent_path() / expanded(settings.fewshot_file);
+  std::error_code error;
+  if (std::filesystem::equivalent(examples_path, path, error)) return std::nullopt;
+  MUSTER_TRY(auto examples, read_document_file(examples_path, settings, file.gold_format));
+  add_file_notes(examples_path, examples.notes, all);
+  return examples;
+}
+
+// Tells the user about options that change nothing.
+std::vector<std::string> unused_option_notes(const eval::TaskData& task,
+                                             const files::Settings& settings,
+                                             const eval::TaskOptions& options) {
+  std::vector<std::string> notes;
+  if (task.scoring.output == eval::Output::kRolling && options.num_fewshot > 0) {
+    notes.emplace_back("--num_fewshot has no effect on perplexity");
+  }
+  if (task.scoring.output != eval::Output::kGenerate && !options.gen_kwargs.empty()) {
+    notes.emplace_back("--gen_kwargs has no effect, because no text is generated");
+  }
+  const Json& kwargs = get_or_null(task.config, "generation_kwargs");
+  if (get_or_null(kwargs, "do_sample") == false && get_or_null(kwargs, "temperature") > 0) {
+    notes.emplace_back("temperature has no effect without do_sample=True, as in lm-eval");
+  }
+  if (!settings.fewshot_file.empty() && task.num_fewshot == 0 && !options.num_fewshot) {
+    notes.emplace_back("the fewshot_file is not used without --num_fewshot");
+  }
+  return notes;
+}
+
+Status add_benchmark(const Path& path, const Json& overrides, const eval::TaskOptions& options,
+                     Benchmarks& all) {
+  MUSTER_TRY(const Path task_file, find_task_file(path));
+  MUSTER_TRY(const files::Settings settings, read_benchmark_settings(task_file, overrides));
+  const std::string name =
+      files::benchmark_name(settings.name.empty() ? path.stem().string() : settings.name);
+  if (std::ranges::count(all.tasks, name, &eval::TaskData::task) > 0) {
+    return fail(Code::kUnsupported, path.string() + ": an earlier file has the task name " + name +
+                                        " too; rename one, or set 'name' in its task file");
+  }
+  MUSTER_TRY(const auto file, read_document_file(path, settings, std::nullopt));
+  if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
+  add_file_notes(path, file.notes, all);
+  MUSTER_TRY(const auto examples, read_example_file(path, file, settings, all));
+  auto task =
+      files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
+  if (!task) return fail(task.error().in(path.string()));
+  add_file_notes(path, unused_option_notes(*task, settings, options), all);
+  all.tasks.push_back(*std::move(task));
+  return {};
+}
+
+}  // namespace
+
+bool names_benchmark_file(const std::string& word) {
+  return word.find('/') != std::string::npos || has_json_extension(word) ||
+         std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
+}
+
+Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
+                                   const eval::TaskOptions& options) {
+  Benchmarks all;
+  for (const std::string& path : paths) {
+    MUSTER_TRY_STATUS(add_benchmark(expanded(path), overrides, options, all));
+  }
+  return all;
+}
+
+}  // namespace muster::client

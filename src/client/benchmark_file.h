@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/task.h"
+#include "eval/task_data.h"
+
+namespace muster::client {
+
+// Whether a word of --tasks names a file: it has a slash, or the extension of a data file.
+bool names_benchmark_file(const std::string& word);
+
+struct Benchmarks {
+  std::vector<eval::TaskData> tasks;  // One per file, in the same order.
+  std::vector<std::string> notes;     // How the files were read, one line each.
+};
+
+// Reads benchmark files with their task files and few-shot files (docs/own-benchmark.md).
+// `overrides` is an object whose keys replace those of the task files. Errors name the file.
+Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,
+                                   const eval::TaskOptions& options);
+
+}  // namespace muster::client
