@@ -17,7 +17,7 @@ from pool.processes import Pool, free_port
 from pool.programs import ENGINE, MODELS, MUSTER, WITH_TRANSFORMERS
 from pool.stand_in_engine import StandInEngine
 
-TASKS = ("tinyMMLU", "tinyHellaswag")
+DATA_SETS = os.path.join(os.path.dirname(MODELS), "deps/datasets")
 SWAPPER = "swapper"
 HONEST = {
     "native": (["--engine", "native", "--threads", "1"], {}),
@@ -41,7 +41,7 @@ def start_workers(pool: Any) -> dict[str, str]:
     swapper = StandInEngine(pool.path("stand-in"), real=ENGINE)
     swapper.swap_best_choices()
     pool.start("worker", "--role", "compute", "--owner", SWAPPER, "--threads", "1", program=program, env=swapper.env)
-    pool.start("coordinator")
+    pool.start("coordinator", "--data_dir", DATA_SETS)
     pool.server.wait_for(" joined", len(HONEST) + 4)
     machines = json.loads(pool.muster("status", "--json").stdout)["machines"]
     return {machine["machine"]: machine["owner"] for machine in machines}
@@ -60,12 +60,12 @@ def get(url: str) -> Any:
             time.sleep(0.5)
 
 
-def votes_of(pool: Any, job: str, items: int) -> list[dict[str, Any]]:
+def votes_of(pool: Any, job: str, tasks: str, items: int) -> list[dict[str, Any]]:
     """All votes of the job, from the website's API."""
     address = f"127.0.0.1:{free_port()}"
     database = os.path.join(pool.server.state, "server.db")
     pool.start("website", "--listen", address, "--database", database).wait_for(address)
-    return [vote for task in TASKS for item in range(items)
+    return [vote for task in tasks.split(",") for item in range(items)
             for vote in get(f"http://{address}/api/v1/jobs/{job}/runs/1/items/{task}/{item}")["votes"]]
 
 
@@ -73,18 +73,20 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--model", default="pythia-14m", help="a folder in build/models")
     parser.add_argument("--dtype", default="float32")
-    parser.add_argument("--items", type=int, default=100, help="of each of the two tasks")
+    parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag", help="multiple-choice tasks, run with 0 shots")
+    parser.add_argument("--items", type=int, default=100, help="of each task")
     options = parser.parse_args()
     pool = Pool(purpose="agreement")
     try:
         names = start_workers(pool)
         done = pool.muster("run", "--model_args", f"pretrained={MODELS}/{options.model},dtype={options.dtype}",
-                           "--limit", str(options.items), "--quorum_wait", "120", seconds=3600)
+                           "--tasks", options.tasks, "--num_fewshot", "0", "--limit", str(options.items),
+                           "--quorum_wait", "120", seconds=3600)
         print(done.stdout if done.returncode == 0 else done.stderr)
         if done.returncode != 0:
             return 1
         job = json.loads(pool.muster("jobs", "--json").stdout.splitlines()[0])["job"]
-        votes = votes_of(pool, job, options.items)
+        votes = votes_of(pool, job, options.tasks, options.items)
     finally:
         pool.close()
     failed = False

@@ -1,0 +1,116 @@
+"""The last release writes a pool, and the current programs open all of it. Run it with `./dev system upgrade`.
+
+MUSTER_RELEASED_BIN is the folder of the released programs. With MUSTER_REWRITE=1 the test also renews
+tests/data/released_pool.json.gz, which tests/system/released_database_test.py opens without those programs.
+"""
+
+import gzip
+import json
+import os
+import signal
+import sqlite3
+import sys
+import unittest
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, TESTS)
+from pool.programs import MUSTER  # noqa: E402
+from pool.released import MODEL, PASSWORD, USER, ReleasedTest  # noqa: E402
+
+RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
+SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
+LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
+NODES = {
+    "store-1": ("worker", "--role", "storage"),
+    "store-2": ("worker", "--role", "storage"),
+    "compute-1": ("worker", "--role", "compute", "--threads", "1"),
+    "compute-2": ("worker", "--role", "compute", "--threads", "1"),
+    "coordinator": ("coordinator",),
+}
+
+
+class Upgrade(ReleasedTest):
+    def start_nodes(self, skip=""):
+        names = [name for name in NODES if not (skip and name.startswith(skip))]
+        for name in names:
+            self.start(*NODES[name], state=self.path(name))
+        self.server.wait_for(" joined", len(names))
+
+    def machines(self):
+        return sorted(machine["machine"] for machine in self.command_lines("status", "--json")[0]["machines"])
+
+    def write_released_pool(self, database):
+        """Leaves a finished job, a half-finished one, an account, a token, a login and a backup."""
+        self.program = RELEASED
+        self.open_pool(self.path("server"), database)
+        self.start_nodes()
+        self.command_lines("user", "create", USER, "--email", "researcher1@example.org", "--password_stdin", "--json",
+                           "--database", database, typed=PASSWORD + "\n")
+        token = self.command_lines("token", "create", "--role", "researcher", "--owner", USER, "--json")[0]
+        self.laptop = {"XDG_STATE_HOME": self.path("laptop"), "XDG_CONFIG_HOME": self.path("laptop")}
+        done = self.muster("login", token["word"], env=self.laptop)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.job = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)[0]["job"]
+        self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
+        self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
+        if os.environ.get("MUSTER_REWRITE") and not database.startswith("postgresql:"):
+            self.write_fixture(database)
+
+        run = self.begin_run("--llm_name", MODEL, *LONG_JOB, "--json")
+        run.wait_until(lambda: self.settled(run) > 0, "no item was settled")
+        self.stop(signal.SIGKILL)
+        self.long_job, self.settled_before = json.loads(run.printed[0])["job"], self.settled(run)
+        self.assertLess(self.settled_before, 40)
+        self.daemons.clear()
+        self.program = MUSTER
+
+    @staticmethod
+    def settled(run):
+        return max((json.loads(line).get("settled", 0) for line in run.printed), default=0)
+
+    def write_fixture(self, database):
+        with sqlite3.connect(database) as connection:
+            # Without the pool's keys and the sessions: a server that finds no authority makes a new one.
+            private = tuple(f'INSERT INTO "{table}"' for table in ("authority", "mail_key", "sessions"))
+            statements = [line for line in connection.iterdump() if not line.startswith(private)]
+        fixture = {"job": self.job, "shown": self.before, "sql": statements}
+        with gzip.GzipFile(os.path.join(TESTS, "data/released_pool.json.gz"), "wb", mtime=0) as file:
+            file.write(json.dumps(fixture, indent=1).encode())
+
+    def upgrade(self, database, restore_into):
+        self.write_released_pool(database)
+
+        self.open_pool(self.path("server"), database)
+        self.assert_kept(self.before, self.snapshot(self.job, database))
+        # Without a computing machine, settled items can only come from the storage folders.
+        self.start_nodes(skip="compute")
+        run = self.begin_run("--llm_name", MODEL, *LONG_JOB, "--json")
+        self.daemons[-1].wait_for("taking over")
+        run.wait_until(lambda: self.settled(run) >= self.settled_before, "the stored answers were not found")
+        for name in ("compute-1", "compute-2"):
+            self.start(*NODES[name], state=self.path(name))
+        code, printed, complaints = run.end()
+        self.assertEqual(code, 0, complaints)
+        lines = [json.loads(line) for line in printed.splitlines()]
+        self.assertEqual(lines[0]["job"], self.long_job)
+        again = self.run_job(*LONG_JOB, "--force", model=MODEL)
+        self.assertEqual(lines[-1]["results"]["results"], again[-1]["results"]["results"])
+        self.assertEqual(self.machines(), self.machines_before)
+        repeated = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)
+        self.assertEqual((repeated[0]["job"], repeated[0]["run"]), (self.job, 1))
+
+        self.forget_daemons()
+        self.command_lines("restore", self.path("backup"), "--state_dir", self.path("restored"),
+                           "--database", restore_into, "--pool_key", self.key, "--json")
+        self.open_pool(self.path("restored"), restore_into)
+        self.assert_kept(self.before, self.snapshot(self.job, restore_into))
+
+    def test_sqlite(self):
+        self.upgrade(self.path("pool.db"), restore_into=self.postgres.url())
+
+    def test_postgresql(self):
+        self.upgrade(self.postgres.url(), restore_into=self.path("pool.db"))
+
+
+if __name__ == "__main__":
+    unittest.main()
