@@ -27,7 +27,7 @@ class Freezer final : public host::Compute {
   host::Inbox& inbox_;
   PageServer& server_;
   eval::DataSource& data_;
-  WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{2, kMostWaiting};
+  WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
   WorkPool evaluations_{2, kMostWaiting};
 };
 

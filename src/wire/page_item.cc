@@ -13,7 +13,7 @@ namespace muster::wire {
 namespace {
 
 constexpr int kMaxRequestsOfItem = 256;
-constexpr size_t kMaxTextOfItem = (256u << 10) - 1;
+constexpr size_t kMaxTextOfItem = 256u << 10;
 constexpr size_t kMaxPageItemBytes = kMostPageBytes - 4;  // A page adds a tag and a length.
 // Estimates of what an unpacked request, and a value of a parsed document, take beside their text.
 constexpr size_t kMemoryPerRequest = 256, kMemoryPerValue = 64;
@@ -87,6 +87,7 @@ Status check_page_requests(const PackedRequests& requests) {
       return refuse_item("an item with a rolling or generating request can have no other request");
     }
     text_bytes += request.context().size() + request.continuation().size();
+    for (const std::string& stop : request.generation().until()) text_bytes += stop.size();
   }
   return check_at_most(text_bytes, kMaxTextOfItem, "the item", "bytes of requests");
 }

@@ -18,8 +18,10 @@ constexpr int kPageCompressionLevel = 3;
 constexpr size_t kPageItemFramingBytes = 4;
 constexpr size_t kMaxTaskNoteBytes = 4096;
 
-std::string place_in_task(const std::string& task, int64_t doc_id) {
-  return task + ", document " + std::to_string(doc_id);
+// The prefix is the one that eval::check_item() uses.
+Status admit_page_item(const pb::PageItem& item, JobSize& size) {
+  const Status fits = check_page_item(item).and_then([&] { return size.add(item); });
+  return fits ? fits : fail(fits.error().in("document " + std::to_string(item.doc_id())));
 }
 
 Error as_malformed(const Error& error) { return {Code::kDataLoss, error.message}; }
@@ -71,7 +73,7 @@ class JobPacker {
     describe(task, entry);
     for (const eval::Item& item : task.items) {
       if (const Status added = add(task.scoring, item, entry); !added) {
-        return fail(added.error().in(place_in_task(task.task, item.doc_id)));
+        return fail(added.error().in(task.task));
       }
     }
     end_page(entry);
@@ -106,9 +108,8 @@ class JobPacker {
 
   Status add(const eval::Scoring& scoring, const eval::Item& item, pb::ManifestTask& entry) {
     pb::PageItem packed = to_page_item(item);
-    MUSTER_TRY_STATUS(check_page_item(packed));
+    MUSTER_TRY_STATUS(admit_page_item(packed, size_));
     MUSTER_TRY_STATUS(eval::check_item(scoring, item));
-    MUSTER_TRY_STATUS(size_.add(packed));
     const size_t bytes = packed.ByteSizeLong() + kPageItemFramingBytes;
     const bool is_full = static_cast<size_t>(page_.items_size()) == kMostPageItems;
     if (is_full || page_bytes_ + bytes > kMostPageBytes) end_page(entry);
@@ -177,8 +178,7 @@ Result<eval::TaskData> task_without_items(const pb::ManifestTask& entry) {
 }
 
 Status append_page_item(const pb::PageItem& packed, JobSize& size, eval::TaskData& task) {
-  MUSTER_TRY_STATUS(check_page_item(packed));
-  MUSTER_TRY_STATUS(size.add(packed));
+  MUSTER_TRY_STATUS(admit_page_item(packed, size));
   MUSTER_TRY(eval::Item item, from_page_item(packed));
   MUSTER_TRY_STATUS(eval::check_item(task.scoring, item));
   task.items.push_back(std::move(item));
@@ -205,7 +205,7 @@ Result<eval::TaskData> read_task_range(const pb::ManifestTask& entry, const Page
     for (size_t index = begin; index < end; ++index) {
       const pb::PageItem& item = page.items(static_cast<int>(index - first));
       if (const Status added = append_page_item(item, size, task); !added) {
-        return fail(as_malformed(added.error()).in(place_in_task(task.task, item.doc_id())));
+        return fail(as_malformed(added.error()).in(task.task));
       }
     }
   }

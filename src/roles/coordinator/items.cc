@@ -40,7 +40,8 @@ void measure_work(Item& item) {
 
 // What the item asks for that no grant or record can carry; empty if there is nothing.
 std::string excess_of(const pb::ItemRequests& item) {
-  if (const size_t bytes = text_bytes(item); bytes > kMostRequestBytes) {
+  // text_bytes() adds one, so that no item is free.
+  if (const size_t bytes = text_bytes(item) - 1; bytes > kMostRequestBytes) {
     return "asks for " + std::to_string(bytes >> 10) + " KiB of text; an item may have 256 KiB";
   }
   for (const pb::Request& request : item.requests()) {
