@@ -153,6 +153,31 @@ TEST_P(BackupTest, OfManyRowsEachIsThereOnce) {
   EXPECT_EQ(sum, 500'500);
 }
 
+TEST_P(BackupTest, PagesReportsAndAnswersAreRestored) {
+  make_pool().reset();
+  const std::string data(1 << 20, 'a');
+  run_sql("INSERT INTO pages VALUES ('', 'd1', 4096, 1800000000000, '" + data + "')");
+  run_sql(
+      "INSERT INTO pages WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < "
+      "450) SELECT 'ada', 'd' || i, 4096, i, '00' FROM n");
+  run_sql("INSERT INTO reports VALUES ('ab', 2, 'Ada', 5, '{}')");
+  run_sql("INSERT INTO answers VALUES ('model', 'digest', 'everyone', 'ab', 2, '08', 6)");
+  ASSERT_TRUE(back_up());
+  const Status restored = restore();
+  ASSERT_TRUE(restored) << restored.error().message;
+  const auto connection = open_connection(other());
+  const auto count = [&](const std::string& rows) {
+    long long found = 0;
+    connection->session() << "SELECT COUNT(*) FROM " + rows, soci::into(found);
+    return found;
+  };
+  EXPECT_EQ(count("pages WHERE owner = '' AND used_ms = 1800000000000 AND data = '" + data + "'"),
+            1);
+  EXPECT_EQ(count("pages WHERE owner = 'ada'"), 450);
+  EXPECT_EQ(count("reports WHERE run = 2 AND reporter = 'Ada' AND report = '{}'"), 1);
+  EXPECT_EQ(count("answers WHERE run = 2 AND result = '08' AND at_ms = 6"), 1);
+}
+
 TEST_P(BackupTest, TheKeyStaysSealedOrIsSealed) {
   make_pool(kKey).reset();
   ASSERT_TRUE(back_up());

@@ -96,6 +96,31 @@ TEST_F(CallsTest, WhichBytesAModelOfTheHubHasIsNotForTheClientToSay) {
             "a model that is no directory is looked up by the pool itself");
 }
 
+TEST_F(CallsTest, ARevokedTokenOrARemovedCoordinatorGetsNoPages) {
+  pb::TokenRow revoked;
+  revoked.set_id("revoked");
+  revoked.set_revoked_at_ms(1);
+  tokens_.restore(revoked);
+  pb::MachineRow removed;
+  removed.set_machine("removed");
+  removed.set_removed_at_ms(1);
+  pool_.standings.restore(removed);
+  const auto is_allowed = [&](pb::PoolRole role, const char* token, const char* machine) {
+    pb::Envelope call = envelope_to_server();
+    *call.mutable_from() = address(pb::ROLE_CLIENT, "call");
+    call.mutable_holder()->set_role(role);
+    call.mutable_holder()->set_token(token);
+    call.mutable_ask_pages()->set_machine(machine);
+    Effects effects;
+    calls_.on_call(kStart, call, effects);
+    return effects.send.at(0).envelope.has_pages_allowed();
+  };
+  EXPECT_TRUE(is_allowed(pb::POOL_ROLE_RESEARCHER, "good", ""));
+  EXPECT_TRUE(is_allowed(pb::POOL_ROLE_COORDINATOR, "good", "c"));
+  EXPECT_FALSE(is_allowed(pb::POOL_ROLE_RESEARCHER, "revoked", ""));
+  EXPECT_FALSE(is_allowed(pb::POOL_ROLE_COORDINATOR, "good", "removed"));
+}
+
 TEST_F(CallsTest, WhatACoordinatorFoundIsWhatWasAskedFor) {
   EXPECT_EQ(refusal_in(find(submit(request()), pin_of("any/model"))),
             "the coordinator found another model than EleutherAI/pythia-14m");

@@ -82,5 +82,28 @@ TEST(Permissions, OnlyAnOperatorAsksForSomebodyElse) {
   EXPECT_TRUE(may_cancel(acting_holder(call), row));
 }
 
+TEST(Permissions, PagesAreForUsersAndCoordinators) {
+  const auto may = [](pb::PoolRole role) {
+    return may_ask(call_of(role, [](pb::Envelope& e) { e.mutable_ask_pages(); })).has_value();
+  };
+  EXPECT_TRUE(may(pb::POOL_ROLE_RESEARCHER));
+  EXPECT_TRUE(may(pb::POOL_ROLE_OPERATOR));
+  EXPECT_TRUE(may(pb::POOL_ROLE_COORDINATOR));
+  EXPECT_FALSE(may(pb::POOL_ROLE_WORKER));
+  EXPECT_FALSE(may(pb::POOL_ROLE_UNSPECIFIED));
+}
+
+TEST(Permissions, OnlyTheItemsOfAnUploadArePrivate) {
+  pb::JobRow job;
+  job.set_researcher("alice");
+  const pb::Holder bob = make_holder(pb::POOL_ROLE_RESEARCHER, "bob");
+  EXPECT_TRUE(may_read_items(bob, job));
+  job.mutable_request()->set_manifest("digest");
+  EXPECT_EQ(may_read_items(bob, job).error().code, Code::kPermission);
+  EXPECT_TRUE(may_read_items(make_holder(pb::POOL_ROLE_RESEARCHER, "Alice"), job));
+  EXPECT_TRUE(may_read_items(make_holder(pb::POOL_ROLE_OPERATOR), job));
+  EXPECT_TRUE(may_read_items(make_holder(pb::POOL_ROLE_COORDINATOR), job));
+}
+
 }  // namespace
 }  // namespace muster::roles::server

@@ -1,0 +1,138 @@
+// A page and a manifest that a client uploaded (wire/pages.h). The input is tried as a page under
+// the scoring that its first byte chooses, as a manifest, and as compressed bytes. Tasks that are
+// accepted can be judged, and packing and unpacking them again changes nothing.
+#include "wire/pages.h"
+
+#include <google/protobuf/stubs/logging.h>
+
+#include <map>
+
+#include "base/check.h"
+#include "base/digest.h"
+#include "eval/evaluate.h"
+#include "input.h"
+#include "target.h"
+#include "wire/compression.h"
+#include "wire/page_item.h"
+
+namespace muster::fuzz {
+namespace {
+
+using Pages = std::map<std::string, std::string>;
+
+std::string store(Pages& pages, std::string_view bytes) {
+  std::string digest(sha256(bytes).view());
+  pages[digest] = wire::compress(bytes, 1);
+  return digest;
+}
+
+Result<std::vector<eval::TaskData>> read(const Pages& pages, const std::string& manifest) {
+  return wire::unpack_pages(manifest, [&](const std::string& digest) -> Result<std::string> {
+    if (!pages.contains(digest)) return fail(Code::kDataLoss, "no such page");
+    return pages.at(digest);
+  });
+}
+
+std::vector<eval::Scoring> scorings() {
+  const auto scoring = [](eval::Output output, eval::Measure measure,
+                          eval::Aggregation aggregation = eval::Aggregation::kMean) {
+    const eval::Metric metric{
+        .name = "m", .measure = measure, .aggregation = aggregation, .is_main = true};
+    return eval::Scoring{.output = output, .metrics = {metric}};
+  };
+  return {eval::Scoring(),
+          scoring(eval::Output::kMultipleChoice, eval::Measure::kAccuracyPerLength),
+          scoring(eval::Output::kMultipleChoice, eval::Measure::kTrueMass),
+          scoring(eval::Output::kRolling, eval::Measure::kLoglikelihood,
+                  eval::Aggregation::kWordPerplexity),
+          scoring(eval::Output::kGenerate, eval::Measure::kExactMatch)};
+}
+
+std::string page_of(size_t scoring) {
+  eval::Item item{.requests = {{"Q:", " a"}, {"Q:", " b"}},
+                  .lengths = {1, 1},
+                  .target = "a",
+                  .labels = {1, 0},
+                  .words = 1,
+                  .bytes = 4};
+  item.doc = Json{{"question", "Q"}};
+  if (scoring == 3) item.requests = {{"", "text", eval::Kind::kRolling}};
+  if (scoring == 4) {
+    item.requests = {
+        {"Q:", "", eval::Kind::kGenerate, {.until = {"\n"}, .max_tokens = 8, .top_p = 0.5}}};
+  }
+  pb::Page page;
+  *page.add_items() = wire::to_page_item(item);
+  return page.SerializeAsString();
+}
+
+std::string manifest_of(std::string_view page_bytes, const eval::Scoring& scoring) {
+  pb::Page page;
+  (void)page.ParseFromArray(page_bytes.data(), static_cast<int>(page_bytes.size()));
+  pb::Manifest manifest;
+  pb::ManifestTask& task = *manifest.add_tasks();
+  task.set_task("task");
+  task.set_scoring(eval::to_json(scoring).dump());
+  task.set_config("{}");
+  pb::PageRef& ref = *task.add_pages();
+  ref.set_digest(std::string(sha256(page_bytes).view()));
+  ref.set_items(static_cast<uint32_t>(page.items_size()));
+  return manifest.SerializeAsString();
+}
+
+void check_job(const Pages& pages, const std::string& manifest) {
+  const auto tasks = read(pages, manifest);
+  if (!tasks) {
+    MUSTER_CHECK(tasks.error().code == Code::kDataLoss);
+    return;
+  }
+  for (const eval::TaskData& task : *tasks) {
+    for (const eval::Item& item : task.items) {
+      const std::vector<eval::Response> responses(item.requests.size());
+      MUSTER_CHECK(eval::judge(task.scoring, item, responses).size() ==
+                   task.scoring.metrics.size());
+    }
+  }
+  const auto packed = wire::pack_pages(*tasks);
+  if (!packed) return;  // Written out, a number in a document can exceed the limit of an item.
+  Pages written;
+  for (const wire::PackedPage& page : packed->pages) written[page.digest] = page.packed;
+  const auto again = read(written, packed->manifest).and_then(wire::pack_pages);
+  MUSTER_CHECK(again && again->manifest == packed->manifest);
+}
+
+}  // namespace
+
+void run(std::string_view bytes) {
+  const google::protobuf::LogSilencer silence;
+  static const std::vector<eval::Scoring> kScorings = scorings();
+  Input input(bytes);
+  const size_t choice = input.below(kScorings.size());
+  const std::string rest(input.rest());
+  Pages pages;
+  store(pages, rest);
+  check_job(pages, store(pages, manifest_of(rest, kScorings[choice])));
+  store(pages, page_of(choice));
+  check_job(pages, store(pages, rest));
+  const auto inflated = wire::decompress(rest, 4096);
+  MUSTER_CHECK(!inflated || inflated->size() <= 4096);
+}
+
+std::vector<std::string> seeds() {
+  std::vector<std::string> all;
+  const std::vector<eval::Scoring> known = scorings();
+  for (size_t i = 0; i < known.size(); ++i) {
+    const std::string choice(1, static_cast<char>(i)), page = page_of(i);
+    Pages pages;
+    store(pages, page);
+    MUSTER_CHECK(read(pages, store(pages, manifest_of(page, known[i]))));
+    all.push_back(choice + page);
+    all.push_back(choice + manifest_of(page, known[i]));
+  }
+  all.push_back("0" + wire::compress(std::string(5000, 'x'), 1));
+  return all;
+}
+
+std::vector<std::string> words() { return {"\xff", "null", "{\"", "\":", "[", "1e308"}; }
+
+}  // namespace muster::fuzz
