@@ -41,7 +41,7 @@ int64_t choice_by_letter(const Question& question) {
     if (lower(rest.substr(0, prefix.size())) == prefix) rest.remove_prefix(prefix.size());
   }
   if (rest.empty()) return kNoChoice;
-  const int64_t index = lower(rest.front()) - 'a';
+  const int64_t index = muster::lower(rest.front()) - 'a';
   if (index < 0 || index >= std::min<int64_t>(26, std::ssize(question.choices))) return kNoChoice;
   if (rest.size() == 1) return index;
   if (rest[1] != '.' && rest[1] != ')' && rest[1] != ':') return kNoChoice;

@@ -78,7 +78,7 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   hasher.add_field(text_of(request.quorum_wait_ms()));
   hasher.add_field(pin.path());
   // Release 2 adds fields only for requests that release 1 could not express.
-  if (has_options(pin.options())) hasher.add_field(options_digest(pin.options()));
+  if (wire::has_options(pin.options())) hasher.add_field(wire::options_digest(pin.options()));
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
     hasher.add_field(pin.generation().SerializeAsString());
   }
