@@ -220,7 +220,9 @@ Status serve_pool(const ServerOptions& options) {
       address_of_database.is_postgres() ? daemon->folder() : address_of_database.file(), loop);
   daemon->run(
       driver,
-      [&] { return std::string(database->is_reachable() ? "" : "its database does not answer"); },
+      [state = database.get()] {
+        return std::string(state->is_reachable() ? "" : "its database does not answer");
+      },
       [&] {
         const auto refused = mesh.refused();
         return io::Reading::Refused{refused.connections, refused.messages};

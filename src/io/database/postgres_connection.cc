@@ -15,8 +15,8 @@ constexpr const char* kSettings[] = {
     "SET client_min_messages = warning",
     "SET lock_timeout = '5s'",
     "SET idle_in_transaction_session_timeout = '30s'",
-    "SELECT set_config('synchronous_commit', 'on', false) "
-    "WHERE current_setting('synchronous_commit') IN ('off', 'local')",
+    ("SELECT set_config('synchronous_commit', 'on', false) "
+     "WHERE current_setting('synchronous_commit') IN ('off', 'local')"),
 };
 
 // Anything but another muster's own migration.

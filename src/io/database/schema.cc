@@ -58,8 +58,8 @@ constexpr const char* kSecond[] = {
     "role TEXT NOT NULL, owner TEXT NOT NULL, uses BIGINT NOT NULL, used BIGINT NOT NULL, "
     "created_ms BIGINT NOT NULL, expires_ms BIGINT NOT NULL, revoked_ms BIGINT NOT NULL, "
     "created_by TEXT NOT NULL, row TEXT NOT NULL)",
-    "CREATE TABLE authority (id INTEGER PRIMARY KEY, certificate TEXT NOT NULL, "
-    "sealed_key TEXT NOT NULL)",
+    ("CREATE TABLE authority (id INTEGER PRIMARY KEY, certificate TEXT NOT NULL, "
+     "sealed_key TEXT NOT NULL)"),
     "CREATE INDEX jobs_accepted ON jobs (accepted_ms, job, run)",
     "CREATE INDEX jobs_ended ON jobs (ended_ms, job, run)",
     "CREATE INDEX jobs_state ON jobs (state, accepted_ms, job, run)",

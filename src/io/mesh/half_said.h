@@ -28,7 +28,7 @@ class HalfSaid {
   };
   class Connection;
 
-  HalfSaid() = default;
+  HalfSaid() : limits_() {}
   explicit HalfSaid(Limits limits) : limits_(limits) {}
 
   // A connected socket, before gRPC gets it.
