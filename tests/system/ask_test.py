@@ -1,4 +1,5 @@
 """`muster ask` and `muster report`: a researcher's own requests go through a pool."""
+
 import fcntl
 import json
 import os
@@ -23,9 +24,18 @@ REPORT = json.dumps({"metrics": [{"task": "odd", "metric": "acc", "value": 0.5}]
 
 def make_items(count):
     """Items of two interleaved tasks. One of them has the name of a built-in task."""
-    return [{"task": "odd" if number % 2 else "tinyMMLU", "doc_id": number // 2, "doc": {"number": number},
-             "requests": [{"kind": "loglikelihood", "context": f"Is {number} über 3?", "continuation": choice} for choice in CHOICES]}
-            for number in range(count)]
+    return [
+        {
+            "task": "odd" if number % 2 else "tinyMMLU",
+            "doc_id": number // 2,
+            "doc": {"number": number},
+            "requests": [
+                {"kind": "loglikelihood", "context": f"Is {number} über 3?", "continuation": choice}
+                for choice in CHOICES
+            ],
+        }
+        for number in range(count)
+    ]
 
 
 def lines_of(items):
@@ -72,7 +82,9 @@ class AskTest(PoolTest):
 
 class Asking(AskTest):
     def researcher(self, name):
-        token = json.loads(self.muster("token", "create", "--role", "researcher", "--owner", name, "--uses", "100", "--json").stdout)
+        token = json.loads(
+            self.muster("token", "create", "--role", "researcher", "--owner", name, "--uses", "100", "--json").stdout
+        )
         return {"MUSTER_TOKEN": token["word"]}
 
     def begin_ask(self, path, env):
@@ -109,7 +121,10 @@ class Asking(AskTest):
         self.assertEqual({(answer["votes"], answer["reused"]) for answer in events_of(printed, "answer")}, {(2, False)})
         done = json.loads(printed.splitlines()[-1])
         self.assertEqual((done["state"], done["job"]), ("done", job))
-        self.assertEqual([(task["task"], task["items"], task["votes"]) for task in done["tasks"]], [("tinyMMLU", 3, 2), ("odd", 3, 2)])
+        self.assertEqual(
+            [(task["task"], task["items"], task["votes"]) for task in done["tasks"]],
+            [("tinyMMLU", 3, 2), ("odd", 3, 2)],
+        )
 
         # Without --json there are only the answers, and standard input gives the same job as the file.
         again = self.ask(lines_of(items), env=ada)
@@ -121,14 +136,20 @@ class Asking(AskTest):
         self.assert_fails(self.muster("report", job, typed="{}", env=ada), 78, "standard input", "metrics must be")
         self.assertEqual(self.muster("report", job[:8], typed=REPORT, env=ada).returncode, 0)
         with closing(sqlite3.connect(self.path("server", "server.db"))) as database:
-            self.assertEqual(database.execute("SELECT job, reporter, report FROM reports").fetchall(), [(job, "ada", REPORT)])
-            self.assertEqual(database.execute("SELECT COUNT(*) FROM results").fetchone(), (0,), "reported metrics are no results")
+            self.assertEqual(
+                database.execute("SELECT job, reporter, report FROM reports").fetchall(), [(job, "ada", REPORT)]
+            )
+            self.assertEqual(
+                database.execute("SELECT COUNT(*) FROM results").fetchone(), (0,), "reported metrics are no results"
+            )
 
     def test_bad_input_is_refused_before_the_server_is_contacted(self):
         good = lines_of(make_items(2))
         empty = make_items(1)[0]
         empty["requests"][1]["continuation"] = ""
-        self.assert_fails(self.ask(good + "\n" + lines_of([empty])), 78, "standard input: line 4: a continuation is empty")
+        self.assert_fails(
+            self.ask(good + "\n" + lines_of([empty])), 78, "standard input: line 4: a continuation is empty"
+        )
         self.assert_fails(self.ask(good + '{"task":'), 78, "line 3: JSON")
         self.assert_fails(self.ask(""), 78, "no items")
         self.assert_fails(self.ask("", self.path("absent.jsonl")), 78, "absent.jsonl")
@@ -150,8 +171,11 @@ class WithoutTls(AskTest):
         # The first task's answers overflow this pipe, so the command cannot fetch those of the second yet.
         reading, writing = os.pipe()
         fcntl.fcntl(writing, fcntl.F_SETPIPE_SZ, 4096)
-        run = Run([self.program, "ask", "--insecure", "--llm_name", NEOX, "--redundancy", "1", path], env=self.address(),
-                  in_child=lambda: os.dup2(writing, 1))
+        run = Run(
+            [self.program, "ask", "--insecure", "--llm_name", NEOX, "--redundancy", "1", path],
+            env=self.address(),
+            in_child=lambda: os.dup2(writing, 1),
+        )
         self.runs.append(run)
         os.close(writing)
         with open(reading) as answers, ThreadPoolExecutor(1) as reader:
