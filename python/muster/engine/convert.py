@@ -1,17 +1,15 @@
 """Converts pickled weights to safetensors, for `muster run --share_weights`."""
 
 import json
-import pickle
 import re
-import zipfile
 from pathlib import Path
 
 import safetensors
 import safetensors.torch
 import torch
 
-from muster.engine.errors import Code, EngineError, as_engine_error
-from muster.engine.model.checkpoint import read_json_object
+from muster.engine.errors import Code, EngineError
+from muster.engine.model.checkpoint import read_json_object, read_pickle
 
 _TARGETS = {"pytorch_model.bin": "model.safetensors", "adapter_model.bin": "adapter_model.safetensors"}
 _INDEX, _TARGET_INDEX = "pytorch_model.bin.index.json", "model.safetensors.index.json"
@@ -58,16 +56,7 @@ def _convert_file(source: Path, target: Path) -> dict[str, int]:
 
 
 def _load(source: Path) -> dict[str, torch.Tensor]:
-    try:
-        state = torch.load(source, map_location="cpu", weights_only=True, mmap=zipfile.is_zipfile(source))
-    except pickle.UnpicklingError:
-        message = f"{source}: the pickle holds more than tensors and could run code; save the weights as safetensors"
-        raise EngineError(Code.UNSUPPORTED, message) from None
-    except Exception as error:
-        failure = as_engine_error(error, Code.DATA_LOSS)
-        if failure.code is not Code.DATA_LOSS:
-            raise failure from None
-        raise EngineError(Code.DATA_LOSS, f"{source}: the file is truncated or damaged") from None
+    state = read_pickle(source)
     if not isinstance(state, dict) or not all(
         isinstance(name, str) and isinstance(value, torch.Tensor) for name, value in state.items()
     ):

@@ -149,8 +149,13 @@ def _check_pickle(path: Path, options: Options) -> None:
     if options.safetensors_only:
         # Not UNSUPPORTED, because another machine may accept the file.
         raise EngineError(Code.FAILED, f"{path}: pickled weights are refused (--safetensors_only); convert them")
+    read_pickle(path)
+
+
+def read_pickle(path: Path) -> object:
+    """Reads tensors and plain containers, and runs no code."""
     try:
-        torch.load(path, map_location="cpu", weights_only=True, mmap=zipfile.is_zipfile(path))
+        return torch.load(path, map_location="cpu", weights_only=True, mmap=zipfile.is_zipfile(path))
     except pickle.UnpicklingError:
         message = f"{path}: the pickle holds more than tensors and could run code; save the weights as safetensors"
         raise EngineError(Code.UNSUPPORTED, message) from None
