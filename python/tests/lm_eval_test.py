@@ -4,8 +4,9 @@ import pytest
 import tiny
 from lm_eval.api.instance import Instance
 from lm_eval.models.huggingface import HFLM
+from lm_eval.models.utils import postprocess_generated_text
 
-from muster.engine.requests import Generate, Loglikelihood, Rolling
+from muster.engine.requests import Decoding, Generate, Loglikelihood, Rolling
 
 DOWNLOADS = tiny.ROOT / "build/deps/transformers-models"
 STORY = (
@@ -51,6 +52,14 @@ def compare(directory, pairs, **options):
     expected = oracle.generate_until(instances("generate_until", arguments))
     assert [one.text for one in tiny.results(engine, [Generate(*one) for one in GENERATIONS])] == expected
 
+    decoding = Decoding(repetition_penalty=oracle.model.generation_config.repetition_penalty or 1.0)
+    answers = tiny.results(engine, [Generate(*one, decoding) for one in GENERATIONS])
+    for (context, until, count), answer, text in zip(GENERATIONS, answers, expected, strict=True):
+        assert postprocess_generated_text(answer.text, list(until), None) == text
+        (check,) = tiny.results(engine, [Generate(context, until, count, decoding, (answer.token_ids,))])
+        assert (check.draft, check.text) == (0, answer.text)
+        assert abs(check.loglikelihood - answer.loglikelihood) <= tolerance * (1 + answer.tokens)
+
 
 @pytest.mark.parametrize(
     "directory",
@@ -65,3 +74,7 @@ def test_real_model(directory):
 def test_tokenizer_that_adds_a_begin_token(add_bos_token, llama):
     tiny.edit_json(llama / "generation_config.json", repetition_penalty=1.5, do_sample=True, temperature=2.0)
     compare(llama, [*PAIRS, ("<s>Has its own", " token"), ("", "<s>Has it too")], add_bos_token=add_bos_token)
+
+
+def test_prefix_token_id(llama):
+    compare(llama, PAIRS, prefix_token_id=0)

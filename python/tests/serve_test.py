@@ -9,7 +9,7 @@ import tiny
 from worker import Worker
 
 from muster.engine import progress
-from muster.engine.requests import Generate, Loglikelihood, Rolling
+from muster.engine.requests import Decoding, Generate, Loglikelihood, Rolling
 
 ENDLESS = [{"kind": "rolling", "text": "".join(map(str, range(start, start + 8000)))} for start in range(30)]
 
@@ -31,12 +31,24 @@ def test_answers_all_three_kinds(worker, llama):
     worker.score({7: [["One", " two"], {"kind": "rolling", "text": "three " * 20}, generate]})
     answer = worker.answer()
     engine = tiny.load(llama, max_length=64, add_bos_token=False)
-    requests = [Loglikelihood("One", " two"), Rolling("three " * 20), Generate("Once", ("\n",), 5)]
+    requests = [Loglikelihood("One", " two"), Rolling("three " * 20), Generate("Once", ("\n",), 5, Decoding())]
     *scores, generation = tiny.results(engine, requests)
     assert (answer["type"], answer["id"], answer["model_digest"]) == ("scores", 7, engine.digest())
     for got, score in zip(answer["results"], scores, strict=False):
         assert got == pytest.approx([score.loglikelihood, score.is_greedy, score.tokens, score.margin], abs=1e-3)
-    assert answer["results"][2] == {"text": generation.text, "tokens": generation.tokens}
+    expected = {"text": generation.text, "tokens": generation.tokens, "token_ids": list(generation.token_ids)}
+    expected["loglikelihood"] = pytest.approx(generation.loglikelihood, abs=1e-3)
+    assert answer["results"][2] == expected | {"draft": -1}
+    worker.score({8: [generate | {"drafts": [[2**32 - 1], expected["token_ids"]]}]})
+    assert worker.answer()["results"] == [expected | {"draft": 1}]
+
+
+def test_prefix_token_id_may_be_0(worker, llama):
+    worker.load(llama, prefix_token_id=0)
+    worker.score({1: [["", "a"], ["<pad>", "a"], ["<s>", "a"]]})
+    empty, explicit, begin = (result[0] for result in worker.answer()["results"])
+    assert empty == pytest.approx(explicit, abs=1e-4) != begin
+    assert worker.load(llama, prefix_token_id=260)["code"] == "unsupported"
 
 
 def test_tolerance_follows_the_dtype(worker, llama):

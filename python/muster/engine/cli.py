@@ -4,6 +4,7 @@ import argparse
 import contextlib
 import dataclasses
 import gc
+import importlib.util
 import os
 import signal
 import sys
@@ -49,6 +50,7 @@ def _add_options(parser: argparse.ArgumentParser) -> None:
     add("--gguf_file", metavar="FILE", help="GGUF file in the model's directory to load")
     add("--max_length", type=_whole_number(1, 1 << 40), help="Longest input, in tokens [the model's limit]")
     add("--add_bos_token", type=_boolean, metavar="true|false", help="Add special tokens [as the tokenizer does]")
+    add("--prefix_token_id", type=_whole_number(0, 1 << 32), help="Token for an empty context [begin, else end token]")
     add("--safetensors_only", action="store_true", help="Refuse pickled weights")
 
 
@@ -84,6 +86,9 @@ def run(argv: list[str]) -> int:
 
 
 def _dispatch(arguments: argparse.Namespace) -> None:
+    for package in ("torch", "cbor2"):
+        if importlib.util.find_spec(package) is None:
+            raise EngineError(Code.FAILED, f"{package} is not installed; run pip install './python[transformers]'")
     # PyTorch and transformers take seconds to import, and twice as long while the garbage collector runs.
     gc.disable()
     if arguments.command == "convert":

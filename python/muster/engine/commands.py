@@ -31,7 +31,7 @@ def generate(options: Options, requests: Path, output: Path) -> None:
 
 def encode(options: Options, texts: Path, output: Path) -> None:
     lines = read_lines(texts, lambda value: as_text(value, "a line"))
-    encoder = Encoder(load_tokenizer(options), options.add_bos_token)
+    encoder = Encoder(load_tokenizer(options), options.add_bos_token, options.prefix_token_id)
     write_lines(output, map(encoder.encode, lines.values()))
 
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from muster.engine.errors import Code, EngineError
-from muster.engine.requests import Generate, Loglikelihood, Rolling
+from muster.engine.requests import Decoding, Generate, Loglikelihood, Rolling
 from muster.engine.scoring.sequences import Sequence, Tokens
 
 
@@ -15,16 +15,23 @@ class Prompt:
     tokens: Tokens
     stops: tuple[str, ...]
     max_new_tokens: int
+    decoding: Decoding | None
+    drafts: tuple[Tokens, ...]
 
 
 class Encoder:
     """Wraps a transformers tokenizer. A request that cannot be encoded raises an EngineError."""
 
-    def __init__(self, tokenizer: Any, add_bos_token: bool | None) -> None:
+    def __init__(self, tokenizer: Any, add_bos_token: bool | None, prefix_token_id: int | None = None) -> None:
         self._tokenizer = tokenizer
         self._add_special_tokens = add_bos_token is not False
         begin, end = tokenizer.bos_token_id, tokenizer.eos_token_id
         self._prefix: int | None = end if begin is None else begin
+        if prefix_token_id is not None:
+            if prefix_token_id >= len(tokenizer):
+                message = f"prefix_token_id is {prefix_token_id}, but the tokenizer has only {len(tokenizer)} tokens"
+                raise EngineError(Code.UNSUPPORTED, message)
+            self._prefix = prefix_token_id
         self._prefix_text: str | None = None if self._prefix is None else tokenizer.decode(self._prefix)
         self._last_context: tuple[str, Tokens] | None = None  # The choices of an item have the same one.
 
@@ -60,13 +67,13 @@ class Encoder:
     def prompt(self, request: Generate, max_length: int) -> Prompt:
         room = max_length - request.max_gen_toks
         if room < 1:
-            raise EngineError(
-                Code.UNSUPPORTED, f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}"
-            )
+            message = f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}, the model's length"
+            raise EngineError(Code.UNSUPPORTED, message)
         tokens = self._encode(request.context, self._tokenizer.bos_token) or (self._prefix_token(),)
         end = self._tokenizer.eos_token_id
         stops = request.until if end is None else (*request.until, self._tokenizer.decode(end))
-        return Prompt(tokens[-room:], tuple(stop for stop in stops if stop), request.max_gen_toks)
+        stops = tuple(stop for stop in stops if stop)
+        return Prompt(tokens[-room:], stops, request.max_gen_toks, request.decoding, request.drafts)
 
     def _encode(self, text: str, begin_text: str | None) -> Tokens:
         add = self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))

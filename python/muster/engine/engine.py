@@ -1,5 +1,6 @@
 """A loaded model, ready for all three kinds of request."""
 
+import functools
 from collections.abc import Callable, Iterator
 
 import torch
@@ -7,13 +8,14 @@ import torch
 from muster.engine.cores import CoreShare
 from muster.engine.encoding import Encoder, Prompt
 from muster.engine.errors import Code, EngineError, as_engine_error, is_out_of_memory, log
-from muster.engine.generation import Generator
+from muster.engine.generation.local import LocalGenerator
+from muster.engine.generation.pool import PoolGenerator
 from muster.engine.model import devices
 from muster.engine.model.description import describe
 from muster.engine.model.digest import model_digest
 from muster.engine.model.weights import load_model
 from muster.engine.options import Options
-from muster.engine.requests import Generation, Loglikelihood, Request, Rolling
+from muster.engine.requests import Generation, Loglikelihood, PoolGeneration, Request, Rolling
 from muster.engine.scoring.limits import length_limits
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.probe import PROBE_TEXT, Probe
@@ -21,7 +23,7 @@ from muster.engine.scoring.scorer import Scorer
 from muster.engine.scoring.sequences import Sequence, TokenScores
 
 Task = Sequence | Prompt
-Output = TokenScores | Generation
+Output = TokenScores | Generation | PoolGeneration
 
 # Tokens in one forward pass. On a CPU, larger passes spend more on masked attention than they gain in the products.
 _BATCH_TOKENS = {"cpu": 384, "cuda": 2048}
@@ -43,7 +45,8 @@ class Engine:
         self._network = Network(loaded.model, tick)
         self.device = self._network.device.type
         self.batch_tokens = _BATCH_TOKENS[self.device]
-        self._encoder = Encoder(self.description.tokenizer, options.add_bos_token)
+        tokenizer = self.description.tokenizer
+        self._encoder = Encoder(tokenizer, options.add_bos_token, options.prefix_token_id)
         limits = length_limits(loaded.model, self.description.max_length)
         self._max_input = limits.input
         try:
@@ -52,7 +55,10 @@ class Engine:
         except Exception as error:
             raise as_engine_error(error).within(options.model) from error
         padded_length = limits.packed if self.scorer.packs else 0
-        self._generator = Generator(self._network, self.description.tokenizer, padded_length)
+        one_pass_length = limits.stable if self._probe.is_causal else 0
+        self._tolerance = functools.cache(functools.partial(self._probe.tolerance, self.description.parameters))
+        self._local_generator = LocalGenerator(self._network, tokenizer, padded_length)
+        self._pool_generator = PoolGenerator(self._network, tokenizer, padded_length, one_pass_length, self._tolerance)
         self.note = "; ".join(loaded.notes + ([] if self._probe.is_causal else [_NOT_CAUSAL]))
         for line in loaded.log_lines + ([f"note: {self.note}"] if self.note else []):
             log(line)
@@ -63,7 +69,7 @@ class Engine:
 
     def tolerance(self) -> float:
         """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
-        return self._probe.tolerance(self.description.parameters)
+        return self._tolerance()
 
     def tasks(self, request: Request) -> list[Task]:
         """Encodes a request. Only a rolling request has another number of tasks than one."""
@@ -117,8 +123,11 @@ class Engine:
         for scored in self.scorer.run([task for task in tasks if isinstance(task, Sequence)], self.batch_tokens):
             yield dict(scored)
         prompts = [task for task in tasks if isinstance(task, Prompt)]
-        for generated in self._generator.run(prompts, self.batch_tokens * _GENERATION_BATCH_FACTOR):
+        max_tokens = self.batch_tokens * _GENERATION_BATCH_FACTOR
+        for generated in self._local_generator.run([one for one in prompts if one.decoding is None], max_tokens):
             yield dict(generated)
+        for answered in self._pool_generator.run([one for one in prompts if one.decoding is not None], max_tokens):
+            yield dict(answered)
 
     def _take_cores(self) -> None:
         threads = self._share.threads()

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from muster.engine.engine import Engine, Output, Task
 from muster.engine.errors import Code, EngineError, as_engine_error
-from muster.engine.requests import Generation, Request, Result
+from muster.engine.requests import Generation, PoolGeneration, Request, Result
 from muster.engine.scoring.network import NOT_FINITE
 from muster.engine.scoring.sequences import summarize
 
@@ -92,10 +92,10 @@ class Lease:
         results: list[Result] = []
         for index, tasks in enumerate(self._tasks[item]):
             outputs = [self._outputs[task] for task in tasks]
-            if outputs and isinstance(outputs[0], Generation):
+            if outputs and isinstance(outputs[0], Generation | PoolGeneration):
                 results.append(outputs[0])
                 continue
-            score = summarize([output for output in outputs if not isinstance(output, Generation)])
+            score = summarize([output for output in outputs if not isinstance(output, Generation | PoolGeneration)])
             if not math.isfinite(score.loglikelihood) or not math.isfinite(score.margin):
                 return Answer(item, EngineError(Code.FAILED, NOT_FINITE), index)
             results.append(score)

@@ -9,7 +9,7 @@ DTYPES = ("auto", "float32", "bfloat16", "float16")
 
 @dataclass(frozen=True)
 class Options:
-    """The fields of a `load` message. Those from `tokenizer` to `add_bos_token` have lm-eval's meaning."""
+    """The fields of a `load` message. Those from `tokenizer` to `prefix_token_id` have lm-eval's meaning."""
 
     model: Path
     device: str = "auto"
@@ -21,6 +21,7 @@ class Options:
     gguf_file: str | None = None
     max_length: int | None = None
     add_bos_token: bool | None = None
+    prefix_token_id: int | None = None
     safetensors_only: bool = False
 
     @property

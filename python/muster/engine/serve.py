@@ -27,6 +27,7 @@ _LOAD_FIELDS = {
     "gguf_file": str,
     "max_length": int,
     "add_bos_token": bool,
+    "prefix_token_id": int,
     "safetensors_only": bool,
 }
 
@@ -37,13 +38,13 @@ def serve(fd: int, safetensors_only: bool) -> NoReturn:
 
 
 def _parse_options(message: Mapping[str, object]) -> Options:
-    """Null, an empty string and 0 mean that a field is absent."""
+    """Null, an empty string and 0 mean that a field is absent. 0 is a valid token id, however."""
     fields: dict[str, Any] = {}
     for name, kind in _LOAD_FIELDS.items():
         value = message.get(name)
         if value is not None and (type(value) is not kind or (isinstance(value, int) and value < 0)):
             raise EngineError(Code.INVALID_ARGUMENT, f"load: '{name}' cannot be {value!r}")
-        if value or value is False:
+        if value or value is False or (value == 0 and name == "prefix_token_id"):
             fields[name] = Path(str(value)) if name in ("model", "tokenizer", "peft") else value
     if "model" not in fields:
         raise EngineError(Code.INVALID_ARGUMENT, "load: 'model' is missing")

@@ -9,7 +9,7 @@ import numpy as np
 import torch
 
 from muster.engine.scoring.products import fast_products
-from muster.engine.scoring.sequences import Indices, TokenScores
+from muster.engine.scoring.sequences import Indices, Tokens, TokenScores
 
 NOT_FINITE = "the model gave a number that is not finite; check its weights, and avoid dtype=float16"
 _MAX_LOGITS = 1 << 25  # Elements that the head computes at once.
@@ -25,7 +25,7 @@ class Network:
 
     def __init__(self, model: Any, tick: Callable[[], None]) -> None:
         self.model = model
-        base = model.get_base_model() if hasattr(model, "peft_config") else model
+        self.base = base = model.get_base_model() if hasattr(model, "peft_config") else model
         self.arguments = frozenset(inspect.signature(base.forward).parameters)
         self.cache_name = next((n for n in ("past_key_values", "cache_params", "state") if n in self.arguments), None)
         self.embeddings = base.get_input_embeddings()
@@ -64,6 +64,13 @@ class Network:
                     scores[here] = _token_scores(logits.float(), inverse[here] - begin, targets[here])
                     begin += len(logits)
         return scores, output.get(self.cache_name)
+
+    def last_logits(self, tokens: Tokens, count: int) -> Iterator[torch.Tensor]:
+        """The logits of each of the last `count` positions, from one pass. Consume them within `computing()`."""
+        ids = torch.tensor([tokens], device=self.device)
+        _, blocks = self._forward(ids, torch.arange(len(tokens) - count, len(tokens)), {"use_cache": False})
+        for block in blocks:
+            yield from block
 
     def _forward(
         self, ids: torch.Tensor, rows: torch.Tensor, arguments: dict[str, Any]

@@ -1,0 +1,1 @@
+"""Generating text, and checking text that another machine generated."""

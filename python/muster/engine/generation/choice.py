@@ -1,0 +1,101 @@
+"""Chooses the next token, and decides whether another machine could have chosen a given one.
+
+Sampling takes the arg-max of the logits plus temperature times Gumbel noise, which draws from the softmax
+(Gumbel, 1954). The noise is a hash, so a sample can be checked like a greedy choice.
+"""
+
+import math
+from collections.abc import Iterable
+
+import numpy as np
+import numpy.typing as npt
+
+from muster.engine.requests import Decoding
+
+Floats = npt.NDArray[np.float64]
+Words = npt.NDArray[np.uint64]
+
+_GOLDEN_GAMMA = np.uint64(0x9E3779B97F4A7C15)
+_MAX_EXPONENT = 700.0  # math.exp overflows above 709.
+
+
+def _split_mix(state: Words, indices: Words) -> Words:
+    """Output number `indices` + 1 of the SplitMix64 generator that starts at `state` (Steele et al., 2014)."""
+    value: Words = state + (indices + np.uint64(1)) * _GOLDEN_GAMMA
+    value = (value ^ (value >> np.uint64(30))) * np.uint64(0xBF58476D1CE4E5B9)
+    value = (value ^ (value >> np.uint64(27))) * np.uint64(0x94D049BB133111EB)
+    return value ^ (value >> np.uint64(31))
+
+
+def gumbel_noise(seed: int, position: int, tokens: npt.ArrayLike) -> Floats:
+    """One standard Gumbel value per token. All machines of a pool must compute the same values."""
+    state = _split_mix(np.array([seed], np.uint64), np.array([position], np.uint64))
+    bits = _split_mix(state, np.asarray(tokens).astype(np.uint64)) >> np.uint64(12)
+    noise: Floats = -np.log(-np.log((bits.astype(np.float64) + 0.5) / 2.0**52))
+    return noise
+
+
+class Choice:
+    """The choice of generated token number `position`, from 0. `seen` are the prompt's and the earlier tokens."""
+
+    def __init__(self, decoding: Decoding, logits: Floats, position: int, seen: Iterable[int]) -> None:
+        self._decoding = decoding
+        self._position = position
+        self._scores = logits
+        if (penalty := decoding.repetition_penalty) != 1:
+            repeated = [token for token in seen if token < len(logits)]
+            self._scores = logits.copy()
+            self._scores[repeated] *= np.where(logits[repeated] < 0, penalty, 1 / penalty)
+        self._leaders = self._sorted_leaders()
+
+    def best(self) -> int:
+        """Of equally good tokens, the one with the lowest id."""
+        if not self._decoding.temperature:
+            return int(self._scores.argmax())
+        lowest_inside, _ = self._border(0.0)
+        candidates = np.flatnonzero(self._scores >= lowest_inside)
+        return int(candidates[self._noisy_scores(candidates).argmax()])
+
+    def allows(self, token: int, tolerance: float) -> bool:
+        """Whether `token` can be the best one if differences between logits are off by up to `tolerance`.
+
+        The token must be inside the widest possible top-k and top-p set. Its rivals are those in the narrowest.
+        """
+        if token >= len(self._scores):
+            return False
+        penalty = self._decoding.repetition_penalty
+        slack = tolerance * max(penalty, 1 / penalty)
+        if not self._decoding.temperature:
+            return bool(self._scores[token] >= self._scores.max() - slack)
+        lowest_inside, _ = self._border(slack)
+        if not np.isfinite(self._scores[token]) or self._scores[token] < lowest_inside - slack:
+            return False
+        _, highest_outside = self._border(-slack)
+        rivals = np.flatnonzero(self._scores > highest_outside + slack)
+        best = self._noisy_scores(rivals).max(initial=-math.inf)
+        return bool(self._noisy_scores(np.array([token]))[0] >= best - slack)
+
+    def _noisy_scores(self, tokens: npt.NDArray[np.intp]) -> Floats:
+        noise = gumbel_noise(self._decoding.noise_seed, self._position, tokens)
+        return self._scores[tokens] + self._decoding.temperature * noise
+
+    def _sorted_leaders(self) -> Floats | None:
+        """The top-k scores in descending order, followed by the next score. None if nothing is filtered."""
+        size = len(self._scores)
+        count = min(self._decoding.top_k or size, size)
+        if not self._decoding.temperature or (count == size and self._decoding.top_p == 1):
+            return None
+        padded = np.append(self._scores, -math.inf)
+        return np.sort(np.partition(padded, size - count)[size - count :])[::-1]
+
+    def _border(self, shift: float) -> tuple[float, float]:
+        """The lowest score inside the filters and the highest outside, if the tokens outside gained `shift` logits."""
+        if self._leaders is None:
+            return -math.inf, -math.inf
+        count = len(self._leaders) - 1
+        top_p, temperature = self._decoding.top_p, self._decoding.temperature
+        if top_p < 1:
+            odds = top_p / (1 - top_p) * math.exp(min(shift / temperature, _MAX_EXPONENT))
+            masses = np.cumsum(np.exp((self._leaders[:-1] - self._leaders[0]) / temperature))
+            count = min(count, int(np.searchsorted(masses, masses[-1] * (1 - 1 / (1 + odds)))) + 1)
+        return float(self._leaders[count - 1]), float(self._leaders[count])
