@@ -196,6 +196,8 @@ void fill(Message& message, const FieldDescriptor* field, size_t bytes) {
       return reflection->AddUInt64(&message, field, 0);
     case FieldDescriptor::CPPTYPE_DOUBLE:
       return reflection->AddDouble(&message, field, 0);
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return reflection->AddEnumValue(&message, field, 0);
     default:
       FAIL() << field->full_name();
   }

@@ -76,7 +76,7 @@ pb::JobRequest request_of(const CommandLine& line) {
   request.set_redundancy(adaptive ? 2 : static_cast<uint32_t>(line.number("redundancy", 2)));
   request.set_quorum_wait_ms(static_cast<uint32_t>(line.number("quorum_wait", 30) * 1000));
   request.set_force(line.get("force") == "yes");
-  request.mutable_directory_pin()->set_name("m");
+  request.mutable_directory_pin()->set_name(request.model().substr(1));
   request.mutable_directory_pin()->set_path(request.model());
   request.mutable_directory_pin()->set_commit(std::string(64, '1'));
   request.mutable_directory_pin()->set_dtype("float32");
