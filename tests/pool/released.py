@@ -11,7 +11,7 @@ from .waiting import eventually
 USER, PASSWORD = "researcher1", "a password for this test"
 MODEL = "EleutherAI/pythia-14m"
 # Fields whose wording may change between releases, or that depend on the time of the request.
-UNSTABLE = {"now_ms", "command", "note", "reason", "text", "about", "description"}
+UNSTABLE = {"now_ms", "seen_ms", "command", "note", "reason", "text", "about", "description"}
 
 
 def stable(value):
@@ -61,7 +61,7 @@ class ReleasedTest(PostgresTest):
         self.server = self.start("server", "--database", database, "--pool_key", self.key, state=state)
         self.server.wait_for("serving on")
         self.website = f"127.0.0.1:{free_port()}"
-        self.start("website", "--listen", self.website, "--database", database).wait_for("the website is at")
+        self.start("website", "--listen", self.website, "--database", database).wait_for("at http://" + self.website)
         eventually(self.website_is_ready, "the website does not know the pool")
 
     def website_is_ready(self):
@@ -73,11 +73,11 @@ class ReleasedTest(PostgresTest):
     def snapshot(self, job, database):
         """What the commands and the API show of a finished job, the tokens and the account."""
         run = f"/jobs/{job}/runs/1"
-        tokens = self.command_lines("token", "list", "--json")
+        tokens = self.command_lines("token", "ls", "--all", "--json")[0]["tokens"]
         return stable({
             "job": [line for line in self.command_lines("jobs", "--json") if line["job"] == job],
             "tokens": [token for token in tokens if token.get("owner") == USER],
-            "users": [user["name"] for user in self.command_lines("user", "list", "--json", "--database", database)],
+            "users": self.command_lines("user", "list", "--json", "--database", database),
             "sign_in": bool(self.api("/auth/sign-in", {"login": USER, "password": PASSWORD})["csrf"]),
             "marks": self.api(f"{run}/marks?task=tinyMMLU"),
             "items": [hashed(self.api(f"{run}/items/{task}/1")) for task in ("tinyMMLU", "tinyHellaswag")],

@@ -9,7 +9,7 @@ import unittest
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, TESTS)
-from pool import released  # noqa: E402
+from pool import released
 
 
 class ReleasedDatabase(released.ReleasedTest):

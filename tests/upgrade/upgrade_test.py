@@ -14,8 +14,8 @@ import unittest
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, TESTS)
-from pool.programs import MUSTER  # noqa: E402
-from pool.released import MODEL, PASSWORD, USER, ReleasedTest  # noqa: E402
+from pool.programs import MUSTER
+from pool.released import MODEL, PASSWORD, USER, ReleasedTest
 
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
@@ -46,7 +46,8 @@ class Upgrade(ReleasedTest):
         self.start_nodes()
         self.command_lines("user", "create", USER, "--email", "researcher1@example.org", "--password_stdin", "--json",
                            "--database", database, typed=PASSWORD + "\n")
-        token = self.command_lines("token", "create", "--role", "researcher", "--owner", USER, "--json")[0]
+        token = self.command_lines("token", "create", "--role", "researcher", "--owner", USER, "--ttl", "3650d",
+                                   "--json")[0]
         self.laptop = {"XDG_STATE_HOME": self.path("laptop"), "XDG_CONFIG_HOME": self.path("laptop")}
         done = self.muster("login", token["word"], env=self.laptop)
         self.assertEqual(done.returncode, 0, done.stderr)
