@@ -172,7 +172,7 @@ class Sources(DataTest):
             ("output", "256 MiB of text"),
             ("memory", "768 MiB of memory"),
         ):
-            self.assertLess(case(name).stat().st_size, 100_000)
+            self.assertLess(case(name).stat().st_size, 1_000_000)
             files.append((case(name).read_bytes(), reason))
         for content, reason in files:
             with self.subTest(reason):

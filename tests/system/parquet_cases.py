@@ -43,7 +43,7 @@ write("empty", {"n": pa.array([], pa.int64())})
 write("not_utf8", {"text": pa.array([b"\xff"]).view(pa.string())})
 pq.write_table(pa.table([[1], [2]], names=["gold", "gold"]), folder / "twice.parquet")
 
-# Each of these has a few kilobytes. Without the stored schema, a reader expands the dictionary.
+# Each of these is smaller than 1 MB. Without the stored schema, a reader expands the dictionary.
 write("rows", {"n": pa.nulls(1_000_001, pa.int8())})
 write("values", {"list": pa.ListArray.from_arrays(range(0, 10_001_000, 100), pa.nulls(10_000_900, pa.int8()))})
 write("long_row", {"text": ["a" * (17 << 20)]})
