@@ -17,6 +17,14 @@ bool is_executable_file(const std::filesystem::path& path) {
   return std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
 }
 
+// Installing only the lm-eval plugin also creates the program, but without the packages that it
+// needs. One of those installs gguf-dump.
+bool came_with_plugin_alone(const std::filesystem::path& program) {
+  std::error_code error;
+  const auto folder = std::filesystem::canonical(program, error).parent_path();
+  return is_executable_file(folder / "lm_eval") && !is_executable_file(folder / "gguf-dump");
+}
+
 }  // namespace
 
 std::filesystem::path find_transformers_engine() {
@@ -34,7 +42,8 @@ std::filesystem::path find_transformers_engine() {
     if (entry.starts_with('/')) folders.emplace_back(entry);
   }
   for (const auto& folder : folders) {
-    if (is_executable_file(folder / kTransformersProgram)) return folder / kTransformersProgram;
+    auto program = folder / kTransformersProgram;
+    if (is_executable_file(program) && !came_with_plugin_alone(program)) return program;
   }
   return {};
 }

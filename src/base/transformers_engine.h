@@ -11,7 +11,8 @@ inline constexpr char kInstallTransformersEngine[] = "install it with './dev set
 //
 // MUSTER_TRANSFORMERS_ENGINE names it; an empty value disables it. Without that variable the search
 // order is: beside this program, the environment of an image (../lib/muster/transformers), the
-// environment of a source tree (../../deps/transformers), and PATH.
+// environment of a source tree (../../deps/transformers), and PATH. A Python environment that has
+// only the lm-eval plugin is skipped.
 std::filesystem::path find_transformers_engine();
 
 }  // namespace muster
