@@ -82,8 +82,12 @@ COPY --from=build /out/parquet /usr
 # The transformers engine, in the place where muster-engine looks for it.
 FROM tools AS transformers
 COPY python python
+# A worker needs only the packages of the extra, and not those of the lm-eval plugin.
 RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
- && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir './python[transformers]'
+ && python3 -c 'import sys, tomllib; print(*tomllib.load(sys.stdin.buffer)["project"]["optional-dependencies"]["transformers"], sep="\n")' \
+      < python/pyproject.toml > engine-requirements.txt \
+ && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir -r engine-requirements.txt \
+ && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir --no-deps ./python
 
 FROM runtime AS worker-cuda-0
 USER root

@@ -103,11 +103,13 @@ if(MUSTER_WHOLE)
     list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
     add_test(NAME models.${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/python"
       COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" -m pytest -q ${ARGN})
-    set_tests_properties(models.${name} PROPERTIES ENVIRONMENT "MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
+    set_tests_properties(models.${name} PROPERTIES ENVIRONMENT
+      "MUSTER_BIN=${bin};MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
   endfunction()
-  add_models_test(architectures architectures sharing)
+  add_models_test(architectures architectures sharing generation)
   add_models_test(files bad_input digest formats)
-  add_models_test(lm_eval lm_eval)
+  add_models_test(lm_eval lm_eval plugin)
+  add_models_test(lm_eval_pool pool)
   add_models_test(process machine serve)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)

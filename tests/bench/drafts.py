@@ -13,7 +13,7 @@ from muster.engine import environment
 
 environment.prepare()
 
-import pyarrow.parquet  # type: ignore[import-untyped]
+import pyarrow.parquet
 
 from muster.engine.engine import Engine
 from muster.engine.options import Options

@@ -1,0 +1,9 @@
+"""lm-eval's model `muster`, which sends every request to a pool. See docs/lm-eval.md."""
+
+import lm_eval_muster_hook
+from lm_eval_muster.errors import MusterError
+from lm_eval_muster.model import MusterLM
+
+__all__ = ["MusterError", "MusterLM"]
+
+lm_eval_muster_hook.register()  # For installations whose .pth file is not read, such as `pip install --target`.

@@ -1,0 +1,47 @@
+"""Translates lm-eval's generation settings for the pool."""
+
+from typing import Any
+
+from lm_eval.models.utils import normalize_gen_kwargs
+
+from lm_eval_muster.errors import MusterError
+
+MAX_TOKENS = 4096
+_DEFAULT_MAX_TOKENS = 256
+_SAMPLING = ("temperature", "top_k", "top_p")
+# Settings of transformers that the pool does not have, with the value at which they do nothing.
+_NEUTRAL_WHEN_SAMPLING = {"min_p": 0, "typical_p": 1, "epsilon_cutoff": 0, "eta_cutoff": 0}
+_NEUTRAL = {"num_beams": 1, "num_return_sequences": 1, "no_repeat_ngram_size": 0, "min_length": 0, "min_new_tokens": 0}
+
+
+def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
+    """The keys of a `generate_until` request. A setting that is left out takes the model's default.
+
+    Raises a MusterError for a setting that would change the text and that the pool does not have.
+    """
+    try:
+        given = {k: v for k, v in normalize_gen_kwargs(gen_kwargs, _DEFAULT_MAX_TOKENS).items() if v is not None}
+    except (TypeError, ValueError) as error:
+        raise MusterError(f"the generation settings {gen_kwargs} are malformed: {error}") from None
+    until = [stop for stop in given.pop("until") if stop is not None and stop != ""]
+    if not all(isinstance(stop, str) for stop in until):
+        raise MusterError(f"the stop strings {until} must all be strings")
+    max_tokens = given.pop("max_gen_toks")
+    if not 1 <= max_tokens <= MAX_TOKENS:
+        raise MusterError(
+            f"max_gen_toks is {max_tokens}, and the pool generates 1 to {MAX_TOKENS} tokens; "
+            f"pass --gen_kwargs max_gen_toks={MAX_TOKENS} or less"
+        )
+    samples = bool(given.pop("do_sample")) and given.get("temperature") != 0
+    settings = {"until": until, "max_tokens": max_tokens, "do_sample": samples}
+    for name, value in given.items():
+        if not samples and (name in _SAMPLING or name in _NEUTRAL_WHEN_SAMPLING):
+            continue
+        if name in _SAMPLING or name == "repetition_penalty":
+            settings[name] = value
+        elif value != (_NEUTRAL | _NEUTRAL_WHEN_SAMPLING).get(name):
+            raise MusterError(
+                f"the pool does not support the generation setting {name}={value}; "
+                "remove it, or run this task with --model hf"
+            )
+    return settings

@@ -1,0 +1,202 @@
+"""Turns lm-eval's requests into the input of `muster ask`, within the limits of docs/internals/ask.md."""
+
+import collections
+import hashlib
+import itertools
+import json
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from lm_eval_muster.errors import MusterError
+from lm_eval_muster.generation import pool_settings
+
+MAX_TASKS = 256
+MAX_ITEMS = 1_000_000
+MAX_JOB_BYTES = 192 << 20
+MAX_JOB_MEMORY_BYTES = 900 << 20
+MAX_REQUESTS = 256
+MAX_TEXT_BYTES = 256 << 10
+_MAX_TASK_BYTES = 64
+_MAX_DOC_BYTES = 64 << 10  # The document is only shown on the website. A larger one is left out.
+_MAX_DOC_DEPTH = 16
+_MEMORY_PER_REQUEST, _MEMORY_PER_VALUE = 256, 64
+
+Instance = Any  # lm_eval.api.instance.Instance
+# Returns the end of a context that fits into so many bytes and gives the model the same tokens, or None.
+Shorten = Callable[[str, int], str | None]
+
+
+@dataclass(frozen=True)
+class Item:
+    """One line of input with `size` requests. `place` names its document for the user.
+
+    `memory_bytes` is at least what the item counts towards the limit on a job in memory.
+    """
+
+    task: str
+    place: str
+    size: int
+    line: bytes
+    memory_bytes: int
+
+
+def pool_task_name(name: str | None) -> str:
+    """A name that is too long or not printable is replaced by its beginning and a hash."""
+    name = name or "requests"
+    if name.isprintable() and _size(name) <= _MAX_TASK_BYTES:
+        return name
+    suffix = "~" + hashlib.sha256(name.encode(errors="surrogatepass")).hexdigest()[:8]
+    beginning = "".join(filter(str.isprintable, name)).encode()[: _MAX_TASK_BYTES - len(suffix)]
+    return beginning.decode(errors="ignore") + suffix
+
+
+def loglikelihood_items(instances: list[Instance], shorten: Shorten) -> list[Item]:
+    """The items' requests, one item after the other, correspond to `instances`."""
+    items = []
+    for _, group in itertools.groupby(instances, key=lambda one: (one.task_name, one.doc_id)):
+        document = list(group)
+        pairs = [_pair(instance, shorten) for instance in document]
+        items += [_item(document[0], requests) for requests in _pack(pairs)]
+    return items
+
+
+def rolling_items(instances: list[Instance]) -> list[Item]:
+    """One item per instance."""
+    for instance in instances:
+        if _size(instance.args[0]) > MAX_TEXT_BYTES:
+            raise _too_large(instance, _size(instance.args[0]))
+    return [_item(one, [{"kind": "loglikelihood_rolling", "text": one.args[0]}]) for one in instances]
+
+
+def generation_items(instances: list[Instance], seed: int, shorten: Shorten) -> tuple[list[Item], list[int]]:
+    """Returns the items, and the index of each instance's item.
+
+    Greedy repeats of an instance share an item. Equal sampled requests get consecutive repeat numbers.
+    """
+    items: list[Item] = []
+    indices = []
+    repeats: collections.Counter[str] = collections.Counter()
+    for position, instance in enumerate(instances):
+        try:
+            settings = pool_settings(instance.args[1])
+        except MusterError as error:
+            raise MusterError(f"task {instance.task_name}: {error}") from None
+        if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
+            stop_bytes = sum(map(_size, settings["until"]))
+            context = _fitting_context(instance, instance.args[0], stop_bytes, shorten)
+            request = {"kind": "generate_until", "context": context, **settings}
+            if settings["do_sample"]:
+                key = json.dumps(request)
+                request |= {"seed": seed, "repeat": repeats[key]}
+                repeats[key] += 1
+            items.append(_item(instance, [request]))
+        indices.append(len(items) - 1)
+    return items, indices
+
+
+def split_into_jobs(items: Iterable[Item]) -> Iterator[list[Item]]:
+    job: list[Item] = []
+    tasks: set[str] = set()
+    size_bytes = memory_bytes = 0
+    for item in items:
+        tasks.add(item.task)
+        size_bytes += len(item.line)
+        memory_bytes += item.memory_bytes
+        is_too_large = size_bytes > MAX_JOB_BYTES or memory_bytes > MAX_JOB_MEMORY_BYTES
+        if job and (is_too_large or len(job) == MAX_ITEMS or len(tasks) > MAX_TASKS):
+            yield job
+            job, tasks, size_bytes, memory_bytes = [], {item.task}, len(item.line), item.memory_bytes
+        job.append(item)
+    if job:
+        yield job
+
+
+def _pair(instance: Instance, shorten: Shorten) -> tuple[str, str]:
+    context, continuation = instance.args
+    if not continuation:
+        # lm-eval scores the context's trailing white space as part of the continuation, and so do the engines.
+        stripped = context.rstrip()
+        if not stripped or stripped == context:
+            raise MusterError(f"{_place(instance)}: the continuation is empty, so there is nothing to score")
+        context, continuation = stripped, context[len(stripped) :]
+    return _fitting_context(instance, context, _size(continuation), shorten), continuation
+
+
+def _fitting_context(instance: Instance, context: str, other_bytes: int, shorten: Shorten) -> str:
+    size_bytes = _size(context) + other_bytes
+    if size_bytes <= MAX_TEXT_BYTES:
+        return context
+    # Rounding gives the choices of a document the same cut, so that they can still share their context.
+    room = (MAX_TEXT_BYTES - other_bytes) // 4096 * 4096
+    shortened = shorten(context, room) if room > 0 else None
+    if shortened is None:
+        raise _too_large(instance, size_bytes)
+    return shortened
+
+
+def _pack(pairs: list[tuple[str, str]]) -> Iterator[list[dict[str, Any]]]:
+    """The requests of one document, in as few items as the limits allow. A repeated context is left out."""
+    requests: list[dict[str, Any]] = []
+    size_bytes, previous = 0, None
+    for context, continuation in pairs:
+        added = _size(continuation) + (0 if context == previous else _size(context))
+        if len(requests) == MAX_REQUESTS or size_bytes + added > MAX_TEXT_BYTES:
+            yield requests
+            requests, size_bytes, previous = [], 0, None
+            added = _size(continuation) + _size(context)
+        own_context = {} if context == previous else {"context": context}
+        requests.append({"kind": "loglikelihood", **own_context, "continuation": continuation})
+        size_bytes, previous = size_bytes + added, context
+    yield requests
+
+
+def _item(instance: Instance, requests: list[dict[str, Any]]) -> Item:
+    task = pool_task_name(instance.task_name)
+    fields = {"task": task, "doc_id": instance.doc_id or 0, "requests": requests}
+    doc = _uploadable(instance.doc)
+    if doc:
+        fields["doc"] = instance.doc
+    try:
+        line = _encode(fields) + b"\n"
+    except UnicodeEncodeError:
+        raise MusterError(f"{_place(instance)}: the text is not valid Unicode") from None
+    longest_context = max(_size(request.get("context", "")) for request in requests)
+    memory_bytes = len(line) + len(requests) * (longest_context + _MEMORY_PER_REQUEST)
+    memory_bytes += _MEMORY_PER_VALUE * sum(map(doc.count, b",[{"))
+    return Item(task, _place(instance), len(requests), line, memory_bytes)
+
+
+def _uploadable(doc: object) -> bytes:
+    """The document as JSON. Empty if it is too large, too deeply nested or has other values than JSON's."""
+    try:
+        text = _encode(doc) if doc else b""
+    except (TypeError, ValueError, RecursionError):
+        return b""
+    return text if len(text) <= _MAX_DOC_BYTES and _is_within_depth(doc, _MAX_DOC_DEPTH) else b""
+
+
+def _is_within_depth(value: object, depth: int) -> bool:
+    if not isinstance(value, dict | list | tuple):
+        return True
+    children = value.values() if isinstance(value, dict) else value
+    return depth > 0 and all(_is_within_depth(child, depth - 1) for child in children)
+
+
+def _encode(value: object) -> bytes:
+    return json.dumps(value, ensure_ascii=False, allow_nan=False).encode()
+
+
+def _size(text: str) -> int:
+    return len(text) if text.isascii() else len(text.encode(errors="surrogatepass"))
+
+
+def _place(instance: Instance) -> str:
+    return f"task {instance.task_name}, document {instance.doc_id}"
+
+
+def _too_large(instance: Instance, size_bytes: int) -> MusterError:
+    return MusterError(
+        f"{_place(instance)}: a request has {size_bytes} bytes of text, and the pool's limit is {MAX_TEXT_BYTES}; "
+        "run this task with --model hf"
+    )

@@ -1,0 +1,212 @@
+"""The class behind `lm_eval --model muster`."""
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import jinja2
+import numpy as np
+from lm_eval.api.model import LM, TemplateLM
+from lm_eval.models.utils import postprocess_generated_text
+
+from lm_eval_muster import items
+from lm_eval_muster.client import Client, Job
+from lm_eval_muster.errors import MusterError, exit_without_traceback
+from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.items import Instance, Item
+from lm_eval_muster.report import Results, after_evaluation, build_report
+from lm_eval_muster.source import ModelSource
+
+_DEFAULT_SEED = 1234
+# Arguments that become flags of the same name.
+_JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "share_weights", "share_with")
+_SERVER_FLAGS = ("token_file", "insecure")
+_IGNORED = ("batch_size", "max_batch_size", "device")  # lm-eval adds them to every model's arguments.
+
+Response = dict[str, Any]
+
+
+class MusterLM(LM):  # type: ignore[misc]
+    """Sends lm-eval's requests to a pool. The arguments are described in docs/lm-eval.md.
+
+    Each call of a request method is one job, or several in turn if it exceeds a job's limits. Failures raise a
+    MusterError. An interrupt leaves the job running, and the same call attaches to it again.
+    """
+
+    def __init__(
+        self,
+        pretrained: str | None = None,
+        server: str | None = None,
+        seed: int | None = None,
+        token: str | bool | None = None,
+        truncation: bool | None = False,
+        think_end_token: str | int | None = None,
+        enable_thinking: bool | None = None,
+        chat_template_args: dict[str, Any] | None = None,
+        **arguments: Any,
+    ) -> None:
+        super().__init__()
+        exit_without_traceback()
+        if not pretrained:
+            raise MusterError("no model was given; pass --model_args pretrained=ORG/NAME, or a directory")
+        if truncation:
+            raise MusterError("truncation=True is not supported: the pool cuts a long prompt from the left; remove it")
+        if enable_thinking and think_end_token is None:
+            raise MusterError("enable_thinking=True requires think_end_token, such as think_end_token='</think>'")
+        if seed is not None and (type(seed) is not int or not 0 <= seed < 1 << 63):
+            raise MusterError(f"seed={seed} must be a whole number from 0 to 2^63 - 1")
+        if not isinstance(chat_template_args, dict | None):
+            raise MusterError("chat_template_args must be an object; write --model_args as JSON")
+        self._seed = _seed_of_lm_eval() if seed is None else seed
+        is_id = isinstance(think_end_token, str) and think_end_token.isdecimal()
+        self._think_end_token = int(str(think_end_token)) if is_id else think_end_token
+        thinking = {} if enable_thinking is None else {"enable_thinking": enable_thinking}
+        self._chat_template_args = (chat_template_args or {}) | thinking
+        self._job_flags = _take_flags(arguments, _JOB_FLAGS)
+        hub_token = token if isinstance(token, str) else None
+        environment = {
+            name: str(value) for name, value in (("MUSTER_SERVER", server), ("HF_TOKEN", hub_token)) if value
+        }
+        self._client = Client(_take_flags(arguments, _SERVER_FLAGS), environment)
+        for name in _IGNORED:
+            arguments.pop(name, None)
+        self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
+        self._jobs: list[Job] = []
+        self._reported_jobs = 0
+        after_evaluation(_report_metrics)
+
+    def loglikelihood(self, requests: list[Instance], disable_tqdm: bool = False) -> list[tuple[float, bool]]:
+        responses = self._ask("loglikelihood", items.loglikelihood_items(requests, self._source.shorten))
+        results = []
+        for response, request in zip(responses, requests, strict=True):
+            results.append((float(response["loglikelihood"]), bool(response["is_greedy"])))
+            self.cache_hook.add_partial("loglikelihood", request.args, results[-1])
+        return results
+
+    def loglikelihood_rolling(self, requests: list[Instance], disable_tqdm: bool = False) -> list[float]:
+        responses = self._ask("loglikelihood_rolling", items.rolling_items(requests))
+        results = []
+        for response, request in zip(responses, requests, strict=True):
+            results.append(float(response["loglikelihood"]))
+            self.cache_hook.add_partial("loglikelihood_rolling", request.args, results[-1])
+        return results
+
+    def generate_until(self, requests: list[Instance], disable_tqdm: bool = False) -> list[str]:
+        generations, indices = items.generation_items(requests, self._seed, self._source.shorten)
+        if isinstance(self._think_end_token, int):
+            _ = self.tokenizer  # If it cannot be loaded, say so before the pool computes.
+        responses = list(self._ask("generate_until", generations))
+        results = []
+        for index, request in zip(indices, requests, strict=True):
+            results.append(self._answer_text(responses[index], pool_settings(request.args[1])["until"]))
+            self.cache_hook.add_partial("generate_until", request.args, results[-1])
+        return results
+
+    def apply_chat_template(self, chat_history: list[dict[str, str]], add_generation_prompt: bool = True) -> str:
+        if not self.tokenizer.chat_template and "chat_template" not in self._chat_template_args:
+            raise MusterError(f"{self._source.name} has no chat template; remove --apply_chat_template")
+        try:
+            return self._render(chat_history, add_generation_prompt)
+        except jinja2.TemplateError:
+            self._client.show_note("the chat template refused a conversation; trying it without the system message")
+            return self._render([one for one in chat_history if one["role"] != "system"], add_generation_prompt)
+
+    def chat_template(self, chat_template: bool | str = False) -> str | None:
+        template: str | None = TemplateLM.chat_template(self, chat_template)  # It uses only `tokenizer`.
+        return template
+
+    @property
+    def tokenizer(self) -> Any:
+        return self._source.tokenizer
+
+    @property
+    def tokenizer_name(self) -> str:
+        return str(self.tokenizer.name_or_path).replace("/", "__")
+
+    @property
+    def eot_token_id(self) -> int | None:
+        end: int | None = self.tokenizer.eos_token_id
+        return end
+
+    @property
+    def max_length(self) -> int:
+        return self._source.max_length
+
+    def get_model_info(self) -> dict[str, Any]:
+        """lm-eval adds this to `config` in its results file."""
+        model = self._jobs[-1].summary["model"] if self._jobs else {}
+        return {
+            "model_dtype": model.get("dtype", ""),
+            "model_revision": self._source.revision,
+            "model_sha": self._source.commit,
+            "muster_jobs": [
+                {"job": job.id, "run": job.run, "note": job.summary.get("note", ""), "tasks": job.summary["tasks"]}
+                for job in self._jobs
+            ],
+        }
+
+    def report(self, results: Results) -> None:
+        """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
+        jobs, self._reported_jobs = self._jobs[self._reported_jobs :], len(self._jobs)
+        for job in jobs:
+            try:
+                if report := build_report(results, {task["task"] for task in job.summary["tasks"]}):
+                    self._client.report(job, report)
+            except Exception as error:
+                self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
+
+    def _ask(self, kind: str, all_items: list[Item]) -> Iterator[Response]:
+        """Yields the responses to all requests in order, one job after the other."""
+        for part in items.split_into_jobs(all_items):
+            flags = ["--model_args", json.dumps(self._source.pool_arguments(), default=str), *self._job_flags]
+            job = self._client.ask(part, flags, f"Running {kind} requests on the pool")
+            self._source.keep_commit(job.summary["model"]["commit"])
+            self._jobs.append(job)
+            for note in (job.summary.get("note"), *(task.get("note") for task in job.summary["tasks"])):
+                if note:
+                    self._client.show_note(f"note: {note}")
+            for index in range(len(part)):
+                yield from job.responses.pop(index)
+
+    def _answer_text(self, response: Response, until: list[str]) -> str:
+        """Removes the thinking part, and cuts at the stop strings."""
+        text, marker = response["text"], self._think_end_token
+        if isinstance(marker, int):
+            tokens = response["token_ids"]
+            if marker in tokens:
+                text = self.tokenizer.decode(
+                    tokens[len(tokens) - tokens[::-1].index(marker) :], skip_special_tokens=True
+                )
+                until = [*until, self.tokenizer.eos_token or ""]
+            text, marker = text.lstrip(), None
+        return str(postprocess_generated_text(text, until, marker))
+
+    def _render(self, messages: list[dict[str, str]], add_generation_prompt: bool) -> str:
+        ending = {"add_generation_prompt": add_generation_prompt, "continue_final_message": not add_generation_prompt}
+        return str(self.tokenizer.apply_chat_template(messages, tokenize=False, **ending, **self._chat_template_args))
+
+
+def _report_metrics(model: object, results: Results) -> None:
+    if isinstance(model, MusterLM):
+        model.report(results)
+
+
+def _take_flags(arguments: dict[str, Any], names: tuple[str, ...]) -> list[str]:
+    """Removes these arguments and returns them as flags. A list repeats its flag."""
+    flags = []
+    for name in names:
+        given = arguments.pop(name, None)
+        for value in given if isinstance(given, list) else [given]:
+            if value is not None and value is not False:
+                flags.append(f"--{name}" if value is True else f"--{name}={value}")
+    return flags
+
+
+def _seed_of_lm_eval() -> int:
+    """lm-eval does not pass --seed to a model, but it seeds NumPy's global generator just before it creates one."""
+    state: Any = np.random.get_state(legacy=False)["state"]
+    if "key" not in state:
+        return _DEFAULT_SEED
+    seed = int(state["key"][0])  # Until the generator is used, its first word is the seed.
+    fresh: Any = np.random.RandomState(seed).get_state(legacy=False)["state"]
+    return seed if np.array_equal(state["key"], fresh["key"]) else _DEFAULT_SEED

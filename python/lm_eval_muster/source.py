@@ -1,0 +1,116 @@
+"""The model's name and revision, and the tokenizer that the plugin loads on this machine when it needs one."""
+
+import functools
+import os
+from pathlib import Path
+from typing import Any
+
+from lm_eval.models.utils import configure_pad_token, resolve_max_length
+
+from lm_eval_muster.errors import EXIT_FAILED, MusterError
+
+
+class ModelSource:
+    """Keeps one commit of a Hub model for the tokenizer and for all jobs of a run.
+
+    `arguments` are lm-eval's arguments of the `hf` backend. muster checks them.
+    """
+
+    def __init__(self, arguments: dict[str, Any], token: str | None) -> None:
+        self._arguments = {name: _plain(value) for name, value in arguments.items() if value is not None}
+        if "revision" in self._arguments:  # lm-eval parses a revision of digits as a number.
+            self._arguments["revision"] = str(self._arguments["revision"])
+        for name in ("pretrained", "tokenizer", "peft"):
+            if not isinstance(self._arguments.get(name, ""), str):
+                raise MusterError(f"{name} must be a name on the Hugging Face Hub or a directory")
+        self._token = token
+        self.name, self.revision = _split(self._arguments["pretrained"], self._arguments.get("revision") or "main")
+        self.commit = ""  # From the tokenizer or the first job.
+
+    def pool_arguments(self) -> dict[str, Any]:
+        """The value of `muster ask --model_args`."""
+        if not self.commit or os.path.isdir(self.name):
+            return self._arguments
+        pinned = self._arguments | {"pretrained": self.name, "revision": self.commit}
+        for part in ("tokenizer", "peft"):  # They would inherit the model's commit.
+            if pinned.get(part) and not os.path.isdir(pinned[part]):
+                pinned[part] = "@".join(_split(pinned[part], self.revision))
+        return pinned
+
+    def keep_commit(self, commit: str) -> None:
+        """Takes note of the commit that a job used. That of a directory is a digest of its files."""
+        if self.commit and commit != self.commit:
+            raise MusterError(f"{self.name} changed during the run, from {self.commit} to {commit}", EXIT_FAILED)
+        self.commit = commit
+
+    @functools.cached_property
+    def tokenizer(self) -> Any:
+        from transformers import AutoTokenizer  # Takes seconds, and most runs can start without it.
+
+        options = self._pick("add_bos_token")
+        if "tokenizer" in self._arguments:
+            name, revision = _split(self._arguments["tokenizer"], self.revision)
+        else:
+            name, revision = self.name, self._pinned_revision()
+            options |= self._pick("gguf_file")
+        return configure_pad_token(self._load(AutoTokenizer, name, revision, options))
+
+    @functools.cached_property
+    def max_length(self) -> int:
+        if self._arguments.get("max_length"):
+            return int(self._arguments["max_length"])
+        from transformers import AutoConfig
+
+        config = self._load(AutoConfig, self.name, self._pinned_revision(), self._pick("gguf_file"))
+        return int(resolve_max_length(config, self.tokenizer))
+
+    def shorten(self, context: str, max_bytes: int) -> str | None:
+        """The end of `context`, if it has all the tokens that the model would see of the whole. Else None."""
+        end = context.encode(errors="replace")[-max_bytes:].decode(errors="ignore")
+        # The pool moves trailing white space to the continuation, so those tokens do not count.
+        whole, kept = (self.tokenizer.encode(text.rstrip(), add_special_tokens=False) for text in (context, end))
+        count = self.max_length + 1
+        return end if len(kept) >= count and kept[-count:] == whole[-count:] else None
+
+    def _pick(self, name: str) -> dict[str, Any]:
+        return {name: self._arguments[name]} if name in self._arguments else {}
+
+    def _load(self, auto_class: Any, name: str, revision: str, options: dict[str, Any]) -> Any:
+        options = options | self._pick("subfolder")
+        try:
+            return auto_class.from_pretrained(
+                name, revision=revision, token=self._token, trust_remote_code=False, **options
+            )
+        except Exception as error:
+            cause = " ".join(str(error).split())[:500]
+            raise MusterError(f"cannot load the tokenizer or configuration of {name} here: {cause}") from error
+
+    def _pinned_revision(self) -> str:
+        if not self.commit and not os.path.isdir(self.name):
+            self.commit = self._look_up_commit()
+        return self.commit or self.revision
+
+    def _look_up_commit(self) -> str:
+        """Downloading a small file also works offline, from the cache. Empty if it fails; loading then says why."""
+        from huggingface_hub import hf_hub_download
+
+        try:
+            path = hf_hub_download(
+                self.name, "config.json", revision=self.revision, token=self._token, **self._pick("subfolder")
+            )
+        except Exception:
+            return ""
+        return next((folder.name for folder in Path(path).parents if folder.parent.name == "snapshots"), "")
+
+
+def _split(name: str, default_revision: str) -> tuple[str, str]:
+    """Reads NAME@REVISION."""
+    if os.path.isdir(name):
+        return name, default_revision
+    repository, _, revision = name.partition("@")
+    return repository, revision or default_revision
+
+
+def _plain(value: object) -> Any:
+    """Paths and torch's dtypes become strings."""
+    return str(value) if isinstance(value, os.PathLike) or type(value).__name__ == "dtype" else value

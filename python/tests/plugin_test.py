@@ -1,0 +1,303 @@
+"""The lm-eval plugin, on a stand-in for `muster`."""
+
+import json
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+
+import numpy as np
+import pytest
+import tiny
+from lm_eval.api.instance import Instance
+from lm_eval.api.model import CachingLM
+from worker import ENVIRONMENT
+
+from lm_eval_muster import MusterError, MusterLM, items
+from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.report import build_report
+
+TEMPLATE = (
+    "{% for m in messages %}{% if m.role == 'system' and strict %}{{ raise_exception('no') }}{% endif %}"
+    "[{{ m.role }}]{{ m.content }};{% endfor %}{% if add_generation_prompt %}[assistant]{% endif %}"
+)
+
+
+class StandIn:
+    def __init__(self, folder):
+        self.folder = folder
+        script = Path(__file__).with_name("stand_in_muster.py")
+        (folder / "muster").write_text(f'#!/bin/sh\nexec "{sys.executable}" -S "{script}" "$@"\n')
+        (folder / "muster").chmod(0o755)
+        self.plan()
+
+    def plan(self, **plan):
+        (self.folder / "plan.json").write_text(json.dumps(plan))
+
+    @property
+    def calls(self):
+        return [json.loads(line) for line in (self.folder / "calls.jsonl").read_text().splitlines()]
+
+    @property
+    def requests(self):
+        return [item["requests"] for item in self.calls[-1]["lines"]]
+
+    @property
+    def model_args(self):
+        return [json.loads(call["arguments"][3]) for call in self.calls]
+
+
+@pytest.fixture
+def muster(tmp_path, monkeypatch):
+    monkeypatch.setenv("MUSTER_BIN", str(tmp_path))
+    return StandIn(tmp_path)
+
+
+def instance(*arguments, task="quiz", doc_id=0, doc=None):
+    return Instance("loglikelihood", doc or {}, arguments, 0, (task, doc_id, 1))
+
+
+def test_requests_of_a_document_form_an_item(muster):
+    requests = [
+        instance("Q", " a", doc={"q": "é"}),
+        instance("Q", "b"),
+        instance("R\n", ""),
+        instance("Q", " cc", doc_id=1, doc={"q": float("nan")}),
+    ]
+    assert MusterLM("lab/tiny").loglikelihood(requests) == [(-2, False), (-1, True), (-1, True), (-3, False)]
+    first, second = muster.calls[0]["lines"]
+    assert (first["task"], first["doc"], second["doc_id"], "doc" in second) == ("quiz", {"q": "é"}, 1, False)
+    sent = [(request.get("context"), request["continuation"]) for request in first["requests"]]
+    assert sent == [("Q", " a"), (None, "b"), ("R", "\n")]
+
+
+def test_large_input_is_split_into_items_and_jobs(muster, monkeypatch):
+    lm = MusterLM("lab/tiny")
+    lengths = range(1, 301)
+    assert lm.loglikelihood([instance("Q", "a" * n) for n in lengths]) == [(-n, n == 1) for n in lengths]
+    assert [(len(requests), requests[0]["context"]) for requests in muster.requests] == [(256, "Q"), (44, "Q")]
+    lm.loglikelihood([instance(letter * 50_000, "!") for letter in "ééàè"])
+    assert [len(requests) for requests in muster.requests] == [3, 1]
+    rolling = [instance("a" * n, task="é" * 40 + str(n)) for n in lengths]
+    assert lm.loglikelihood_rolling(rolling) == [-n for n in lengths]
+    names = [{item["task"] for item in call["lines"]} for call in muster.calls[2:]]
+    assert [len(job) for job in names] == [256, 44]
+    assert max(len(name.encode()) for name in names[0]) <= 64
+    monkeypatch.setattr(items, "MAX_JOB_BYTES", 2500)
+    lm.loglikelihood_rolling([instance("a" * 1000)] * 3)
+    assert [len(call["lines"]) for call in muster.calls[4:]] == [2, 1]
+    monkeypatch.setattr(items, "MAX_JOB_MEMORY_BYTES", 2500)
+    lm.loglikelihood([instance("Q" * 300, "a", doc_id=number // 3) for number in range(6)])
+    assert [len(call["lines"]) for call in muster.calls[6:]] == [1, 1]
+
+
+def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, llama):
+    context = "é" * 140_000 + "end"
+    MusterLM(str(llama)).loglikelihood([instance(context, "a"), instance(context, "bb")])
+    ((first, second),) = muster.requests
+    assert context.endswith(first["context"]) and 250_000 < len(first["context"].encode()) < 256 << 10
+    assert "context" not in second
+    with pytest.raises(MusterError, match="task quiz, document 0: a request has 280004 bytes"):
+        MusterLM(str(llama), max_length=270_000).loglikelihood([instance(context, "a")])
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        ({}, {}),
+        ({"until": "\n", "max_new_tokens": 9, "num_beams": 1}, {"until": ["\n"], "max_tokens": 9}),
+        ({"until": ["", None], "do_sample": False, "temperature": 0.7, "top_p": 0.9, "min_p": 0.1}, {}),
+        ({"do_sample": True, "temperature": 0, "repetition_penalty": 1.2}, {"repetition_penalty": 1.2}),
+        ({"temperature": 0.7, "top_k": 5, "top_p": None}, {"do_sample": True, "temperature": 0.7, "top_k": 5}),
+        ({"num_beams": 10}, "num_beams=10"),
+        ({"temperature": 1, "min_p": 0.1}, "min_p=0.1"),
+        ({"max_length": 50}, "max_length=50"),
+        ({"max_gen_toks": 4097}, "--gen_kwargs max_gen_toks=4096"),
+        ({"temperature": "warm"}, "malformed"),
+    ],
+)
+def test_generation_settings(given, expected):
+    if isinstance(expected, str):
+        with pytest.raises(MusterError, match=expected):
+            pool_settings(given)
+    else:
+        assert pool_settings(given) == {"until": [], "max_tokens": 256, "do_sample": False} | expected
+
+
+def test_repeats_are_sampled_anew_with_the_seed_of_lm_eval(muster):
+    greedy, sampled = instance("Q", {"until": [" "]}), instance("Q", {"temperature": 1.0})
+    np.random.seed(77)
+    assert MusterLM("lab/tiny").generate_until([greedy] * 2 + [sampled] * 2) == ["one", "one", "one two0", "one two1"]
+    assert [(one.get("seed"), one.get("repeat")) for (one,) in muster.requests] == [(None, None), (77, 0), (77, 1)]
+    np.random.random()
+    for arguments, seed in (({}, 1234), ({"seed": 5}, 5)):
+        MusterLM("lab/tiny", **arguments).generate_until([sampled])
+        assert muster.requests[0][0]["seed"] == seed
+
+
+@pytest.mark.parametrize("by_id", [False, True])
+def test_thinking_is_removed_before_the_stop_strings_apply(by_id, muster, llama):
+    text, encode = "a. b| c| d. e", lambda text: tiny.tokenizer().encode(text, add_special_tokens=False)
+    muster.plan(text=text, token_ids=encode(text))
+    lm = MusterLM(str(llama), think_end_token=encode("|")[0] if by_id else "|")
+    assert lm.generate_until([instance("Q", {"until": ["."]})]) == ["d"]
+
+
+def test_chat_template(muster, llama):
+    chat = [{"role": "system", "content": "S"}, {"role": "user", "content": "U"}]
+    with pytest.raises(MusterError, match="no chat template"):
+        MusterLM(str(llama)).apply_chat_template(chat)
+    (llama / "chat_template.jinja").write_text(TEMPLATE)
+    lm = MusterLM(str(llama))
+    assert (lm.chat_template(True), lm.max_length) == (TEMPLATE, 512)
+    assert lm.apply_chat_template(chat) == "[system]S;[user]U;[assistant]"
+    assert lm.apply_chat_template([*chat, {"role": "assistant", "content": "A"}], False).endswith("[assistant]A")
+    assert MusterLM(str(llama), chat_template_args={"strict": True}).apply_chat_template(chat) == "[user]U;[assistant]"
+
+
+def test_arguments_and_one_commit_for_all_jobs(muster):
+    arguments = (
+        "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,server=pool:1,token=t"
+    )
+    lm = MusterLM.create_from_arg_string(arguments, {"batch_size": 1, "device": "cuda:0"})
+    for _ in range(2):
+        lm.loglikelihood([instance("Q", "a")])
+    assert (muster.calls[0]["arguments"][4:], muster.calls[0]["server"]) == (["--redundancy=3", "--force"], "pool:1")
+    common = {"pretrained": "lab/tiny", "dtype": "float16"}
+    pinned = {"revision": "c" * 40, "peft": "lab/lora@7"}
+    assert muster.model_args == [common | {"revision": "7", "peft": "lab/lora"}, common | pinned]
+    info = lm.get_model_info()
+    assert (info["model_revision"], info["model_sha"], len(info["muster_jobs"])) == ("7", "c" * 40, 2)
+    muster.plan(commit="d" * 40)
+    with pytest.raises(MusterError, match="changed during the run"):
+        lm.loglikelihood([instance("Q", "a")])
+
+
+def test_the_pool_gets_the_commit_of_the_tokenizer(muster, llama, monkeypatch):
+    repository, commit = muster.folder / "hub/models--lab--tiny", "c" * 40
+    for folder in ("snapshots", "refs"):
+        (repository / folder).mkdir(parents=True)
+    llama.rename(repository / "snapshots" / commit)
+    (repository / "refs/step1").write_text(commit)
+    monkeypatch.setattr("huggingface_hub.constants.HF_HUB_CACHE", str(repository.parent))
+    lm = MusterLM("lab/tiny@step1")
+    assert lm.tokenizer_name == "lab__tiny"
+    lm.loglikelihood([instance("Q", "a")])
+    assert muster.model_args == [{"pretrained": "lab/tiny", "revision": commit}]
+
+
+@pytest.mark.parametrize(
+    ("plan", "message", "exit_code"),
+    [
+        ({"ask_error": "standard input: line 2: too long"}, "task quiz, document 8: too long", 78),
+        ({"reason": "no such model"}, "job 0123abcd failed: no such model", 1),
+        ({"omits": 1}, "answers of job 0123abcd are missing", 1),
+    ],
+)
+def test_failures(plan, message, exit_code, muster):
+    muster.plan(**plan)
+    with pytest.raises(MusterError, match=message) as raised:
+        MusterLM("lab/tiny").loglikelihood([instance("Q", "a", doc_id=doc_id) for doc_id in (7, 8)])
+    assert raised.value.exit_code == exit_code
+
+
+def test_bad_arguments(muster, monkeypatch):
+    for arguments in ({"truncation": True}, {"enable_thinking": True}, {"seed": -1}, {"tokenizer": object()}):
+        with pytest.raises(MusterError, match=next(iter(arguments))):
+            MusterLM("lab/tiny", **arguments)
+    monkeypatch.setenv("MUSTER_BIN", str(muster.folder / "muster"))
+    with pytest.raises(MusterError, match="not a folder"):
+        MusterLM("lab/tiny")
+    monkeypatch.delenv("MUSTER_BIN")
+    monkeypatch.setenv("PATH", str(muster.folder))
+    MusterLM("lab/tiny")
+    monkeypatch.setenv("PATH", str(muster.folder / "absent"))
+    with pytest.raises(MusterError, match="not on PATH"):
+        MusterLM("lab/tiny")
+
+
+def test_cache_keeps_the_jobs_before_a_failure(muster, monkeypatch):
+    monkeypatch.setattr(items, "MAX_ITEMS", 1)
+    lm = CachingLM(MusterLM("lab/tiny"), str(muster.folder / "cache.db"))
+    requests = [instance("Q", "a" * (doc_id + 1), doc_id=doc_id) for doc_id in range(2)]
+    add = lm.lm.cache_hook.add_partial
+    monkeypatch.setattr(lm.lm.cache_hook, "add_partial", lambda *entry: (add(*entry), muster.plan(reason="gone")))
+    with pytest.raises(MusterError):
+        lm.loglikelihood(requests)
+    muster.plan()
+    assert lm.loglikelihood(requests) == [(-1, True), (-2, False)]
+    assert [call["lines"][0]["doc_id"] for call in muster.calls] == [0, 1, 1]
+
+
+def test_report_has_the_finite_metrics_of_a_jobs_tasks_and_groups():
+    values = {"alias": "x", "acc,none": np.float32(0.5), "acc_stderr,none": "N/A", "f1,none": float("nan")}
+    results = {
+        "results": {"a": values | {"acc_stderr,none": 0.1}, "b": values, "inner": values, "outer": values},
+        "group_subtasks": {"outer": ["inner", "b"], "inner": ["a"]},
+        "higher_is_better": {"a": {"acc": True}},
+    }
+    metrics = build_report(results, {"a"})["metrics"]
+    assert [(one["task"], one["stderr"]) for one in metrics] == [("a", 0.1), ("inner", None), ("outer", None)]
+    assert metrics[0] == {
+        "task": "a",
+        "metric": "acc",
+        "filter": "none",
+        "value": 0.5,
+        "stderr": 0.1,
+        "higher_is_better": True,
+    }
+    assert build_report(results, {"c"}) is None
+
+
+WITHOUT_TORCH = """
+import importlib.util, json, site, sys
+site.addsitedir(sys.argv[3])
+assert not any(name.startswith("lm_eval.") or name == "lm_eval_muster" for name in sys.modules)
+assert importlib.util.find_spec("torch") is None
+import datasets, lm_eval, lm_eval.tasks
+from lm_eval.api.registry import model_registry
+
+rows = datasets.Dataset.from_list([{"q": "Which?"}])
+task = {"task": "quiz", "custom_dataset": lambda **_: {"test": rows}, "test_split": "test", "doc_to_text": "q",
+        "output_type": "multiple_choice", "doc_to_choice": ["a", "bb"], "doc_to_target": 0}
+manager = lm_eval.tasks.TaskManager(include_defaults=False)
+for plan in ({"report_error": "too old"}, {"interrupts": True}):
+    with open(sys.argv[2], "w") as file:
+        json.dump(plan, file)
+    results = lm_eval.simple_evaluate("muster", {"pretrained": sys.argv[1]}, [dict(task)], task_manager=manager,
+                                      apply_chat_template=True)
+    print(results["results"]["quiz"]["acc,none"], results["max_length"], "hf" in model_registry)
+"""
+
+
+def test_installed_plugin_runs_without_torch_and_detaches_on_an_interrupt(muster, llama):
+    (llama / "chat_template.jinja").write_text(TEMPLATE)
+    packages = muster.folder / "site-packages"  # dill pickles modules in other folders by value.
+    packages.mkdir()
+    for package in Path(sysconfig.get_path("purelib")).iterdir():
+        if not package.name.startswith(("torch", "accelerate", "peft")):
+            (packages / package.name).symlink_to(package)
+    command = [sys.executable, "-S", "-c", WITHOUT_TORCH, llama, muster.folder / "plan.json", packages]
+    done = subprocess.run(
+        command, capture_output=True, text=True, env=ENVIRONMENT | {"MUSTER_BIN": str(muster.folder)}, timeout=300
+    )
+    assert (done.returncode, done.stdout) == (130, "1.0 512 True\n"), done.stderr
+    assert "warning: the metrics were not attached to job 0123abcd: too old" in done.stderr
+    assert "keeps running" in done.stderr and "Traceback" not in done.stderr
+    first, report, second = muster.calls
+    assert first["lines"][0]["requests"][0]["context"] == "[user]Which?;[assistant]"
+    assert (report["arguments"], report["lines"][0]["metrics"][0]["value"]) == (["report", "0123abcd", "--run", "1"], 1)
+    assert (second["arguments"], second["lines"]) == (first["arguments"], first["lines"])
+    assert not Path(f"/proc/{second['pid']}").exists()
+
+
+def test_the_hook_imports_nothing_and_tolerates_another_lm_eval(tmp_path):
+    (tmp_path / "lm_eval/models").mkdir(parents=True)
+    (tmp_path / "lm_eval/models/__init__.py").write_text("VALUE = 3")
+    script = (
+        "import sys; before = set(sys.modules); import lm_eval_muster_hook as hook; hook.install(); hook.install();"
+        "print(*set(sys.modules) - before, len(sys.meta_path)); import lm_eval.models; print(lm_eval.models.VALUE)"
+    )
+    command = [sys.executable, "-S", "-c", script]
+    done = subprocess.run(command, capture_output=True, text=True, env=ENVIRONMENT, cwd=tmp_path, timeout=60)
+    assert (done.stdout, done.stderr) == ("lm_eval_muster_hook 4\n3\n", "")
