@@ -232,7 +232,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List a task's items by number */
+        /**
+         * List a task's items by number
+         * @description A request reads a limited part of the task's stored text, so a page may be short or empty and still have `next`. For an upload, only the job's researcher and operators get text, and other callers get 403 for q.
+         */
         get: operations["listItems"];
         put?: never;
         post?: never;
@@ -251,7 +254,7 @@ export interface paths {
         };
         /**
          * Get an item's prompt, answers and votes
-         * @description An unsettled item has only its prompt. Votes appear once it is settled. If the task's items are not public, only the job's researcher and operators may read them, and other callers get 403.
+         * @description An unsettled item has only its prompt. Votes appear once it is settled. For an upload, only the job's researcher and operators get text (see text_status).
          */
         get: operations["getItem"];
         put?: never;
@@ -289,7 +292,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Download lm-eval's samples file, with one JSON object per item */
+        /**
+         * Download lm-eval's samples file, with one JSON object per item
+         * @description Returns 403 for another user's upload, 410 if the text is no longer stored, and 422 if the file would exceed 48 MiB.
+         */
         get: operations["getSamplesFile"];
         put?: never;
         post?: never;
@@ -306,7 +312,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a citation for a run */
+        /**
+         * Get a citation for a run
+         * @description Returns 409 if the run is not done or is an upload.
+         */
         get: operations["citeRun"];
         put?: never;
         post?: never;
@@ -325,7 +334,7 @@ export interface paths {
         };
         /**
          * Get the leaderboard
-         * @description Each row is the latest completed full run of a (model, commit, dtype). Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. If the pinned run has no items of the column, every row is incomparable.
+         * @description Each row is the latest completed full run of a (model, commit, dtype). Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
          */
         get: operations["getLeaderboard"];
         put?: never;
@@ -439,7 +448,7 @@ export interface paths {
         };
         /**
          * Compare two runs on their common items
-         * @description Returns 409 if either run is not done.
+         * @description Returns 409 if either run is not done, or if only one of them is an upload.
          */
         get: operations["compare"];
         put?: never;
@@ -1237,7 +1246,7 @@ export interface components {
         /** @description The number of a run, from 1. Repeating a job creates a new run. */
         RunNumber: number;
         /**
-         * @description A task name, as in --tasks.
+         * @description A task or group name, as in --tasks. The submitter of an upload chooses its names freely, so percent-encode them in paths.
          * @example tinyMMLU
          */
         TaskName: string;
@@ -1333,6 +1342,10 @@ export interface components {
             model: string;
             /** @description The task names. */
             tasks: components["schemas"]["TaskName"][];
+            /** @description The tasks as the user named them: a requested group replaces its tasks. */
+            selection?: components["schemas"]["TaskName"][];
+            /** @description Whether the submitter built the requests, with the lm-eval plugin or from a file. Such a job is never ranked, whatever its tasks are called. */
+            uploaded?: boolean;
         };
         /**
          * @description A machine's state: the first of these that applies. removed: it may no longer connect. away: it is offline. quarantined: it was outvoted or misbehaved, and gets no work. coordinating: it runs jobs. computing: it is lent to a job, and may still be downloading the model. storing: it stores records and is not computing. idle: none of these.
@@ -1567,6 +1580,8 @@ export interface components {
              * @description When it was settled. Milliseconds since 1970, UTC.
              */
             at_ms: number;
+            /** @description Always false, because uploads are not shown here. */
+            uploaded?: boolean;
         };
         /** @description The votes on an item. */
         VoteCount: {
@@ -1589,6 +1604,8 @@ export interface components {
             same_bits: boolean;
             /** @description Whether one trusted machine answered alone (--redundancy auto). */
             trusted_alone: boolean;
+            /** @description Present and true if an earlier job computed the answer. `agree` then counts the votes in that job. */
+            reused?: boolean;
         };
         /** @description A machine in the pool. */
         Machine: {
@@ -1854,7 +1871,7 @@ export interface components {
             total: number | null;
             /**
              * Format: int64
-             * @description The total number of model requests, or null until they are built.
+             * @description The total number of model requests. Null unless all tasks are tinyMMLU or tinyHellaswag.
              */
             requests: number | null;
             /**
@@ -1882,8 +1899,12 @@ export interface components {
             by: components["schemas"]["UserRef"] | null;
             /** @description Whether the caller submitted the run. */
             mine: boolean;
-            /** @description The main metric of each task. Empty until the run is done. */
+            /** @description The main metric of each group, and of each task that no group's score includes. Empty until the run is done, and for an upload. */
             scores: components["schemas"]["Score"][];
+            /** @description The tasks as the user named them: a requested group replaces its tasks. */
+            selection?: components["schemas"]["TaskName"][];
+            /** @description Whether the submitter built the requests, with the lm-eval plugin or from a file. Such a job is never ranked, whatever its tasks are called. */
+            uploaded?: boolean;
         };
         /** @description A two-sided confidence interval. */
         Interval: {
@@ -1923,7 +1944,7 @@ export interface components {
             main: boolean;
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description Whether the value lies from 0 to 1, unlike perplexity for example. */
+            /** @description Whether the value is the fraction of items that are correct. Perplexities, probability masses and gp-IRT estimates are not. */
             is_proportion: boolean;
             /** @description The value at full precision, or null if it is NaN or infinite (see note). */
             value: number | null;
@@ -1964,6 +1985,10 @@ export interface components {
             rank: components["schemas"]["Rank"] | null;
             /** @description A remark on the score. May be empty. */
             note: string;
+            /** @description Present and true if the task was uploaded. The pool checked the answers, but not the requests or the expected answers. */
+            uploaded?: boolean;
+            /** @description Present if the score is not comparable with those of default runs, and gives the reason. */
+            not_ranked?: string;
         };
         /** @description The range of ranks that the intervals allow. best is 1 plus the number of intervals entirely above this one. worst is the number of intervals whose upper bound is at or above this lower bound. */
         Rank: {
@@ -2008,12 +2033,12 @@ export interface components {
             settled: number | null;
             /**
              * Format: int64
-             * @description Correctly answered items, or null until the run has ended.
+             * @description Correctly answered items, or null until the run has ended. Also null if the task has no correct answers.
              */
             right: number | null;
             /**
              * Format: int64
-             * @description Incorrectly answered items, or null until the run has ended.
+             * @description Incorrectly answered items, or null until the run has ended. Also null if the task has no correct answers.
              */
             wrong: number | null;
             /**
@@ -2059,15 +2084,15 @@ export interface components {
             documents: number;
             /**
              * Format: int64
-             * @description The number of model requests.
+             * @description The number of model requests, or 0 if it is not known.
              */
             requests: number;
             /** @description The SHA-256 of all the task's requests in hex, or null until they are built. Runs with the same digest answered the same requests. */
             digest: string | null;
-            /** @description Whether the items are public. Otherwise only the job's researcher and operators can see them. */
+            /** @description Whether the items' text is public. Otherwise only the job's researcher and operators can see it. */
             is_public: boolean;
             /**
-             * @description lm-eval's output type.
+             * @description lm-eval's output type, or unscored if the pool computes no metrics.
              * @example multiple_choice
              */
             output_type: string;
@@ -2078,6 +2103,46 @@ export interface components {
             subjects: components["schemas"]["Subject"][];
             /** @description The scores. Empty until the run is done. */
             scores: components["schemas"]["Score"][];
+            /** @description Whether items count as correct or wrong. If false, as for a perplexity or an upload of the lm-eval plugin, ignore the flag for correct in the marks. */
+            has_right_answers?: boolean;
+            /**
+             * Format: int64
+             * @description The number of items whose answers came from earlier jobs, or null until the run is done.
+             */
+            reused?: number | null;
+        };
+        /** @description A group of tasks in a run. */
+        JobGroup: {
+            group: components["schemas"]["TaskName"];
+            /** @description Its tasks and groups. */
+            children: components["schemas"]["TaskName"][];
+            /** @description Its scores, weighted by the size of each task. Empty if it aggregates nothing. */
+            scores: components["schemas"]["Score"][];
+        };
+        /** @description Metrics that the submitter of an upload computed and reported. The pool has not checked them. */
+        Report: {
+            /** @description The program that computed them. May be empty. */
+            source: string;
+            /**
+             * Format: int64
+             * @description When they were reported. Milliseconds since 1970, UTC.
+             */
+            at_ms: number;
+            /** @description The metrics. */
+            metrics: {
+                /** @description A task or group. */
+                task: string;
+                /** @description The metric's name. */
+                metric: string;
+                /** @description lm-eval's filter. */
+                filter: string;
+                /** @description The value. */
+                value: number;
+                /** @description The standard error, or null. */
+                stderr: number | null;
+                /** @description Whether higher values are better, or null if not reported. */
+                higher_is_better: boolean | null;
+            }[];
         };
         /** @description Another run of the same job. */
         RunRef: {
@@ -2112,7 +2177,7 @@ export interface components {
              * @description Settled items on which a vote disagreed. Null if the run has not ended or has no per-item results.
              */
             disagreed: number | null;
-            /** @description The `muster run` command that submits the same job. */
+            /** @description The `muster run` command that submits the same job. Empty for an upload. */
             command: string;
             /** @description All runs of this job, including this one, newest first. */
             runs: components["schemas"]["RunRef"][];
@@ -2125,6 +2190,19 @@ export interface components {
             can_cancel: boolean;
             /** @description The last event that this map reflects. Apply later events to update it. */
             event?: components["schemas"]["EventId"];
+            /** @description The groups, parents first. Empty until the run is done. */
+            groups?: components["schemas"]["JobGroup"][];
+            /** @description The reported metrics, or null. */
+            report?: components["schemas"]["Report"] | null;
+            /** @description Whether the caller may read the items' text and download samples. */
+            is_readable?: boolean;
+            /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
+            settings?: string;
+            /**
+             * Format: int64
+             * @description The num_fewshot with which a request that has default_fewshot builds the same prompts, or null if it needs none.
+             */
+            shots_to_repeat?: number | null;
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -2149,6 +2227,16 @@ export interface components {
             /** @description The same citation in BibTeX. */
             bibtex: string;
         };
+        /**
+         * @description multiple_choice: the model ranks choices. loglikelihood: it scores continuations that are not ranked. rolling: it scores a whole text. generate: it generates text. Only multiple_choice items have choices.
+         * @enum {string}
+         */
+        ItemKind: "multiple_choice" | "loglikelihood" | "rolling" | "generate";
+        /**
+         * @description Whether prompts, documents and targets are included. private: the job is another user's upload, and generated text is withheld too. dropped: they are no longer stored. not_built: the run's requests have not been built. other_release: another release of muster built different requests.
+         * @enum {string}
+         */
+        TextStatus: "shown" | "private" | "dropped" | "not_built" | "other_release";
         /** @description A summary of an item. */
         ItemRow: {
             number: components["schemas"]["ItemNumber"];
@@ -2162,13 +2250,20 @@ export interface components {
             gold: string | null;
             /** @description The label of the model's choice, or null if unsettled or unknown. */
             chosen: string | null;
-            /** @description Whether the model's choice is correct, or null if unsettled. */
+            /** @description Whether the model's answer is correct. Null if unsettled, or if the task has no correct answers. */
             right: boolean | null;
             /** @description The lead of the chosen answer over the runner-up, in nats (per character for acc_norm_raw). Null if there is none. */
             margin: number | null;
             /** @description Whether two choices are equal within the tolerance. */
             tie: boolean;
             votes: components["schemas"]["VoteCount"];
+            kind?: components["schemas"]["ItemKind"];
+            /** @description The last line of the expected answer, or the labels of several correct choices. Null if `gold` applies or it is unknown. */
+            target?: string | null;
+            /** @description The beginning of what the main metric's filter extracted from the generated text. Null for other kinds and if it is unknown. */
+            answer?: string | null;
+            /** @description The log-likelihood of the item's only request, in nats. Null for multiple choice and if unsettled. */
+            loglikelihood?: number | null;
         };
         /** @description A page of a task's items. */
         ItemPage: {
@@ -2180,6 +2275,7 @@ export interface components {
              * @description The number of items that match the filter. Null when searching with q.
              */
             matching: number | null;
+            text_status?: components["schemas"]["TextStatus"];
         };
         /** @description One choice of an item, with its settled result. */
         Choice: {
@@ -2198,7 +2294,7 @@ export interface components {
             is_greedy: boolean | null;
             /** @description The distance in logits from changing is_greedy. Null if unsettled. */
             margin: number | null;
-            /** @description Whether this is the correct choice. */
+            /** @description Whether this is a correct choice. Some tasks have several. */
             gold: boolean;
             /** @description The log-likelihood divided by the length, if the main metric uses it. Null if unknown. */
             per_character?: number | null;
@@ -2206,6 +2302,8 @@ export interface components {
             stands_for?: string;
             /** @description Whether this is the best choice by the task's main metric. */
             chosen: boolean;
+            /** @description If the choices have different contexts, the text between the prompt and this continuation. Absent if it is that of the choice before. */
+            context?: string;
         };
         /** @description A machine's answer to an item. */
         Vote: {
@@ -2227,6 +2325,43 @@ export interface components {
             allowed: number | null;
             /** @description The machine's log-likelihoods in nats, in the order of the choices. */
             loglikelihoods: number[];
+            /**
+             * Format: int64
+             * @description For generated text that differs from the settled text, the index of the first different token.
+             */
+            first_different_token?: number;
+        };
+        /** @description Generated text. */
+        Generation: {
+            /** @description The text up to the first stop string, or null if it is private. */
+            text: string | null;
+            /** @description The rest of the text, from the stop string on. */
+            cut_off: string;
+            /**
+             * Format: int64
+             * @description The number of generated tokens.
+             */
+            tokens: number;
+            /** @description The tokens' summed log-probability, in nats. */
+            loglikelihood: number | null;
+            /**
+             * Format: int64
+             * @description The limit on generated tokens, or null if unknown.
+             */
+            max_tokens: number | null;
+            /** @description The stop strings. Empty if unknown. */
+            until: string[];
+            /** @description What each of the task's filters extracted. Empty if the pool computes no metrics or the prompt is not shown. */
+            filters: {
+                /** @description The filter's name. */
+                filter: string;
+                /** @description The extracted text, or [invalid] if nothing matched. */
+                text: string;
+                /** @description Whether it matches the target. */
+                right: boolean;
+                /** @description Whether the main metric uses this filter. */
+                main: boolean;
+            }[];
         };
         /** @description The prompts and answers of a run. */
         Item: {
@@ -2251,7 +2386,7 @@ export interface components {
              * @description When the server received the settled result, or null if unsettled. Milliseconds since 1970, UTC.
              */
             settled_at_ms: number | null;
-            /** @description The exact prompt. Truncated to 20,000 characters unless whole=true. */
+            /** @description The exact prompt. If the choices have different contexts, the beginning that they share. For a rolling item, the text. Truncated to 20,000 characters unless whole=true. */
             prompt: string;
             /**
              * Format: int64
@@ -2263,28 +2398,55 @@ export interface components {
              * @description The number of leading characters that are few-shot examples.
              */
             fewshot_characters: number;
-            /** @description Whether another release of muster built different requests, so that the prompt, the choices' texts and the correct answer are unknown. Prompts are not stored. They are rebuilt, and shown only if their digest matches the run's. */
+            /** @description Whether text_status is other_release. */
             asked_elsewhere?: boolean;
-            /** @description The SHA-256 of the item's requests in hex, or null until they are built. */
+            /** @description The SHA-256 of the item's requests in hex, or null if it is not known. */
             digest: string | null;
-            /** @description The choices, in order. */
+            /** @description The choices, in order. Empty unless kind is multiple_choice. */
             choices: components["schemas"]["Choice"][];
-            /** @description Whether the model's choice is correct, or null if unsettled. */
+            /** @description Whether the model's answer is correct. Null if unsettled, or if the task has no correct answers. */
             right: boolean | null;
             /** @description The lead of the chosen answer over the runner-up, in nats (per character for acc_norm_raw). Null if there is none. */
             margin: number | null;
             /** @description Whether two choices are equal within the tolerance. */
             tie: boolean;
-            /** @description The item's value for each metric, once settled. */
+            /** @description The item's value for each metric that is a mean over the items, once settled. */
             metrics: {
                 /** @description The metric's name. */
                 metric: string;
                 /** @description The value, or null if it is not finite. */
                 value: number | null;
+                /** @description lm-eval's filter. */
+                filter?: string;
             }[];
             vote_count: components["schemas"]["VoteCount"];
-            /** @description The votes, starting with the one that supplied the value. Empty until the item is settled. */
+            /** @description The votes, starting with the one that supplied the value. Empty until the item is settled, and if its answer was reused. */
             votes: components["schemas"]["Vote"][];
+            kind?: components["schemas"]["ItemKind"];
+            text_status?: components["schemas"]["TextStatus"];
+            /** @description Whether the job is an upload. */
+            uploaded?: boolean;
+            /** @description The requests of a loglikelihood or rolling item, in the form of choices. */
+            continuations?: components["schemas"]["Choice"][];
+            /** @description Present for a generate item. Null until it is settled. */
+            generation?: components["schemas"]["Generation"] | null;
+            /** @description The expected answer of a generate item or an unscored item, if there is one. */
+            target?: string;
+            /** @description The data set's row as JSON text, if it is stored. */
+            document?: string;
+            /** @description The size of a rolling text, as the perplexities count it. */
+            text_size?: {
+                /**
+                 * Format: int64
+                 * @description Words.
+                 */
+                words: number;
+                /**
+                 * Format: int64
+                 * @description Bytes.
+                 */
+                bytes: number;
+            };
         };
         /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
@@ -2300,7 +2462,7 @@ export interface components {
             shots: number;
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description Whether values lie from 0 to 1. */
+            /** @description Whether the value is the fraction of items that are correct. Perplexities, probability masses and gp-IRT estimates are not. */
             is_proportion: boolean;
             /**
              * Format: int64
@@ -2323,6 +2485,8 @@ export interface components {
              * @description The number of ranked rows in the whole column.
              */
             ranked: number;
+            /** @description Whether rows can be tested against a pinned run. That requires a task, not a group, and a main metric that is a proportion. */
+            is_tested?: boolean;
         };
         /** @description A leaderboard score. */
         Cell: {
@@ -2369,7 +2533,7 @@ export interface components {
         /** @description A row's comparison with the pinned run on their common items. */
         Versus: {
             /**
-             * @description pinned: this is the pinned run. higher, lower: the difference is significant. unclear: it is not significant. incomparable: there are no common items. other_metric: the column does not show the task's main metric, which is the only one tested.
+             * @description pinned: this is the pinned run. higher, lower: the difference is significant. unclear: it is not significant. incomparable: there are no common items. other_metric: the column cannot be tested (see is_tested).
              * @enum {string}
              */
             verdict: "pinned" | "higher" | "lower" | "unclear" | "incomparable" | "other_metric";
@@ -2423,6 +2587,23 @@ export interface components {
             models: number;
             /** @description The run that rows are tested against, or null. */
             pinned: components["schemas"]["JobRef"] | null;
+            /** @description The metrics and shots for which the first column's task has full runs. */
+            variants?: {
+                /** @description The metric's name. */
+                metric: string;
+                /** @description lm-eval's filter. */
+                filter: string;
+                /**
+                 * Format: int64
+                 * @description The number of few-shot examples.
+                 */
+                shots: number;
+                /**
+                 * Format: int64
+                 * @description The number of models in the column.
+                 */
+                models: number;
+            }[];
         };
         /** @description A summary of a model. */
         ModelEntry: {
@@ -2496,7 +2677,7 @@ export interface components {
             hub_url: string | null;
             /** @description The commits that this pool has run, newest first. */
             commits: components["schemas"]["CommitEntry"][];
-            /** @description The scores of `model` from full runs without model options. */
+            /** @description The scores of `model` from full runs without model options. The score of a group, such as mmlu, replaces those of its tasks. */
             scores: components["schemas"]["ModelScore"][];
             /** @description Columns that have scores for at least 2 commits. */
             histories: components["schemas"]["ModelHistory"][];
@@ -2511,7 +2692,7 @@ export interface components {
             filter: string;
             /** @description Whether higher values are better. */
             higher_is_better: boolean;
-            /** @description Whether values lie from 0 to 1. */
+            /** @description Whether the value is the fraction of items that are correct. Perplexities, probability masses and gp-IRT estimates are not. */
             is_proportion: boolean;
             /** @description Whether this is the task's main metric. */
             main: boolean;
@@ -2530,19 +2711,19 @@ export interface components {
             documents: number;
             /**
              * Format: int64
-             * @description The default number of few-shot examples.
+             * @description lm-eval's default number of few-shot examples.
              */
             shots: number;
             /** @description Whether the number of few-shot examples is fixed. */
             shots_fixed: boolean;
             /**
              * Format: int64
-             * @description The number of model requests for all items, or null if it depends on the model.
+             * @description The number of model requests for all items, or null if it is not known.
              */
             requests: number | null;
             /** @description lm-eval's output type. */
             output_type: string;
-            /** @description The metrics, starting with the main one. */
+            /** @description The metrics, in the order of `muster run`. */
             metrics: components["schemas"]["TaskMetric"][];
             /** @description The main metric's expected value under random guessing, or null. */
             chance: number | null;
@@ -2556,10 +2737,30 @@ export interface components {
              */
             results: number;
         };
+        /** @description A group of tasks that can be run. */
+        TaskGroup: {
+            group: components["schemas"]["TaskName"];
+            /** @description Its tasks and groups. */
+            children: components["schemas"]["TaskName"][];
+            /**
+             * Format: int64
+             * @description The number of items in all its tasks.
+             */
+            documents: number;
+            /** @description The metrics that it aggregates. May be empty. */
+            metrics: components["schemas"]["TaskMetric"][];
+            /**
+             * Format: int64
+             * @description The number of models with a completed full run.
+             */
+            results: number;
+        };
         /** @description All available tasks. */
         TaskList: {
             /** @description The entries, ordered by name. */
             items: components["schemas"]["Task"][];
+            /** @description The groups, parents first. */
+            groups?: components["schemas"]["TaskGroup"][];
         };
         /** @description One of the two runs. */
         CompareSide: {
@@ -2581,6 +2782,8 @@ export interface components {
             margin: number | null;
             /** @description Whether a vote disagreed. */
             disagreed: boolean;
+            /** @description The beginning of what was extracted from generated text, or null. */
+            answer?: string | null;
         };
         /** @description An item that both runs answered. */
         CompareItem: {
@@ -2591,6 +2794,8 @@ export interface components {
             gold: string | null;
             a: components["schemas"]["CompareAnswer"];
             b: components["schemas"]["CompareAnswer"];
+            /** @description As in ItemRow. */
+            target?: string | null;
         };
         /** @description A comparison of two runs on their common items. */
         Comparison: {
@@ -2663,6 +2868,7 @@ export interface components {
             /** @description The items that match the filter, ordered by number. */
             items: components["schemas"]["CompareItem"][];
             next: components["schemas"]["Next"];
+            text_status?: components["schemas"]["TextStatus"];
         };
         /** @description An error type. */
         ProblemKind: {
@@ -2780,11 +2986,11 @@ export interface components {
             /** @description The new marks, in the same order. */
             marks: string;
         };
-        /** @description Topics pool and board: results were committed. */
+        /** @description Topics pool and board: results were committed. Uploads have no such event. */
         ResultEvent: {
             revision: components["schemas"]["Revision"];
             job: components["schemas"]["JobRef"];
-            /** @description The main metric of each task. */
+            /** @description The main metric of each group and task, as in Job. */
             scores: components["schemas"]["Score"][];
         };
         /** @description The client's data is stale and must be fetched again. */
@@ -3174,7 +3380,7 @@ export interface components {
              * @example EleutherAI/pythia-14m
              */
             model: string;
-            /** @description The tasks to run. */
+            /** @description The tasks, groups or patterns to run, as in --tasks. */
             tasks: components["schemas"]["TaskName"][];
             /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
@@ -3190,6 +3396,8 @@ export interface components {
              * @default false
              */
             force: boolean;
+            /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
+            default_fewshot?: boolean;
         };
         /** @description The result of a submission. */
         Submitted: {
@@ -3198,6 +3406,8 @@ export interface components {
             /** @description Whether an identical job already existed. */
             attached: boolean;
             state: components["schemas"]["JobState"];
+            /** @description Present if the examples for default_fewshot are unavailable and the job runs 0-shot. */
+            warning?: string;
         };
         /** @description The job to estimate. Like SubmitRequest, but it may be incomplete. */
         EstimateRequest: {
@@ -3214,6 +3424,8 @@ export interface components {
              * @default 2
              */
             redundancy: number | "auto";
+            /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
+            default_fewshot?: boolean;
         };
         /** @description An estimate of a job's size and duration. */
         Estimate: {
@@ -4942,6 +5154,7 @@ export interface operations {
             };
             304: components["responses"]["NotModified"];
             400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
             403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             410: components["responses"]["Gone"];
@@ -5115,6 +5328,7 @@ export interface operations {
             };
             304: components["responses"]["NotModified"];
             400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
             403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             410: components["responses"]["Gone"];
@@ -5186,6 +5400,7 @@ export interface operations {
                 };
             };
             400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
             403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             409: components["responses"]["Conflict"];
@@ -5961,6 +6176,7 @@ export interface operations {
             };
             304: components["responses"]["NotModified"];
             400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
             403: components["responses"]["Forbidden"];
             404: components["responses"]["NotFound"];
             409: components["responses"]["Conflict"];

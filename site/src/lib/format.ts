@@ -29,13 +29,16 @@ function fixed(value: number, digits: number): string {
   return ((below % 2 === 0 ? below : below + 1) / power).toFixed(digits);
 }
 
-// A score as `muster run` prints it: four decimals.
+// A score as `muster run` prints it: four decimals. A perplexity of a million or more has an exponent, so that it fits a column.
+const kHuge = 1e6;
 export function score(value: number | null): string {
-  return value === null || !Number.isFinite(value) ? kNone : fixed(value, 4);
+  if (value === null || !Number.isFinite(value)) return kNone;
+  return Math.abs(value) < kHuge ? fixed(value, 4) : value.toExponential(4);
 }
 
 // "0.26–0.44": as many decimals as tell the ends apart, and two at least.
 export function range(low: number, high: number): string {
+  if (high >= kHuge) return `${low.toExponential(2)}–${high.toExponential(2)}`;
   const digits = high > low ? Math.min(4, Math.max(2, 1 + Math.ceil(-Math.log10(high - low)))) : 4;
   return `${low.toFixed(digits)}–${high.toFixed(digits)}`;
 }

@@ -5,7 +5,7 @@ describe('numbers parse when they are copied, and none is called zero or all whe
   test.each([[0, '0'], [7, '7'], [14042, '14,042']])('count %f', (value, text) => expect(format.count(value)).toBe(text));
   test.each([[0, 'item', '0 items'], [1, 'item', '1 item'], [2, 'item', '2 items']])('%d counted', (value, word, text) => expect(format.counted(value, word)).toBe(text));
   test.each([[0, 'no machines'], [1, 'one machine'], [9, 'nine machines'], [10, '10 machines'], [1234, '1,234 machines']])('%d in words', (value, text) => expect(format.in_words(value, 'machine')).toBe(text));
-  test.each([[0, '0.0000'], [1, '1.0000'], [0.16, '0.1600'], [null, '–'], [NaN, '–'], [Infinity, '–'], [23.14172, '23.1417']])('score %s', (value, text) => expect(format.score(value)).toBe(text));
+  test.each([[0, '0.0000'], [1, '1.0000'], [0.16, '0.1600'], [null, '–'], [NaN, '–'], [Infinity, '–'], [23.14172, '23.1417'], [53_412_345_678, '5.3412e+10']])('score %s', (value, text) => expect(format.score(value)).toBe(text));
   // Of 32 items these numbers right are halfway between two scores of four decimals; the command line has the even one.
   test.each([[1, '0.0312'], [3, '0.0938'], [5, '0.1562'], [9, '0.2812'], [13, '0.4062'], [17, '0.5312'], [21, '0.6562'], [25, '0.7812'], [29, '0.9062']])('%d of 32', (right, text) => {
     expect(format.score(right / 32)).toBe(text);

@@ -6,13 +6,20 @@ export function bits_of(marks: string, index: number): number {
   return Math.max(0, marks.charCodeAt(index) - kZero);
 }
 
-export type Look = 'open' | 'right' | 'wrong' | 'disagreed';
+export type Look = 'open' | 'right' | 'wrong' | 'settled' | 'disagreed';
 
 // How a cell of the map looks. A dispute goes before right and wrong: it is what one looks for.
-export function look_of(bits: number): Look {
+// `is_judged`: the task has correct answers.
+export function look_of(bits: number, is_judged = true): Look {
   if ((bits & kSettled) === 0) return 'open';
   if (bits & kDisagreed) return 'disagreed';
+  if (!is_judged) return 'settled';
   return bits & kRight ? 'right' : 'wrong';
+}
+
+// Of a settled item.
+export function look_by(right: boolean | null): Look {
+  return right === null ? 'settled' : right ? 'right' : 'wrong';
 }
 
 export interface MarkCounts { open: number; right: number; wrong: number; disagreed: number; below: number; ties: number }

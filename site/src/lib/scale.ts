@@ -23,6 +23,7 @@ export function ticks(axis: Axis, most: number): number[] {
 
 // As many decimals as the ticks need to be told apart.
 export function tick_text(value: number, all: number[]): string {
+  if (value !== 0 && all.some((one) => Math.abs(one) >= 1e5)) return Number(value.toPrecision(4)).toExponential().replace('+', '');
   const step = all.length > 1 ? Math.abs(all[1]! - all[0]!) : Math.abs(value);
   const digits = step > 0 ? Math.max(0, -Math.floor(Math.log10(step) + 1e-9)) : 0;
   return value.toFixed(Math.min(digits, 8));

@@ -16,11 +16,13 @@ function agreeing({ agree, wanted }: Schemas['VoteCount']): string {
 }
 // The same, or "1, trusted".
 export function votes(votes: Schemas['VoteCount']): string {
+  if (votes.reused) return `${votes.agree}, reused`;
   return votes.trusted_alone ? '1, trusted' : agreeing(votes);
 }
 
 // "2 of 2 machines agree, bit for bit; 1 disagreed"
 export function agreement(votes: Schemas['VoteCount'], machines = ' machines'): string {
+  if (votes.reused) return `reused from an earlier job, in which ${counted(votes.agree, 'machine')} agreed`;
   if (votes.trusted_alone) return 'answered by one trusted machine, not cross-checked';
   const how = votes.agree < 2 ? '' : votes.same_bits ? ', bit for bit' : ' within the tolerance';
   const others = votes.disagree === 0 ? '' : `; ${votes.disagree} disagreed`;
@@ -75,17 +77,18 @@ export function is_by_length(item: Pick<Schemas['Item'], 'choices'>): boolean {
   return item.choices.some((choice) => choice.per_character !== undefined);
 }
 
-// lm-eval's name of a metric, as `muster run` prints it.
-export function metric(name: string): string {
-  return name === 'acc_norm_raw' ? 'acc_norm (raw)' : name;
+// lm-eval's name of a metric, as `muster run` prints it, and its filter.
+export function metric(name: string, filter = 'none'): string {
+  return name.replace(/_raw$/, ' (raw)') + (filter === 'none' ? '' : `, ${filter}`);
 }
+type ColumnName = Pick<Schemas['Column'], 'metric' | 'shots'> & { filter?: string };
 // What a score is of, beside its task: "acc, 5-shot".
-export function metric_and_shots(of: Pick<Schemas['Column'], 'metric' | 'shots'>): string {
-  return metric(of.metric) + (of.shots > 0 ? `, ${of.shots}-shot` : '');
+export function metric_and_shots(of: ColumnName): string {
+  return metric(of.metric, of.filter) + (of.shots > 0 ? `, ${of.shots}-shot` : '');
 }
 // The leaderboard, by the column that a score is in.
-export function board_path({ task, metric, shots }: Pick<Schemas['Column'], 'task' | 'metric' | 'shots'>): string {
-  return `/leaderboard?${new URLSearchParams({ task, metric, shots: String(shots) })}`;
+export function board_path({ task, metric, filter = 'none', shots }: ColumnName & { task: string }): string {
+  return `/leaderboard?${new URLSearchParams({ task, metric, ...(filter === 'none' ? {} : { filter }), shots: String(shots) })}`;
 }
 
 // Where a model's page is. A commit is asked for by its first digits.

@@ -12,6 +12,7 @@
   import Shown from '../parts/Shown.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
   import { count, score, signed } from '../lib/format.ts';
+  import { kNoText } from '../lib/item_words.ts';
   import { with_options } from '../lib/model_options.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
@@ -63,9 +64,10 @@
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
         {@render task_picker()}
+        {#if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
         {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} items and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} items that they share.</p>{/if}
         <section class="card stack">
-          <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '')}</span></h2>
+          <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '', data.a.score?.filter)}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
               <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
@@ -83,6 +85,7 @@
         <section class="card stack">
           <h2>Items</h2>
           <Fourfold counts={data.counts} />
+          {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
           {#if data.items.length === 0}<Empty says="No items match this filter." />
           {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
           <Pager next={data.next} />

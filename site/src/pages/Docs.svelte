@@ -25,7 +25,11 @@
 </ul>
 <section class="stack tight prose">
   <h2>Models and tasks</h2>
-  <p>The tasks are tinyMMLU and tinyHellaswag, with 100 multiple-choice items each.</p>
+  <p>
+    The built-in tasks are mmlu, hellaswag, arc_easy, arc_challenge, winogrande, piqa, boolq, openbookqa, truthfulqa_mc1, truthfulqa_mc2,
+    lambada_openai, gsm8k, wikitext and tinyBenchmarks. <code>muster ls tasks</code> lists them. Other lm-eval tasks run through the plugin
+    (<code>lm_eval --model muster</code>), and your own questions with <code>muster run --tasks questions.csv</code>.
+  </p>
   <p>
     muster runs any causal language model that transformers can load without remote code, if it fits in one machine’s memory. Name the model as
     on the Hugging Face Hub, for example <code>gpt2</code> or <code>EleutherAI/pythia-14m</code>. Models run in float32, bfloat16 or float16, on

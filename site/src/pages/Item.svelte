@@ -2,8 +2,10 @@
   // What exactly was asked and answered?
   import Cell from '../parts/Cell.svelte';
   import Choices from '../parts/Choices.svelte';
+  import Continuations from '../parts/Continuations.svelte';
   import Copy from '../parts/Copy.svelte';
   import Definition from '../parts/Definition.svelte';
+  import Generated from '../parts/Generated.svelte';
   import Missing from '../parts/Missing.svelte';
   import ModelLink from '../parts/ModelLink.svelte';
   import Prompt from '../parts/Prompt.svelte';
@@ -12,7 +14,9 @@
   import When from '../parts/When.svelte';
   import { GET } from '../lib/api.ts';
   import { counted, margin } from '../lib/format.ts';
+  import { kNoText, verdict } from '../lib/item_words.ts';
   import { listen } from '../lib/live.svelte.ts';
+  import { look_by } from '../lib/marks.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { is_by_length, item_path, run_path } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
@@ -26,15 +30,6 @@
     resync: () => item.again(),
   });
   const raw = $derived(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true`);
-  const verdict = $derived.by(() => {
-    const data = item.data;
-    if (!data) return '';
-    if (!data.settled) return 'This item is not settled yet.';
-    const gold = data.choices.find((choice) => choice.gold)?.label, said = data.choices.find((choice) => choice.chosen)?.label;
-    if (said === undefined) return `The model’s choice is ${data.right ? 'correct' : 'wrong'}.`;
-    if (data.asked_elsewhere || data.right) return `The model chose ${said}, which is ${data.right ? 'correct' : 'wrong'}.`;
-    return `The model chose ${said}, but the correct answer is ${gold}.`;
-  });
 </script>
 
 <svelte:head><title>{task} item {number} · {item.data?.model.name ?? 'muster'}</title></svelte:head>
@@ -51,20 +46,26 @@
   {#snippet missing(problem)}<Missing {problem} what="item" asked="{task} {number}" />{/snippet}
   {#snippet children(data)}
     <header class="stack tight">
-      <h1>{data.task} item {data.number}</h1>
-      <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
-      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={data.right ? 'right' : 'wrong'} size={16} />{/if}{verdict}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
+      <h1><bdi>{data.task}</bdi> item {data.number}</h1>
+      <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.uploaded}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
+      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
     </header>
-    {#if data.asked_elsewhere}<p class="card second">The prompt is not available because another muster release created this item.</p>
-    {:else}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
-    <Choices item={data} />
+    {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
+    {:else if data.prompt !== ''}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
+    {#if data.generation}<Generated generation={data.generation} />{/if}
+    {#if data.continuations?.length}<Continuations item={data} />{/if}
+    {#if data.choices.length > 0}<Choices item={data} />{/if}
+    {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><pre class="text-block" dir="auto">{data.target}</pre></section>{/if}
     {#if data.settled}<VoteList item={data} />{/if}
+    {#if data.document !== undefined}<details class="card"><summary>Document</summary><pre class="text-block" dir="auto">{data.document}</pre></details>{/if}
   {/snippet}
 </Shown>
 {#if !item.data && !item.is_missing}<h1 class="visually-hidden">{task} item {number}</h1>{/if}
 
 <style>
   .facts { display: flex; flex-wrap: wrap; gap: 0.1rem 1.25rem; align-items: center; min-width: 0 }
+  summary { cursor: pointer }
+  details[open] summary { margin-bottom: 0.5rem }
   .model { max-width: 30rem; min-width: 0; display: inline-flex }
   .verdict { display: inline-flex; align-items: baseline; gap: 0.5rem; font-size: var(--size-17) }
 </style>

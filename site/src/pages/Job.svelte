@@ -5,13 +5,13 @@
   import Ident from '../parts/Ident.svelte';
   import ItemExplorer from '../parts/ItemExplorer.svelte';
   import JobFiles from '../parts/JobFiles.svelte';
+  import JobScores from '../parts/JobScores.svelte';
   import Linked from '../parts/Linked.svelte';
-  import LmEvalNote from '../parts/LmEvalNote.svelte';
   import Missing from '../parts/Missing.svelte';
   import ModelLink from '../parts/ModelLink.svelte';
   import Progress from '../parts/Progress.svelte';
   import Reasons from '../parts/Reasons.svelte';
-  import ScoreTable from '../parts/ScoreTable.svelte';
+  import Reported from '../parts/Reported.svelte';
   import Shape from '../parts/Shape.svelte';
   import Shown from '../parts/Shown.svelte';
   import When from '../parts/When.svelte';
@@ -24,9 +24,10 @@
   import { linked } from '../lib/linked.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, capital, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';
-  import { with_query } from '../router.svelte.ts';
+  import { place, with_query } from '../router.svelte.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // A page is made for one path; its parameters do not change while it is there.
@@ -75,16 +76,16 @@
     if (!data) return `job ${short(job)} · muster`;
     return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.name}` : `${kJobWords[data.state]}: ${data.model.name} · muster`;
   });
-  const scores = $derived(detail.data?.task_details.flatMap((task) => task.scores) ?? []);
+  const kMaxDisputed = 5;  // Tasks that the status line names.
   const disputed = $derived(detail.data?.task_details.filter((task) => (task.counts.disagreed ?? 0) > 0) ?? []);
 
   const parts_of = ({ job, run, tasks }: Schemas['JobDetail'], text: string) => linked(text, tasks, (task, number) => item_path(job, run, task, number));
 
   // The form, filled in with what was asked, of the very same weights.
   function again_path(data: Schemas['JobDetail']): string {
-    const query = new URLSearchParams({ model: `${data.model.name}@${data.model.commit}`, tasks: data.tasks.join(',') });
+    const query = new URLSearchParams({ model: `${data.model.name}@${data.model.commit}`, tasks: (data.selection ?? data.tasks).join(',') });
     if (data.limit !== null) query.set('limit', String(data.limit));
-    if (data.num_fewshot !== null) query.set('shots', String(data.num_fewshot));
+    if (typeof data.shots_to_repeat === 'number') query.set('shots', String(data.shots_to_repeat));
     query.set('votes', data.adaptive ? 'auto' : String(data.votes_wanted));
     return `/submit?${query}`;
   }
@@ -103,10 +104,10 @@
   {#snippet children(data)}
     <header class="stack tight">
       <div class="row apart">
-        <h1 class="title"><Shape of={data.state} size={18} /> <ModelLink model={data.model} with_commit /> <span class="tasks second">{data.tasks.join(', ')}</span></h1>
+        <h1 class="title"><Shape of={data.state} size={18} /> <ModelLink model={data.model} with_commit /> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
         <div class="row no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
-          {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
+          {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && !data.settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
           {#if data.state === 'done' && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
         </div>
       </div>
@@ -116,9 +117,13 @@
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
         <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
+        {#if data.settings}<code>{data.settings}</code>{/if}
       </p>
     </header>
 
+    {#if place.query.get('notice') === 'zero-shot' && data.shots_to_repeat === 0}
+      <p class="card" role="status">The few-shot examples are unavailable, so this job runs 0-shot. Its scores differ from those of lm-eval’s default.</p>
+    {/if}
     <section class={['card', 'standing', data.state]} aria-label="Status">
       {#if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}
         <div class="row apart baseline"><p class="big">{progress(data.settled, data.total)}</p><p class="second">{data.seconds_left === null ? '' : about(data.seconds_left)}</p></div>
@@ -127,7 +132,7 @@
         <p class="row small-text second">
           <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> working</span>
           {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
-          <span>Scores appear when all items are settled.</span>
+          {#if data.task_details.some((task) => task.output_type !== 'unscored')}<span>Scores appear when all items are settled.</span>{/if}
         </p>
       {:else if data.state === 'waiting'}
         <p class="big">Waiting</p>
@@ -141,11 +146,12 @@
         <p class="big">Cancelled</p>
         <p class="second">{['', 'cancelled'].includes(data.reason) ? '' : data.reason + '. '}{what_is_left(data)}</p>
       {:else}
-        <p class="row apart baseline"><span class="big">Done</span><span class="second small-text">{counted(data.settled, 'item')}{data.ended_at_ms === null ? '' : ` in ${span((data.ended_at_ms - data.accepted_at_ms) / 1000)}`}{disputed.length > 0 ? '; machines disagreed on ' : ''}{#each disputed as { task, counts }, i (task)}{i > 0 ? ', ' : ''}<a href={with_query({ task, only: 'disagreed', q: null, from: null })} data-changes="list">{counted(counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${task}` : ''}</a>{/each}</span></p>
-        <ScoreTable {scores} model={data.model.name} />
-        <LmEvalNote />
+        <p class="row apart baseline"><span class="big">Done</span><span class="second small-text">{counted(data.settled, 'item')}{data.ended_at_ms === null ? '' : ` in ${span((data.ended_at_ms - data.accepted_at_ms) / 1000)}`}{disputed.length > 0 ? '; machines disagreed on ' : ''}{#each disputed.slice(0, kMaxDisputed) as { task, counts }, i (task)}{i > 0 ? ', ' : ''}<a href={with_query({ task, only: 'disagreed', q: null, from: null })} data-changes="list">{counted(counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</span></p>
+        <JobScores detail={data} />
       {/if}
     </section>
+
+    {#if data.report}<Reported report={data.report} by={data.by} />{/if}
 
     {#snippet more()}
       <div class="columns">
@@ -182,8 +188,13 @@
         </div>
         <div class="stack">
           <section class="card stack tight">
-            <h2>Equivalent command</h2>
-            <Command command={data.command} />
+            {#if data.uploaded}
+              <h2>Uploaded job</h2>
+              <p class="second small-text">The submitter built these requests with the lm-eval plugin or from a file. The same command on the same input attaches to this job.</p>
+            {:else}
+              <h2>Equivalent command</h2>
+              <Command command={data.command} />
+            {/if}
             {#if !session.lacks('items')}<JobFiles detail={data} />{/if}
           </section>
           {#if data.runs.length > 1}
@@ -202,7 +213,7 @@
     {#if data.task_details.length > 0 && data.total !== null && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
-      <p><bdi>{data.model.name}</bdi> on {data.tasks.join(', ')}, run {data.run}.</p>
+      <p><bdi>{data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
       <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers remain viewable, but the run gets no score. A new run starts from the beginning.`}</p>
     </Confirm>
   {/snippet}

@@ -2,7 +2,9 @@
   // Which models are better, as far as one can tell? Intervals in every row, ranks as ranges, ties as ties.
   import AxisLine from '../parts/AxisLine.svelte';
   import BoardCell from '../parts/BoardCell.svelte';
+  import BoardGroup from '../parts/BoardGroup.svelte';
   import BoardTasks from '../parts/BoardTasks.svelte';
+  import BoardVariant from '../parts/BoardVariant.svelte';
   import Copy from '../parts/Copy.svelte';
   import Definition from '../parts/Definition.svelte';
   import Empty from '../parts/Empty.svelte';
@@ -21,21 +23,25 @@
   import { listen } from '../lib/live.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { catalog_rows } from '../lib/task_tree.ts';
   import { metric_and_shots, rank, run_path, run_word } from '../lib/words.ts';
   import { go, place, with_query } from '../router.svelte.ts';
 
   const view = $derived({
     task: place.query.get('task')?.split(',').filter((name) => name !== '').slice(0, 4),
-    metric: place.query.get('metric') ?? undefined, shots: place.query.has('shots') ? Number(place.query.get('shots')) : undefined, q: place.query.get('q') ?? undefined,
+    metric: place.query.get('metric') ?? undefined, filter: place.query.get('filter') ?? undefined, shots: place.query.has('shots') ? Number(place.query.get('shots')) : undefined, q: place.query.get('q') ?? undefined,
     show: place.query.get('show') === 'all' ? ('all' as const) : undefined, pin: place.query.get('pin') ?? undefined,
   });
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const board = resource((signal) => GET('/leaderboard', { params: { query: { ...view, cursor, limit: 50 } }, signal }));
   const tasks = resource((signal) => GET('/tasks', { signal }));
+  const catalog = $derived(tasks.data ? catalog_rows(tasks.data) : []);
 
+  // A group's score stands for those of its parts.
+  const is_in_view = (name: string) => shown_tasks.includes(name) || catalog.some((row) => shown_tasks.includes(row.name) && row.ancestors.includes(name));
   // Whether a run that is done has a row in this view.
   const is_shown = ({ job, scores }: Schemas['ResultEvent']): boolean =>
-    job.model.toLowerCase().includes((view.q ?? '').toLowerCase()) && scores.some((value) => shown_tasks.includes(value.task) && (view.show === 'all' || value.n >= value.documents));
+    job.model.toLowerCase().includes((view.q ?? '').toLowerCase()) && scores.some((value) => !value.not_ranked && is_in_view(value.task) && (view.show === 'all' || value.n >= value.documents));
   let fresh = $state(0);
   listen(() => ['board'], {
     result: (event) => {
@@ -59,13 +65,14 @@
   const shown_tasks = $derived(board.data?.columns.map((column) => column.task) ?? view.task ?? []);
   const room = $derived(room_for_more(shown_tasks.length, view.pin !== undefined));
   const more = $derived(kMoreColumns.filter((column) => (place.query.get('cols') ?? '').split(',').includes(column)).slice(0, room));
-  const sorted_by = (task: string) => with_query({ task: [task, ...shown_tasks.filter((other) => other !== task)].join(','), metric: null, shots: null });
+  const sorted_by = (task: string) => with_query({ task: [task, ...shown_tasks.filter((other) => other !== task)].slice(0, 4).join(','), metric: null, filter: null, shots: null });
   const versus = (versus: Schemas['Versus']): string =>
     versus.verdict === 'pinned' ? 'baseline'
     : versus.verdict === 'incomparable' ? 'no items in common'
-    : versus.verdict === 'other_metric' ? 'only the main metric is tested'
+    : versus.verdict === 'other_metric' ? 'not tested for this column'
     : versus.verdict === 'unclear' ? `no significant difference (${p_value(versus.p!)})`
     : `${versus.verdict} by ${score(Math.abs(versus.difference!))} (${p_value(versus.p!)})`;
+  const is_group = $derived(catalog.some((row) => row.name === shown_tasks[0] && row.children.length > 0));
   const has_partial = $derived(board.data?.items.some((row) => row.cells[0]?.partial) ?? false);
   const has_unknown = $derived(board.data?.items.some((row) => row.cells[0] && row.cells[0].value !== null && !row.cells[0].interval) ?? false);
 </script>
@@ -81,13 +88,15 @@
 </div>
 <div class="row no-print">
   <Search label="Search models" />
-  <BoardTasks tasks={tasks.data?.items ?? []} shown={shown_tasks} {more} {room} />
+  <BoardTasks rows={catalog} shown={shown_tasks} {more} {room} />
+  {#if board.data?.columns.length}<BoardVariant board={board.data} />{/if}
   <label class="visually-hidden" for="show">Filter runs</label>
   <select id="show" value={view.show ?? 'full'} onchange={(event) => go(with_query({ show: event.currentTarget.value === 'all' ? 'all' : null }))}>
     <option value="full">Full runs only</option>
     <option value="all">Include partial runs</option>
   </select>
 </div>
+<BoardGroup rows={catalog} task={shown_tasks[0] ?? ''} path={sorted_by} />
 <NewRows count={fresh} what={fresh === 1 ? 'new result' : 'new results'} again={() => void board.load()} />
 
 {#snippet about(column: Schemas['Column'])}
@@ -112,7 +121,7 @@
         {/if}
       {:else if first}
         <LmEvalNote />
-        <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0)} partial={has_partial} unknown={has_unknown} />
+        <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0) && first.best.high > (first.axis?.low ?? 0)} partial={has_partial} unknown={has_unknown} />
         <table class="table board">
           <thead>
             <tr>
@@ -137,8 +146,8 @@
                   <ModelLink model={row.model} row with_commit />
                   <span class="about second">
                     <span class="mono">@{row.model.commit.slice(0, 4)}</span><span>{row.model.dtype}</span>
-                    {#if cell}<span>{#if cell.items_below > 0}<a href="{run_path(cell.job, cell.run)}?task={encodeURIComponent(first.task)}&only=below">{cell.votes} of {cell.votes_wanted} votes</a>{:else}{counted(cell.votes_wanted, 'vote')}{/if}</span>{/if}
-                    {#if cell && !row.versus && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.name}</span></a>{/if}
+                    {#if cell}<span>{#if cell.items_below > 0}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}&only=below`}">{cell.votes} of {cell.votes_wanted} votes</a>{:else}{counted(cell.votes_wanted, 'vote')}{/if}</span>{/if}
+                    {#if cell && !row.versus && first.is_tested !== false && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.name}</span></a>{/if}
                   </span>
                 </td>
                 <td class="right value strong">{#if cell}<a href={run_path(cell.job, cell.run)} title={cell.note}>{score(cell.value)}</a>{:else}{kNone}{/if}</td>
@@ -148,7 +157,7 @@
                     <span class="visually-hidden">{cell.interval ? `between ${score(cell.interval.low)} and ${score(cell.interval.high)}` : 'no interval'}{cell.partial ? ', partial run' : ''}</span>
                   {/if}
                 </td>
-                <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}?task={encodeURIComponent(first.task)}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{:else}{kNone}{/if}</td>
+                <td class="right n">{#if cell}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}`}">{count(cell.n)}<span class="visually-hidden"> items</span></a>{:else}{kNone}{/if}</td>
                 {#each more as column (column)}{@const text = text_in(column, row)}<td class="right more"><span class="cut" title={text}>{text.replace('approximate-', '')}</span></td>{/each}
                 {#each data.columns.slice(1) as column, c (column.task)}
                   <td class="right other"><BoardCell cell={row.cells[c + 1] ?? null} {column} /></td>

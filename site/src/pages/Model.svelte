@@ -9,10 +9,11 @@
   import LmEvalNote from '../parts/LmEvalNote.svelte';
   import Missing from '../parts/Missing.svelte';
   import Shown from '../parts/Shown.svelte';
+  import Underscored from '../parts/Underscored.svelte';
   import When from '../parts/When.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
   import { is_of_map, with_event } from '../lib/events.ts';
-  import { bytes, count, counted, kNone, parameters, score } from '../lib/format.ts';
+  import { bytes, count, counted, kNone, parameters, range, score } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
@@ -23,7 +24,7 @@
   const organisation = params['organisation']!, [name, commit] = split_once(params['name']!, '@');
   const asked = organisation === '-' ? name : `${organisation}/${name}`;
   const detail = resource((signal) => GET('/models/{organisation}/{name}', { params: { path: { organisation, name }, query: commit === '' ? {} : { commit } }, signal }));
-  const compared = $derived(detail.data?.jobs.find((job) => job.state === 'done' && job.model.commit === detail.data?.model.commit));
+  const compared = $derived(detail.data?.jobs.find((job) => job.state === 'done' && !job.uploaded && job.model.commit === detail.data?.model.commit));
   // Its runs as they go, and its scores once there are others.
   listen(() => ['pool'], {
     job: (event) => detail.change((data) => ({ ...data, jobs: data.jobs.map((job) => with_event(job, event)) })),
@@ -33,7 +34,7 @@
     resync: (event) => !is_of_map(event) && detail.again(),
   });
   const ends = (cell: Schemas['Cell']) => (cell.value === null ? [] : [cell.value, ...(cell.interval ? [cell.interval.low, cell.interval.high] : [])]);
-  // One axis for all proportions, another for each other value: they share no scale.
+  // One axis for all proportions. Other values share no scale, so their intervals are written out.
   const shares = $derived(detail.data?.scores.filter((one) => one.column.is_proportion) ?? []);
   const axis = $derived(axis_of(shares.flatMap((one) => [...ends(one.cell), ...(one.column.chance === null ? [] : [one.column.chance])])));
 </script>
@@ -72,24 +73,25 @@
       {:else}
         <table class="table">
           <thead>
-            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next higher</th></tr>
+            <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next better</th></tr>
           </thead>
           <tbody>
             {#each data.scores as one (one.column.task + one.column.metric + one.column.filter + one.column.shots)}
               <tr>
-                <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}>{one.column.task}</a><span class="phone second">{metric_and_shots(one.column)}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
+                <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a><span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
                 <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
                 <td class="right strong">{score(one.cell.value)}</td>
                 <td class="plot">
-                  {#if one.cell.value !== null}
-                    <Interval axis={one.column.is_proportion ? axis : axis_of(ends(one.cell))} value={one.cell.value} interval={one.cell.interval} chance={one.column.chance} hollow={one.cell.partial} />
+                  {#if one.cell.value !== null && !one.column.is_proportion}<span class="second">{one.cell.interval ? range(one.cell.interval.low, one.cell.interval.high) : 'no interval'}</span>
+                  {:else if one.cell.value !== null}
+                    <Interval {axis} value={one.cell.value} interval={one.cell.interval} chance={one.column.chance} hollow={one.cell.partial} />
                     <span class="visually-hidden">{one.cell.interval ? `between ${score(one.cell.interval.low)} and ${score(one.cell.interval.high)}` : 'no interval'}</span>
                   {:else}<span class="second">{one.cell.note ? `No score: ${one.cell.note}` : 'No score'}</span>{/if}
                 </td>
                 <td class="right wide">{count(one.cell.n)}</td>
                 <td class="wide">{one.cell.votes} of {one.cell.votes_wanted}</td>
                 <td><a href={board_path(one.column)}>{rank(one.rank)}</a></td>
-                <td class="wide">{#if one.neighbour}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}">compare<span class="visually-hidden"> with {one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
+                <td class="wide">{#if one.neighbour && one.column.is_tested !== false}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}">compare<span class="visually-hidden"> with {one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
               </tr>
             {/each}
           </tbody>
@@ -102,7 +104,7 @@
       {#if data.histories.length > 0 || data.commits.length > 1}
         <section class="card stack">
           <h2>Scores by commit</h2>
-          {#each data.histories as history (history.column.task + history.column.metric)}
+          {#each data.histories as history (history.column.task + history.column.metric + history.column.filter)}
             {@const own = axis_of(history.points.flatMap((point) => ends(point.cell)))}
             <div class="stack tight">
               <h3 class="small-text">{history.column.task} <span class="second">{metric_and_shots(history.column)}</span></h3>

@@ -29,7 +29,7 @@
   const going = resource((signal) => GET('/jobs', { params: { query: { state: ['running', 'waiting'], limit: kMostGoing } }, signal }));
   // They are listed by when they were accepted, and a large one ends long after that.
   const done = resource((signal) => GET('/jobs', { params: { query: { state: ['done'], limit: 20 } }, signal }));
-  const ended_last = (jobs: Schemas['Job'][]) => [...jobs].sort((a, b) => (b.ended_at_ms ?? 0) - (a.ended_at_ms ?? 0)).slice(0, kMostDone);
+  const ended_last = (jobs: Schemas['Job'][]) => jobs.filter((job) => !job.uploaded).sort((a, b) => (b.ended_at_ms ?? 0) - (a.ended_at_ms ?? 0)).slice(0, kMostDone);
   // A coordinator computes nothing: it is drawn, and not counted.
   const here = $derived(pool.data ? pool.data.machines.connected - pool.data.machines.coordinating : null);
   const away = $derived(pool.data?.machines.away ?? 0);

@@ -5,6 +5,7 @@
   import Command from '../parts/Command.svelte';
   import Field from '../parts/Field.svelte';
   import Shape from '../parts/Shape.svelte';
+  import TaskPicker from '../parts/TaskPicker.svelte';
   import WhoAsks from '../parts/WhoAsks.svelte';
   import { GET, POST, answer, patience, type Schemas } from '../lib/api.ts';
   import { Form } from '../lib/form.svelte.ts';
@@ -31,7 +32,7 @@
   const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
-    redundancy: votes === 'auto' ? ('auto' as const) : Number(votes),
+    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
   const key = $derived.by(() => (void request, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
@@ -82,7 +83,7 @@
     event.preventDefault();
     const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong };
     const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: request as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
-    if (got !== null && got !== true) go(run_path(got.job, got.run));
+    if (got !== null && got !== true) go(run_path(got.job, got.run) + (got.warning ? '?notice=zero-shot' : ''));
   }
   const whole = (seconds: number) => Math.max(1, Math.round(seconds));
   const seconds = $derived(estimate?.seconds ? { low: whole(estimate.seconds.low), high: whole(estimate.seconds.high) } : null);
@@ -106,15 +107,11 @@
         <fieldset>
           <legend>Tasks{#if wrong.Tasks !== ''}: <strong>{wrong.Tasks}</strong>{/if}</legend>
           {#if known.problem}<p>The list of tasks could not be loaded: {known.problem.detail} <button type="button" class="small" onclick={() => void known.load()}>Try again</button></p>{/if}
-          <div class="tasks">
-            {#each known.data?.items ?? [] as task (task.task)}
-              <label><input type="checkbox" value={task.task} bind:group={tasks} aria-invalid={wrong.Tasks !== '' ? 'true' : undefined} /><span><strong>{task.task}</strong> <span class="second">{counted(task.documents, 'item')}</span><br /><span class="second small-text">{task.title}</span></span></label>
-            {/each}
-          </div>
+          {#if known.data}<TaskPicker list={known.data} bind:chosen={tasks} is_wrong={wrong.Tasks !== ''} />{/if}
         </fieldset>
         <div class="numbers">
           <Field label="Limit (items per task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
-          <Field label="Shots" bind:value={shots} placeholder="task default" inputmode="numeric" problem={wrong.Shots} />
+          <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" inputmode="numeric" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
       </div>
@@ -134,8 +131,8 @@
         {:else}
           {#if seconds}
             <p class="big">about {span(seconds.low)}{is_shared ? ` to ${span(seconds.high)}` : ''}</p>
-            <p class="second">This is based on the model’s fastest run in this pool.{is_shared ? ' The longer time allows for the jobs that are running now.' : ''}</p>
-          {:else if estimate.machines > 0}<p class="second">A time estimate is available after this model’s first run.</p>{/if}
+            <p class="second">This is based on the model’s fastest run in this pool. Longer prompts take more time.{is_shared ? ' The longer time allows for the jobs that are running now.' : ''}</p>
+          {:else if estimate.machines > 0}<p class="second">A time estimate is available after this model’s first run on tasks of the same kind.</p>{/if}
           <p>{counted(estimate.items, 'item')}{estimate.requests === null ? '' : `, ${counted(estimate.requests, 'request')}`}</p>
           {#if estimate.machines === 0}<p class="row"><Shape of="waiting" />No machines are online, so the job will wait.</p>
           {:else}<p class="second">on {counted(estimate.machines, 'machine')}, {estimate.idle} idle</p>{/if}
@@ -154,9 +151,6 @@
 
 <style>
   .grid { display: grid; grid-template-columns: minmax(0, 3fr) minmax(0, 2fr); gap: 1rem; align-items: start }
-  .tasks { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 15rem), 1fr)); gap: 0.5rem 1rem; margin-top: 0.5rem; max-height: none }
-  .tasks label { display: flex; gap: 0.6rem; align-items: flex-start; color: var(--text); font-size: var(--size-15) }
-  .tasks input { margin-top: 0.2rem }
   .numbers { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 9rem), 1fr)); gap: 1rem }
   .votes { display: flex; flex-direction: column; gap: 0.25rem }
   .big { font-size: var(--size-24); font-weight: 600 }

@@ -17,6 +17,7 @@
   const is_apart = (choice: Schemas['Choice'], value: number) => choice.loglikelihood === null || Math.abs(place(axis, value) - place(axis, choice.loglikelihood)) > 0.015;
   // Where choices are compared per character, one sees by what; else what a token has.
   const by_length = $derived(is_by_length(item));
+  const has_gold = $derived(item.choices.some((choice) => choice.gold));
   const per_token = (choice: Schemas['Choice']) => (choice.loglikelihood === null || !choice.tokens ? kNone : (choice.loglikelihood / choice.tokens).toFixed(2));
 </script>
 
@@ -34,7 +35,7 @@
       {#each item.choices as choice, i (i)}
         <tr class={{ chosen: choice.chosen }}>
           <td class="label strong">{choice.label}</td>
-          <td class="text" dir="auto">{choice.stands_for ?? choice.text}</td>
+          <td class="text" dir="auto">{#if choice.context !== undefined}{choice.context}<span class="second">{choice.text}</span>{:else}{choice.stands_for ?? choice.text}{/if}</td>
           <td class="right strong nats">{nats(choice.loglikelihood)}</td>
           <td class="plot">
             {#if has_values}
@@ -50,11 +51,12 @@
           <td class="right wide">{by_length ? nats(choice.per_character ?? null) : per_token(choice)}</td>
           <td class="right wide">{choice.tokens ?? kNone}</td>
           <td class="wide greedy">{choice.is_greedy === null ? kNone : choice.is_greedy ? 'yes' : 'no'}</td>
-          <td class="which"><ChoiceMark chosen={choice.chosen} correct={choice.gold} /></td>
+          <td class="which">{#if has_gold}<ChoiceMark chosen={choice.chosen} correct={choice.gold} />{:else if choice.chosen}Chosen{/if}</td>
         </tr>
       {/each}
     </tbody>
   </table>
+  {#if item.choices.some((choice) => choice.context !== undefined)}<p class="caption">Each choice extends the prompt differently. The model scores only the grey ending.</p>{/if}
 </section>
 
 <style>

@@ -9,7 +9,7 @@
 </script>
 
 {#snippet said(answer: Schemas['CompareAnswer'], href: string, who: string)}
-  <a {href} class="said" data-row={who === 'A' ? '' : undefined}><Cell look={answer.right ? 'right' : 'wrong'} />{answer.chosen ?? kNone}<span class="visually-hidden"> chosen by {who}, {answer.right ? 'correct' : 'wrong'}</span></a>
+  <a {href} class="said" data-row={who === 'A' ? '' : undefined}><Cell look={answer.right ? 'right' : 'wrong'} /><span class="cut" dir="auto" title={answer.answer}>{answer.chosen ?? answer.answer ?? kNone}</span><span class="visually-hidden"> chosen by {who}, {answer.right ? 'correct' : 'wrong'}</span></a>
 {/snippet}
 
 <table class="table">
@@ -18,8 +18,8 @@
     {#each items as item (item.number)}
       <tr>
         <td>{item.number}</td>
-        <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not available (created by another muster release)'}</span></td>
-        <td>{item.gold ?? kNone}</td>
+        <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not shown'}</span></td>
+        <td class="cut" dir="auto" title={item.target}>{item.gold ?? item.target ?? kNone}</td>
         <td>{@render said(item.a, item_path(a.job, a.run, task, item.number), 'A')}</td>
         <td>{@render said(item.b, item_path(b.job, b.run, task, item.number), 'B')}</td>
         <td class="right margins">{margin(item.a.margin)} / {margin(item.b.margin)}</td>
@@ -34,6 +34,6 @@
   .narrow { width: 4.5rem }
   .margins { width: 9.5rem }
   .text { display: block }
-  .said { display: inline-flex; gap: 0.4rem; align-items: center; min-height: 1.5rem; min-width: 1.5rem }
+  .said { display: inline-flex; gap: 0.4rem; align-items: center; min-height: 1.5rem; min-width: 1.5rem; max-width: 100% }
   @media (max-width: 639px) { .margins { display: none } .narrow { width: 3.25rem } th:first-child { width: 2.5rem } .text { white-space: normal; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2 } }
 </style>

@@ -9,7 +9,7 @@
   {#if chance}<span>Dotted line: <Definition term="chance" text="chance level" />.</span>{/if}
   {#if best}<span>Shaded: the top model’s interval.</span>{/if}
   {#if partial}<span>Hollow dot: partial run.</span>{/if}
-  {#if unknown}<span>Square: no interval available.</span>{/if}
+  {#if unknown}<span>Square: no interval is available, so the score has no rank.</span>{/if}
   {#if zero}<span>Vertical line: no difference.</span>{/if}
 </p>
 

@@ -4,9 +4,11 @@
   import type { MarkCounts } from '../lib/marks.ts';
   import { count } from '../lib/format.ts';
   import { with_query } from '../router.svelte.ts';
-  let { counts, is_over }: { counts: MarkCounts; is_over: boolean } = $props();
+  let { counts, is_over, is_judged }: { counts: MarkCounts; is_over: boolean; is_judged: boolean } = $props();
   const all = $derived([
-    { look: 'right' as const, text: 'correct', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong },
+    ...(is_judged
+      ? [{ look: 'right' as const, text: 'correct', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong }]
+      : [{ look: 'settled' as const, text: 'settled', n: counts.right + counts.wrong }]),
     { look: 'disagreed' as const, text: 'disputed', n: counts.disagreed },
     { look: 'open' as const, text: 'pending', n: counts.open },
     { look: 'below' as const, text: 'too few votes', n: counts.below },
@@ -14,7 +16,7 @@
 </script>
 
 <ul class="plain-list">
-  {#each all as entry (entry.look)}<li><a href={with_query({ only: entry.look, q: null, from: null })} data-changes="list"><Cell look={entry.look} />{entry.text} <strong>{count(entry.n)}</strong></a></li>{/each}
+  {#each all as entry (entry.look)}<li><a href={with_query({ only: entry.look === 'settled' ? null : entry.look, q: null, from: null })} data-changes="list"><Cell look={entry.look} />{entry.text} <strong>{count(entry.n)}</strong></a></li>{/each}
 </ul>
 
 <style>

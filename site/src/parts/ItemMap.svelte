@@ -6,15 +6,15 @@
   import { counted } from '../lib/format.ts';
   import { go } from '../router.svelte.ts';
   import type { Schemas } from '../lib/api.ts';
-  let { marks, subjects, task, open }: { marks: string; subjects: Schemas['Subject'][]; task: string; open: (number: number) => string } = $props();
+  let { marks, subjects, task, open, is_judged }: { is_judged: boolean; marks: string; subjects: Schemas['Subject'][]; task: string; open: (number: number) => string } = $props();
 
   const kLabel = 18, kGap = 10;  // Above a subject's cells, and below them.
   const looks: Record<Look, { figure: Figure; colour: keyof Colours }> = {
     open: { figure: 'dot', colour: 'idle' }, right: { figure: 'tick', colour: 'settled' },
-    wrong: { figure: 'cross', colour: 'failed' }, disagreed: { figure: 'diamond', colour: 'disagreed' },
+    wrong: { figure: 'cross', colour: 'failed' }, disagreed: { figure: 'diamond', colour: 'disagreed' }, settled: { figure: 'disc', colour: 'running' },
   };
 
-  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', disagreed: 'disputed' };
+  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', settled: 'settled', disagreed: 'disputed' };
   const kRing = 3;  // Room around the cells for the ring of the focus.
 
   let canvas = $state<HTMLCanvasElement>();
@@ -52,7 +52,7 @@
 
   // In the cell at (x, y), on whole pixels: a thin line between two of them is a grey smear.
   function draw(context: CanvasRenderingContext2D, colours: Colours, bits: number, x: number, y: number) {
-    const look = look_of(bits), { figure: shape, colour } = looks[look];
+    const look = look_of(bits, is_judged), { figure: shape, colour } = looks[look];
     const inner = size - (size > 12 ? 5 : size > 7 ? 3 : size > 5 ? 2 : 1);
     // A dispute is what one looks for: a little larger than the others.
     const wide = look === 'disagreed' ? Math.min(size, inner + 2) : inner, gap = Math.floor((size - wide) / 2);
@@ -110,7 +110,7 @@
   }
   function moved(event: MouseEvent & { currentTarget: HTMLElement }) {
     const number = number_at(event);
-    event.currentTarget.title = number === null ? '' : `Item ${number}: ${kLookWords[look_of(bits_of(marks, number))]}`;
+    event.currentTarget.title = number === null ? '' : `Item ${number}: ${kLookWords[look_of(bits_of(marks, number), is_judged)]}`;
   }
   function pressed(event: KeyboardEvent) {
     const steps: Record<string, number> = { ArrowRight: 1, ArrowLeft: -1, ArrowDown: layout.across, ArrowUp: -layout.across };
@@ -119,8 +119,8 @@
     else return;
     event.preventDefault();
   }
-  const says = $derived(at === null ? '' : `Item ${at}: ${kLookWords[look_of(bits_of(marks, at))]}. Press Enter to open it.`);
-  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${counts.right} correct, ${counts.wrong} wrong, ${counts.disagreed} disputed, ${counts.open} pending. Use the arrow keys to move between items.`);
+  const says = $derived(at === null ? '' : `Item ${at}: ${kLookWords[look_of(bits_of(marks, at), is_judged)]}. Press Enter to open it.`);
+  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${is_judged ? `${counts.right} correct, ${counts.wrong} wrong` : `${counts.right + counts.wrong} settled`}, ${counts.disagreed} disputed, ${counts.open} pending. Use the arrow keys to move between items.`);
 </script>
 
 <div class="map" bind:clientWidth={outer}>

@@ -1,20 +1,32 @@
 <script lang="ts">
   // Items, a row each: the question, what is right, what was said, by how much, and who agreed.
   import type { Schemas } from '../lib/api.ts';
-  import { kNone, margin } from '../lib/format.ts';
+  import { kNone, margin, nats } from '../lib/format.ts';
+  import { look_by } from '../lib/marks.ts';
   import { item_path } from '../lib/words.ts';
   import Definition from './Definition.svelte';
   import Pips from './Pips.svelte';
   import Cell from './Cell.svelte';
   let { items, job, run, task }: { items: Schemas['ItemRow'][]; job: string; run: number; task: string } = $props();
-
+  const kind = $derived(items[0]?.kind ?? 'multiple_choice');
+  const has_target = $derived(kind === 'multiple_choice' || items.some((item) => item.target));
+  const kHeads: Record<Schemas['ItemKind'], string> = { multiple_choice: 'Chosen', generate: 'Answer', loglikelihood: 'Log-likelihood', rolling: 'Log-likelihood' };
+  const expected = (item: Schemas['ItemRow']) => item.gold ?? item.target ?? kNone;
+  const said = (item: Schemas['ItemRow']) => item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null);
+  function in_short(item: Schemas['ItemRow']): string {
+    if (kind === 'multiple_choice') return `chose ${said(item)}, correct ${expected(item)}, margin ${margin(item.margin)}`;
+    return [said(item) === kNone ? 'settled' : `${kHeads[kind].toLowerCase()} ${said(item)}`, ...(item.target ? [`target ${item.target}`] : [])].join(', ');
+  }
 </script>
 
-<table class="table">
+<table class={['table', kind !== 'multiple_choice' && 'texts']}>
   <thead>
     <tr>
-      <th>Item</th><th>Question</th><th class="answer"><Definition term="gold" text="Correct" /></th><th class="answer">Chosen</th>
-      <th class="right answer"><Definition term="margin" text="Margin" /></th><th class="votes"><Definition term="votes" text="Votes" /></th>
+      <th>Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
+      {#if has_target}<th class="answer">{#if kind === 'multiple_choice'}<Definition term="gold" text="Correct" />{:else}Target{/if}</th>{/if}
+      <th class="answer">{kHeads[kind]}</th>
+      {#if kind === 'multiple_choice'}<th class="right answer"><Definition term="margin" text="Margin" /></th>{/if}
+      <th class="votes"><Definition term="votes" text="Votes" /></th>
     </tr>
   </thead>
   <tbody>
@@ -22,14 +34,14 @@
       <tr>
         <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
         <td class="question">
-          <span class="text cut" dir="auto" title={item.question}>{item.question || 'Text not available (created by another muster release)'}</span>
+          <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
           <span class="phone second">
-            {#if item.settled}<Cell look={item.right ? 'right' : 'wrong'} /> chose {item.chosen ?? kNone}, correct {item.gold ?? kNone}, margin {margin(item.margin)} <Pips votes={item.votes} bare />{:else}not settled yet{/if}
+            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else}not settled yet{/if}
           </span>
         </td>
-        <td class="answer">{item.gold ?? kNone}</td>
-        <td class="answer">{#if item.settled}<span class="said"><Cell look={item.right ? 'right' : 'wrong'} />{item.chosen ?? kNone}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span></span>{:else}<span class="second">pending</span>{/if}</td>
-        <td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>
+        {#if has_target}<td class="answer cut" dir="auto" title={item.target}>{expected(item)}</td>{/if}
+        <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else}<span class="second">pending</span>{/if}</td>
+        {#if kind === 'multiple_choice'}<td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
         <td class="votes"><Pips votes={item.votes} /></td>
       </tr>
     {/each}
@@ -40,9 +52,11 @@
   .table { table-layout: fixed }
   th:first-child { width: 4rem }
   .answer { width: 5.5rem }
+  .texts .answer { width: 18% }
   .votes { width: 11rem }
   .text { display: block }
-  .said { display: inline-flex; align-items: center; gap: 0.4rem }
+  .said { display: inline-flex; align-items: center; gap: 0.4rem; max-width: 100% }
+  .short { max-width: calc(100% - 1.25rem) }
   .phone { display: none }
   .number a { display: inline-block; min-width: 1.5rem; min-height: 1.5rem }
   @media (max-width: 639px) {

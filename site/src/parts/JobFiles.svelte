@@ -7,6 +7,8 @@
   const base = $derived(`/api/v1/jobs/${detail.job}/runs/${detail.run}/files`);
   let cite = $state.raw<Schemas['Cite'] | null>(null);
   let problem = $state('');
+  const kMaxListed = 6;
+  const sampled = $derived(session.lacks('samples') || detail.is_readable === false ? [] : detail.task_details);
 
   async function ask(event: ToggleEvent) {
     if (event.newState !== 'open' || cite) return;
@@ -16,13 +18,20 @@
   }
 </script>
 
+{#snippet samples()}
+  {#each sampled as task (task.task)}
+    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl" download>samples_{task.task}.jsonl</a> <span class="second">prompts and answers</span></li>
+  {/each}
+{/snippet}
+
 {#if detail.state === 'done'}
   <ul class="plain-list">
     <li><a href="{base}/results.json" download>results.json</a> <span class="second">results in lm-eval’s format</span></li>
-    {#each session.lacks('samples') ? [] : detail.task_details as task (task.task)}
-      <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl" download>samples_{task.task}.jsonl</a> <span class="second">one line per item</span></li>
-    {/each}
+    {#if sampled.length <= kMaxListed}{@render samples()}{/if}
   </ul>
+  {#if sampled.length > kMaxListed}<details><summary>Samples of {sampled.length} tasks</summary><ul class="plain-list">{@render samples()}</ul></details>{/if}
+{/if}
+{#if detail.state === 'done' && !detail.uploaded}
   <details ontoggle={ask}>
     <summary>Cite</summary>
     {#if cite}

@@ -3,6 +3,7 @@
   import type { Schemas } from '../lib/api.ts';
   import { score } from '../lib/format.ts';
   import { with_options } from '../lib/model_options.ts';
+  import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, kJobWords, metric, progress, run_path } from '../lib/words.ts';
   import Definition from './Definition.svelte';
@@ -17,7 +18,7 @@
   function took(job: Schemas['Job']): string {
     return job.ended_at_ms === null ? '' : span((job.ended_at_ms - job.accepted_at_ms) / 1000);
   }
-  const asked = ({ tasks, limit }: Schemas['Job']) => `${tasks[0]}${tasks.length > 1 ? ` and ${tasks.length - 1} more` : ''}${limit === null ? '' : `, limit ${limit}`}`;
+  const asked = (job: Schemas['Job']) => `${task_names(job, 1)}${job.limit === null ? '' : `, limit ${job.limit}`}`;
   // Those wanted; of a run that is done, how many the item with the fewest has.
   function votes(job: Schemas['Job']): string {
     const least = Math.min(job.votes_wanted, ...job.scores.map((value) => value.votes));
@@ -39,9 +40,9 @@
     <li>
       <span class="shape"><Shape of={job.state} /></span>
       <div class="what">
-        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? job.tasks.join(', ') : job.model.name, job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : job.model.name, job.model)}</a>
+        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? task_names(job, 20) : job.model.name, job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : job.model.name, job.model)}</a>
         {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}</span>
-        {:else}<span class="second cut tasks" title={job.tasks.join(', ')}>{asked(job)}</span>{/if}
+        {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
       </div>
       <div class="how">
         {#if job.state === 'running'}
@@ -49,7 +50,7 @@
           <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
           <span class="scores small-text">
-            {#each job.scores.slice(0, 2) as value (value.task + value.metric)}<span class="no-wrap"><span class="second">{job.tasks.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{/each}
+            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{/each}
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
         {:else}

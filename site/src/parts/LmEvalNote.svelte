@@ -1,10 +1,10 @@
 <script lang="ts">
-  // Shown wherever a reader might take muster's scores for lm-eval's.
+  // Shown wherever a reader might compare muster's scores with lm-eval's.
 </script>
 
 <p class="second small-text">
-  Scores <a href="/docs/scores#lm-eval">differ from lm-eval’s</a>: muster shows the plain mean instead of the gp-IRT estimate, and
-  runs tinyHellaswag <span class="no-wrap">0-shot</span> instead of <span class="no-wrap">10-shot</span>.
+  Prompts and metrics follow lm-eval 0.4.13, with <a href="/docs/scores#lm-eval">a few differences</a>. The tinyBenchmarks tasks are ranked by their
+  plain mean, not by the <span class="no-wrap">gp-IRT</span> estimate.
 </p>
 
 <style>

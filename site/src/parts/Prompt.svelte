@@ -16,7 +16,7 @@
 
 <section class="card stack tight" aria-labelledby="prompt-title">
   <div class="row apart">
-    <h2 id="prompt-title">Prompt</h2>
+    <h2 id="prompt-title">{item.kind === 'rolling' ? 'Text' : 'Prompt'}</h2>
     <span class="row small-text">
       <span class="second">{count(item.prompt_characters)} characters</span>
       <label class="row"><input type="checkbox" bind:checked={wraps} /> Wrap lines</label>
@@ -25,15 +25,15 @@
     </span>
   </div>
   {#if item.fewshot_characters > 0}
-    <details><summary class="small-text">Few-shot examples ({count(item.fewshot_characters)} characters)</summary><pre class={{ wraps }} dir="auto">{text(fewshot)}</pre></details>
+    <details><summary class="small-text">Few-shot examples ({count(item.fewshot_characters)} characters)</summary><pre class={['text-block', { wraps }]} dir="auto">{text(fewshot)}</pre></details>
   {/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <pre class={{ wraps }} dir="auto" tabindex={wraps ? undefined : 0}>{text(rest)}</pre>
+  <pre class={['text-block', { wraps }]} dir="auto" tabindex={wraps ? undefined : 0}>{text(rest)}</pre>
   {#if is_cut}<p class="row small-text"><span class="second">Showing the first {count(letters.length)} characters.</span><button class="small" onclick={show_all}>Show all</button><a href={raw} download>Download</a></p>{/if}
 </section>
 
 <style>
-  pre { margin: 0; padding: 0.75rem; background: var(--sunken); border-radius: 6px; overflow: auto; line-height: 1.5; tab-size: 4; unicode-bidi: plaintext }
+  pre { overflow: auto; white-space: pre }
   .wraps { white-space: pre-wrap; overflow-wrap: anywhere }
   summary { cursor: pointer; color: var(--text-2); padding: 0.25rem 0 }
   label { gap: 0.35rem; color: var(--text) }

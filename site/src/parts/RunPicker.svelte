@@ -4,6 +4,7 @@
   import { untrack } from 'svelte';
   import { GET, answer, type Schemas } from '../lib/api.ts';
   import { with_options } from '../lib/model_options.ts';
+  import { task_names } from '../lib/task_tree.ts';
   import { local } from '../lib/time.ts';
   import { run_word } from '../lib/words.ts';
   import { go, with_query } from '../router.svelte.ts';
@@ -33,8 +34,8 @@
     timer = setTimeout(() => void search(), 250);
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
-  const label = ({ model, tasks, limit, accepted_at_ms }: Schemas['Job']) =>
-    `${model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${tasks.join(', ')}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}`;
+  const label = ({ model, limit, accepted_at_ms, ...job }: Schemas['Job']) =>
+    `${model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}`;
 </script>
 
 <div class="picker">

@@ -13,7 +13,7 @@
     <li>
       <a class="cut" href={run_path(job.job, job.run)} title={with_options(job.model.name, job.model)} dir="auto">{with_options(job.model.name, job.model)}</a>
       {#each job.scores.slice(0, 3) as value (value.task + value.metric)}
-        <span class="score"><span class="cut second">{value.task} {metric(value.metric)}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
+        <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
       {/each}
       {#if job.ended_at_ms !== null}<span class="caption"><When ms={job.ended_at_ms} /></span>{/if}
     </li>

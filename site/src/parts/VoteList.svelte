@@ -10,9 +10,9 @@
   function says(vote: Schemas['Vote']): string {
     const allowed = vote.allowed === null ? 'exact match required' : `tolerance ${tiny(vote.allowed)}`;
     switch (vote.verdict) {
-      case 'value': return 'supplied the accepted answer';
+      case 'value': return item.kind === 'generate' ? 'supplied the accepted text' : 'supplied the accepted answer';
       case 'agrees': return vote.same_bits ? 'agrees bit for bit' : `agrees (difference ${tiny(vote.difference)}, ${allowed})`;
-      case 'disagrees': return `was outvoted (difference ${tiny(vote.difference)}, ${allowed})${vote.charged ? ' and received a strike' : ''}`;
+      case 'disagrees': return `${vote.first_different_token === undefined ? `was outvoted (difference ${tiny(vote.difference)}, ${allowed})` : `was outvoted (its text differs from token ${vote.first_different_token} on)`}${vote.charged ? ' and received a strike' : ''}`;
       case 'late': return 'agrees, but answered too late to count';
     }
   }

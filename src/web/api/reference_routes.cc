@@ -66,6 +66,8 @@ Answer list_tasks(const ApiSources& sources, const Request& request) {
     for (const eval::Task& task : eval::tasks()) items.push_back(task_json(board, task));
     for (const eval::Group& group : eval::groups()) groups.push_back(group_json(board, group));
   });
+  std::sort(items.begin(), items.end(),
+            [](const Json& a, const Json& b) { return a["task"] < b["task"]; });
   Reply reply = json_reply({{"items", std::move(items)}, {"groups", std::move(groups)}});
   set_tag(request, reply);
   return reply;

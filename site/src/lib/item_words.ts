@@ -1,0 +1,33 @@
+// Sentences about items of every kind.
+import type { Schemas } from './api.ts';
+import { nats, score } from './format.ts';
+
+// Why the text of an item is missing.
+export const kNoText: Record<Schemas['TextStatus'], string> = {
+  shown: '',
+  private: 'This job was uploaded. Only its submitter and operators can see its prompts, targets and generated text.',
+  dropped: 'The prompts of this run are no longer stored. Its answers and votes are kept.',
+  not_built: 'The prompts of this run have not been built yet.',
+  other_release: 'The prompts are not available because another muster release created these items.',
+};
+
+type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'right' | 'choices' | 'metrics' | 'continuations'>;
+
+function about_choices({ choices, right, metrics }: Judged): string {
+  const gold = choices.filter((choice) => choice.gold), said = choices.find((choice) => choice.chosen)?.label, mass = metrics[0]?.value ?? null;
+  // Only a probability mass has values other than 0 and 1.
+  if (mass !== null && (gold.length > 1 || (mass > 0 && mass < 1))) return `The model gives the true choices a probability of ${score(mass)}.`;
+  if (said === undefined) return `The model’s choice is ${right ? 'correct' : 'wrong'}.`;
+  if (gold.length !== 1 || right) return `The model chose ${said}, which is ${right ? 'correct' : 'wrong'}.`;
+  return `The model chose ${said}, but the correct answer is ${gold[0]!.label}.`;
+}
+
+// What became of an item, in one sentence.
+export function verdict(item: Judged): string {
+  if (!item.settled) return 'This item is not settled yet.';
+  if (item.kind === 'rolling') return `The text has a log-likelihood of ${nats(item.continuations?.[0]?.loglikelihood ?? null)} nats.`;
+  if (item.right === null) return 'This item is settled. The pool does not score it.';
+  if (item.kind === 'generate') return `The generated answer ${item.right ? 'matches' : 'does not match'} the target.`;
+  if (item.kind === 'loglikelihood') return `Greedy decoding ${item.right ? 'gives' : 'does not give'} the expected continuation.`;
+  return about_choices(item);
+}

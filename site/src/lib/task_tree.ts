@@ -1,0 +1,55 @@
+// Tasks and groups as an indented list.
+import type { Schemas } from './api.ts';
+
+export interface TreeRow {
+  name: string;
+  ancestors: string[];  // The groups that contain it, outermost first.
+  children: string[];  // Empty for a task.
+}
+type Group = Pick<Schemas['TaskGroup'], 'group' | 'children'>;
+
+// Each group is followed by its children. `groups` has parents first. The outermost groups come before the other tasks.
+export function task_tree(tasks: string[], groups: Group[]): TreeRow[] {
+  const children_of = new Map(groups.map((group) => [group.group, group.children]));
+  const rows: TreeRow[] = [], listed = new Set<string>();
+  function add(name: string, ancestors: string[]) {
+    if (listed.has(name)) return;
+    listed.add(name);
+    const children = children_of.get(name) ?? [];
+    rows.push({ name, ancestors, children });
+    for (const child of children) add(child, [...ancestors, name]);
+  }
+  for (const name of [...children_of.keys(), ...tasks]) add(name, []);
+  return rows;
+}
+
+export interface CatalogRow extends TreeRow {
+  title: string;
+  documents: number;
+  shots: number | null;  // Null for a group.
+  has_score: boolean;  // False for a group that aggregates nothing.
+  results: number;
+}
+
+export function catalog_rows(list: Schemas['TaskList']): CatalogRow[] {
+  const tasks = new Map(list.items.map((task) => [task.task, task])), groups = new Map((list.groups ?? []).map((group) => [group.group, group]));
+  const tree = task_tree([...tasks.keys()], list.groups ?? []);
+  return tree.flatMap((row): CatalogRow[] => {
+    const task = tasks.get(row.name), group = groups.get(row.name);
+    if (task) return [{ ...row, title: task.title, documents: task.documents, shots: task.shots, has_score: true, results: task.results }];
+    if (!group) return [];
+    const members = tree.filter((other) => other.children.length === 0 && other.ancestors.includes(row.name)).length;
+    return [{ ...row, title: `Group of ${members} tasks`, documents: group.documents, shots: null, has_score: group.metrics.length > 0, results: group.results }];
+  });
+}
+
+// Whether a group's score includes the row.
+export function is_aggregated(row: TreeRow, rows: CatalogRow[]): boolean {
+  return rows.some((other) => other.has_score && row.ancestors.includes(other.name));
+}
+
+// "mmlu, hellaswag" or "a, b, c and 9 more", of a job's tasks as its submitter named them.
+export function task_names(job: Pick<Schemas['JobRef'], 'tasks' | 'selection' | 'uploaded'>, most = 3): string {
+  const names = job.selection ?? job.tasks, more = names.length - most;
+  return names.slice(0, most).join(', ') + (more > 0 ? ` and ${more} more` : '') + (job.uploaded ? ' (uploaded)' : '');
+}
