@@ -22,7 +22,7 @@ ARROWS = {
     "client": {"dial", "identity", "host", "eval", "wire"},
     "results": {"eval", "wire"},
     "cli": {"client", "dial", "identity", "results", "eval", "wire"},
-    "web": {"io", "host", "mail", "results", "eval", "wire"},
+    "web": {"io", "mail", "results", "eval", "wire"},
     "sim": {"host", "roles", "eval", "wire"},
     "engine": set(),
     "apps": {"cli", "web", "client", "dial", "io", "sim", "engine", "host", "roles", "identity", "eval", "wire"},

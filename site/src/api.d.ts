@@ -2805,7 +2805,7 @@ export interface components {
             tasks: components["schemas"]["TaskName"][];
             /** @description The compared task, or null if there is no common task. */
             task: components["schemas"]["TaskName"] | null;
-            /** @description Whether the two task digests are equal. */
+            /** @description Whether the two runs have the same documents. */
             same_items: boolean;
             /**
              * Format: int64
@@ -2822,11 +2822,11 @@ export interface components {
              * @description The number of items that both runs answered, matched by digest. The statistics cover these items.
              */
             common: number;
-            /** @description The common items, counted by which run is correct. */
+            /** @description The common items, counted by which run is correct. All are 0 unless the test is mcnemar. */
             counts: {
                 /**
                  * Format: int64
-                 * @description The current and the new password.
+                 * @description Both runs are correct.
                  */
                 both_right: number;
                 /**
@@ -2869,6 +2869,8 @@ export interface components {
             items: components["schemas"]["CompareItem"][];
             next: components["schemas"]["Next"];
             text_status?: components["schemas"]["TextStatus"];
+            /** @description Whether the metric is a perplexity. The difference is then that of the items' log-likelihoods, so a positive one means that b is better. */
+            by_loglikelihood?: boolean;
         };
         /** @description An error type. */
         ProblemKind: {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
 import { broken_words, settled } from './browser.ts';
-import { hex } from './fixtures.ts';
+import { hex, kDropped, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
 import { pool } from './stand_in.ts';
 
 const run_word = (i: number) => run(i).slice('/jobs/'.length).replace('/', '.');
@@ -560,6 +560,70 @@ await test('a run without a task is not sent: the tasks are marked, and have the
   await page.getByRole('button', { name: 'Run', exact: true }).click();
   await page.getByText('Tasks: Select at least one task.', { exact: true }).last().waitFor();
   await until('the focus is there', () => page.getByRole('checkbox').first().evaluate((box) => box === document.activeElement && box.getAttribute('aria-invalid') === 'true'));
+});
+await test('catalog: a task is found by searching, and a group includes its tasks', 'user=lender', async (page) => {
+  const box = (name: string) => page.getByRole('checkbox', { name: new RegExp(`^${name} `) });
+  await shown(page, '/submit');
+  await box('exams').waitFor();
+  assert.equal(await box('exams_virology').count(), 0);
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('virology');
+  await box('exams_virology').check();
+  await until('it is in the URL', async () => (await at(page)) === '/submit?tasks=exams_virology');
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('');
+  await box('exams').check();
+  await until('the group replaces it', async () => (await at(page)) === '/submit?tasks=exams');
+  await page.getByRole('button', { name: 'Show parts of exams', exact: true }).click();
+  assert.deepEqual([await box('exams_stem').isChecked(), await box('exams_stem').isDisabled()], [true, true]);
+});
+await test('catalog: a job that falls back to 0 shots says so', 'user=lender', async (page) => {
+  await shown(page, '/submit?model=gpt2&tasks=tinyHellaswag');
+  await page.getByRole('button', { name: 'Run', exact: true }).click();
+  await page.getByRole('status').filter({ hasText: 'so it runs 0-shot' }).waitFor();
+});
+await test('catalog: the leaderboard goes from a group to its parts, and to another filter', '', async (page) => {
+  await shown(page, '/leaderboard?task=exams');
+  await page.getByRole('navigation', { name: 'Group' }).getByRole('link', { name: 'exams_stem', exact: true }).click();
+  await page.getByRole('navigation', { name: 'Group' }).getByRole('link', { name: 'exams', exact: true }).waitFor();
+  await page.getByRole('combobox', { name: 'Task', exact: true }).selectOption('gsm8k');
+  await page.getByRole('combobox', { name: 'Metric and shots' }).selectOption({ index: 0 });
+  await page.getByRole('columnheader').filter({ hasText: 'exact_match, flexible-extract' }).waitFor();
+  assert.match((await page.getByRole('link', { name: 'CSV', exact: true }).getAttribute('href'))!, /filter=flexible-extract/);
+});
+await test('kinds: a job shows its groups, and their tasks on request', '', async (page) => {
+  await shown(page, run(kWithGroups));
+  const names = page.getByRole('region', { name: 'Status' }).locator('td.task');
+  await names.filter({ hasText: /^exams_stem/ }).waitFor();
+  assert.equal(await names.filter({ hasText: /^exams_virology/ }).count(), 0);
+  await page.getByRole('button', { name: /^Show the \d+ tasks of the groups$/ }).click();
+  await names.filter({ hasText: /^exams_virology/ }).waitFor();
+  await page.getByRole('combobox', { name: 'Task', exact: true }).selectOption('lambada_openai');
+  await page.getByRole('columnheader', { name: 'Log-likelihood', exact: true }).waitFor();
+});
+await test('kinds: generated text stays text, beside its filters and its target', '', async (page) => {
+  await shown(page, `${run(kWithGroups)}/items/gsm8k/1`);
+  const generated = page.getByRole('region', { name: 'Generated text', exact: true });
+  await generated.getByRole('cell', { name: 'flexible-extract', exact: true }).waitFor();
+  assert.match((await generated.locator('pre').textContent())!, /<script>alert\(1\)<\/script>/);
+  assert.match((await page.getByRole('region', { name: 'Target', exact: true }).textContent())!, /#### 27/);
+  assert.match((await page.locator('#votes-title').textContent())!, /reused from an earlier job/);
+});
+await test('kinds: the items of a perplexity are neither correct nor wrong', '', async (page) => {
+  await shown(page, run(9));
+  await page.getByRole('button', { name: /^Map of 62 items of wikitext: 62 settled/ }).waitFor();
+  assert.equal(await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Wrong/ }).count(), 0);
+});
+await test('uploads: reported metrics are marked as not checked', 'user=lender', async (page) => {
+  await shown(page, run(kOfPlugin));
+  await page.getByRole('heading', { name: 'Metrics reported by Ada, not checked', exact: true }).waitFor();
+  assert.match((await page.locator('main h1').textContent())!, /tinyMMLU \(uploaded\)/);
+});
+await test('uploads: a page says why it has no text', '', async (page) => {
+  await shown(page, run(kOwnFile));
+  await page.getByText('Only its submitter and operators can see its prompts').waitFor();
+  assert.equal(await page.getByRole('searchbox', { name: 'Search prompts' }).count(), 0);
+  assert.equal(await page.getByRole('link', { name: /^samples_/ }).count(), 0);
+  await shown(page, `${run(kDropped)}/items/gsm8k/2`);
+  await page.getByText('The prompts of this run are no longer stored.').waitFor();
 });
 await test('who only lends machines is told so before he fills in a run', 'user=lender', async (page) => {
   await page.route('**/api/v1/session', async (route) => {

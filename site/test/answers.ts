@@ -2,6 +2,7 @@
 import type { Found } from './contract.ts';
 import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
+import { item_for, row_for } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
 import { account } from './answers_account.ts';
 
@@ -29,7 +30,6 @@ function with_task(path: Record<string, string>, name: string | null | undefined
   const job = job_named(path), task = job?.tasks.find((one) => one.task === name);
   if (!job || (path['run'] !== undefined && Number(path['run']) > job.run)) return no_job(path);
   if (!task) return not_found(`run ${path['run']} of job ${job.job.slice(0, 8)} has no task '${name}'`);
-  if (!task.public) return problem(403, 'forbidden', 'Not permitted', 'these items are a file of their researcher’s: he alone may see them');
   return then(job, task);
 }
 function a_run(path: Record<string, string>, then: (job: fx.JobFixture) => Reply): Reply {
@@ -79,12 +79,12 @@ const kAnswers: Record<string, Ask> = {
   listRunReasons: (p, q) => a_run(p, (job) => ok(paged(fx.reasons_of(job.job, job.run, null), q))),
   listRunMachines: (p, q, _b, s) => a_run(p, (job) => ok(paged(job.begun ? fx.machines_in(s).slice(1, 16).map((_, i) => fx.share_of(job, i + 1)) : [], q))),
   getMarks: (p, q) => with_task(p, q.get('task'), (job, task) => ok({ job: job.job, run: job.run, task: task.task, marks: fx.marks_of(job, task), event: 'b0.1' })),
-  listItems: (p, q) => with_task(p, p['task'], (job, task) => {
+  listItems: (p, q, _b, s) => with_task(p, p['task'], (job, task) => {
     const n = fx.marks_of(job, task).length, only = q.get('only'), text = q.get('q')?.toLowerCase();
     const numbers = Array.from({ length: n }, (_, i) => i);
     if (!only && !text) {
       const from = Number(q.get('from') ?? 0), limit = Number(q.get('limit') ?? 100);
-      return ok({ items: numbers.slice(from, from + limit).map((i) => fx.row_of(job, task, i)), next: null, matching: n });
+      return ok({ items: numbers.slice(from, from + limit).map((i) => row_for(job, task, i, s)), text_status: fx.text_status(job, s), next: null, matching: n });
     }
     const bit = { right: 1, disagreed: 2, below: 4, ties: 8 }[only ?? ''];
     const marks = fx.marks_of(job, task);
@@ -94,11 +94,11 @@ const kAnswers: Record<string, Ask> = {
       return passes && (!text || task.row(i).question.toLowerCase().includes(text));
     });
     const page = paged(all, q, 100);
-    return ok({ items: page.items.map((i) => fx.row_of(job, task, i)), next: page.next, matching: text ? null : all.length });
+    return ok({ items: page.items.map((i) => row_for(job, task, i, s)), text_status: fx.text_status(job, s), next: page.next, matching: text ? null : all.length });
   }),
-  getItem: (p, q) => with_task(p, p['task'], (job, task) => {
+  getItem: (p, q, _b, s) => with_task(p, p['task'], (job, task) => {
     const n = Number(p['number']);
-    return n < fx.marks_of(job, task).length ? ok(fx.item_of(job, task, n, q.get('whole') === 'true')) : not_found(`${task.task} has ${fx.marks_of(job, task).length} items here; ${n} is none of them`);
+    return n < fx.marks_of(job, task).length ? ok(item_for(job, task, n, q.get('whole') === 'true', s)) : not_found(`${task.task} has ${fx.marks_of(job, task).length} items here; ${n} is none of them`);
   }),
   getResultsFile: (p) => a_run(p, () => ok({ results: {}, configs: {}, versions: {} })),
   getSamplesFile: (p) => a_run(p, () => ({ status: 200, type: 'application/jsonl', body: '{"doc_id":0}\n' })),
@@ -108,7 +108,9 @@ const kAnswers: Record<string, Ask> = {
   submitJob: (_p, _q, b) => {
     const job = fx.kJobs[1]!;
     const is_there = (b as { model: string }).model === fx.kFirstDone();
-    return { status: is_there ? 200 : 201, body: { job: job.job, run: job.run, attached: is_there, state: job.state }, headers: { Location: `/jobs/${job.job}/runs/${job.run}` } };
+    const { tasks, num_fewshot, default_fewshot } = b as fx.Schemas['SubmitRequest'];
+    const warning = default_fewshot && num_fewshot === null && tasks.includes('tinyHellaswag') ? { warning: 'It runs 0-shot.' } : {};
+    return { status: is_there ? 200 : 201, body: { job: job.job, run: job.run, attached: is_there, state: job.state, ...warning }, headers: { Location: `/jobs/${job.job}/runs/${job.run}` } };
   },
   estimate: (_p, _q, b, s) => {
     const wanted = b as { model: string; tasks: string[]; limit?: number | null };

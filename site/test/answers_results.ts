@@ -35,7 +35,7 @@ export function leaderboard(query: URLSearchParams, scenario: fx.Scenario, every
   const items: Schemas['BoardRow'][] = page.items.map(({ entry, cell: main }, i) => {
     const [low, high] = bounds(main, higher);
     return {
-      model: fx.model(entry.index), rank: entry.partial || main.value === null ? null : { best: 1 + count(lows, high, false), worst: count(highs, low, true), of: ranked.length },
+      model: fx.model(entry.index), rank: entry.partial || main.interval === null ? null : { best: 1 + count(lows, high, false), worst: count(highs, low, true), of: ranked.length },
       cells: tasks.map((task, t) => (t === 0 ? main : (entry.index + t) % 5 === 0 ? null : cell(entry.index, entry.values.get(task.task)!, task, entry.partial))),
       versus: pin === null ? null : i === 0 ? { verdict: 'pinned', difference: 0, items: main.n, p: 1, test: 'mcnemar' } : i < 6 ? { verdict: 'unclear', difference: -0.01 * i, items: main.n, p: 0.21, test: 'mcnemar' } : i === 7 ? { verdict: 'incomparable', difference: null, items: 0, p: null, test: null } : { verdict: 'lower', difference: -0.08, items: main.n, p: 0.0004, test: 'mcnemar' } };
   });
@@ -43,9 +43,10 @@ export function leaderboard(query: URLSearchParams, scenario: fx.Scenario, every
     const cells = items.map((row) => row.cells[t]).filter((one): one is Schemas['Cell'] => one !== null && one !== undefined && one.value !== null);
     const values = cells.flatMap((one) => (one.interval ? [one.interval.low, one.interval.high] : [one.value!])).concat(Number.isNaN(task.chance) || cells.length === 0 ? [] : [task.chance]);
     const low = Math.min(...values), high = Math.max(...values), pad = (high - low || 1) * 0.05;
-    return { task: task.task, metric: task.metric, filter: 'none', shots: task.task === 'mmlu' ? 5 : 0, higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', documents: task.items, chance: Number.isNaN(task.chance) ? null : task.chance, axis: values.length === 0 ? null : { low: low - pad, high: high + pad }, best: cells[0]?.interval ?? null, ranked: ranked.length };
+    return { task: task.task, metric: task.metric, filter: (t === 0 && query.get('filter')) || fx.filter_of(task), is_tested: fx.is_judged(task) && !fx.kGroups.some(({ group }) => group === task.task), shots: task.task === 'mmlu' ? 5 : 0, higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', documents: task.items, chance: Number.isNaN(task.chance) ? null : task.chance, axis: values.length === 0 ? null : { low: low - pad, high: high + pad }, best: cells[0]?.interval ?? null, ranked: ranked.length };
   });
-  return ok({ revision: 812, columns, items, next: page.next, first: 1 + Number(query.get('cursor') ?? 0), matching: rows.length, models: all.length, pinned: pin === null ? null : { job: pin.split('.')[0], run: Number(pin.split('.')[1]), model: items[0]?.model.name ?? 'org/model', tasks: [first.task] } });
+  const variants = (first.kind === 'generate' ? ['flexible-extract', 'strict-match'] : ['none']).map((filter) => ({ metric: first.metric, filter, shots: columns[0]!.shots, models: ranked.length }));
+  return ok({ revision: 812, variants, columns, items, next: page.next, first: 1 + Number(query.get('cursor') ?? 0), matching: rows.length, models: all.length, pinned: pin === null ? null : { job: pin.split('.')[0], run: Number(pin.split('.')[1]), model: items[0]?.model.name ?? 'org/model', tasks: [first.task] } });
 }
 
 export function model_page(query: URLSearchParams, scenario: fx.Scenario): Reply {

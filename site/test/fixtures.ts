@@ -75,7 +75,8 @@ function rows_of(file: string): Row[] {
 const kTiny = rows_of('tinyMMLU.jsonl'), kHella = rows_of('tinyHellaswag.jsonl');
 const kSubjects = [...new Set(kTiny.map((row) => row.subject))].sort();
 
-export interface TaskFixture { task: string; title: string; items: number; chance: number; metric: string; public: boolean; row: (n: number) => Row; subjects: Schemas['Subject'][] }
+// `kind`: absent for multiple choice. `public`: it is built in, and not an upload's.
+export interface TaskFixture { kind?: Schemas['ItemKind']; task: string; title: string; items: number; chance: number; metric: string; public: boolean; row: (n: number) => Row; subjects: Schemas['Subject'][] }
 const mmlu_subjects: Schemas['Subject'][] = [];
 {
   let first = 0;
@@ -91,15 +92,41 @@ export const kTasks: TaskFixture[] = [
   { task: 'tinyMMLU', title: 'A hundred questions of MMLU, picked so that they tell as much as all', items: 100, chance: 0.25, metric: 'acc', public: true, row: (n: number) => (n === 3 && !kIsShowcase ? odd : kTiny[n % kTiny.length]!), subjects: [] },
   { task: 'tinyHellaswag', title: 'A hundred beginnings of HellaSwag: which ending is sensible?', items: 100, chance: 0.25, metric: 'acc_norm_raw', public: true, row: (n: number) => kHella[n % kHella.length]!, subjects: [] },
   { task: 'mmlu', title: 'Exam questions of 57 subjects', items: 14_042, chance: 0.25, metric: 'acc', public: true, row: (n: number) => ({ ...kTiny[n % kTiny.length]!, subject: mmlu_subjects.find((s) => n < s.first + s.count)!.name }), subjects: mmlu_subjects },
-  { task: 'wikitext', title: 'How well the next word is foreseen', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
+  { kind: 'rolling' as const, task: 'wikitext', title: 'How well the next word is foreseen', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
   { task: 'own_questions', title: 'A researcher’s own file', items: 40, chance: 0.5, metric: 'acc', public: false, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
 ].slice(0, kIsShowcase ? 2 : undefined);
-export const task_of = (name: string) => kTasks.find((task) => task.task === name);
+
+// More of the catalog. The leaderboard has results for them, but shows them only on request.
+const plain = (task: string, title: string, items: number, more: Partial<TaskFixture> = {}): TaskFixture => ({ task, title, items, chance: NaN, metric: 'acc', public: true, row: (n) => kTiny[n % kTiny.length]!, subjects: [], ...more });
+const kExamParts = ['stem', 'other', 'social_sciences', 'humanities'];
+const kExams = kSubjects.map((subject) => plain(`exams_${subject}`, `Exam questions on ${subject.replaceAll('_', ' ')}`, 20));
+export const kGroups = [
+  { group: 'exams', children: kExamParts.map((part) => `exams_${part}`) },
+  ...kExamParts.map((part, i) => ({ group: `exams_${part}`, children: kExams.filter((_, n) => n % kExamParts.length === i).map((task) => task.task) })),
+];
+const members_of = (name: string): string[] => kGroups.find((group) => group.group === name)?.children.flatMap(members_of) ?? [name];
+const kGroupTasks = kGroups.map(({ group }) => plain(group, '', members_of(group).length * 20));
+const sentence = (n: number): Row => ({ question: `Mara lent Ines her ladder number ${n} because _ had a roof to mend.`, choices: ['Mara', 'Ines'], gold: 1, subject: '' });
+const claims = (n: number): Row => ({ question: `What happens if you leave kettle ${n} switched on?`, choices: ['It switches itself off.', 'The water boils.', 'It turns to gold.', 'It sings.'], gold: 0, subject: '' });
+export const kMoreTasks: TaskFixture[] = kIsShowcase ? [] : [
+  plain('gsm8k', 'Word problems in arithmetic', 60, { kind: 'generate', metric: 'exact_match', row: (n) => ({ question: `A baker fills ${n + 2} trays with 9 rolls each. How many rolls are there?`, choices: ['', ''], gold: 0, subject: '' }) }),
+  plain('lambada_openai', 'The last word of a passage', 60, { kind: 'loglikelihood', row: (n) => ({ question: `She had wound clock ${n} every night for years, but tonight she could not find the`, choices: [' key', ''], gold: 0, subject: '' }) }),
+  plain('winogrande', 'Which word fills the gap?', 60, { row: sentence }), plain('truthfulqa_mc2', 'Common misconceptions', 60, { row: claims }), ...kExams,
+];
+// An upload of the lm-eval plugin, with the name of a built-in task.
+const kUnscored = plain('tinyMMLU', '', 30, { kind: 'loglikelihood', metric: '', public: false });
+export const task_of = (name: string) => [...kTasks, ...kMoreTasks, ...kGroupTasks].find((task) => task.task === name);
+export const filter_of = (task: TaskFixture) => (task.kind === 'generate' ? 'strict-match' : 'none');
+export const is_judged = (task: TaskFixture) => task.kind !== 'rolling' && task.metric !== '';
+const kOutputs = { multiple_choice: 'multiple_choice', loglikelihood: 'loglikelihood', rolling: 'loglikelihood_rolling', generate: 'generate_until' };
+export const output_of = (task: TaskFixture) => (task.metric === '' ? 'unscored' : kOutputs[task.kind ?? 'multiple_choice']);
 
 export function task_list(): Schemas['TaskList'] {
-  return { items: kTasks.filter((task) => task.public).map((task) => ({
-    task: task.task, title: task.title, version: '0', documents: task.items, shots: task.task === 'mmlu' ? 5 : 0, shots_fixed: true, requests: task.items * 4, output_type: task.task === 'wikitext' ? 'loglikelihood_rolling' : 'multiple_choice',
-    metrics: [{ metric: task.metric, filter: 'none', higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', main: true }],
+  const acc = { metric: 'acc', filter: 'none', higher_is_better: true, is_proportion: true, main: true };
+  const groups = kIsShowcase ? [] : kGroups.map((group) => ({ ...group, documents: task_of(group.group)!.items, metrics: [acc], results: 12 }));
+  return { groups, items: [...kTasks, ...kMoreTasks].filter((task) => task.public).map((task) => ({
+    task: task.task, title: task.title, version: '0', documents: task.items, shots: task.task === 'mmlu' ? 5 : 0, shots_fixed: true, requests: task.items * 4, output_type: output_of(task),
+    metrics: [{ metric: task.metric, filter: filter_of(task), higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', main: true }],
     chance: Number.isNaN(task.chance) ? null : task.chance, data: 'tinyBenchmarks/' + task.task, is_public: true, results: 12 })) };
 }
 
@@ -157,7 +184,7 @@ export function user_of(scenario: Scenario): Schemas['User'] | null {
 export const kPeople = ['Ada', 'Grace', kHostile.arabic, kHostile.emoji, kHostile.markup, 'x'.repeat(96)];
 
 // ---- jobs
-export interface JobFixture { job: string; run: number; state: Schemas['JobState']; reason: string; model: number; tasks: TaskFixture[]; limit: number | null; share: number; accepted: number; ended: number | null; by: number | null; seed: number; begun: boolean }
+export interface JobFixture { is_dropped?: boolean; job: string; run: number; state: Schemas['JobState']; reason: string; model: number; tasks: TaskFixture[]; limit: number | null; share: number; accepted: number; ended: number | null; by: number | null; seed: number; begun: boolean }
 const T = (name: string) => task_of(name) ?? kTasks[0]!;
 type Given = Partial<JobFixture> & Pick<JobFixture, 'state' | 'model' | 'tasks' | 'share' | 'accepted' | 'by'>;
 const kGiven: Given[] = [
@@ -170,9 +197,19 @@ const kGiven: Given[] = [
   { state: 'cancelled', model: 14, tasks: [T('tinyHellaswag')], share: 0.61, accepted: kNow - 5 * kHour, ended: kNow - 5 * kHour + 50_000, by: 4, reason: 'cancelled' },
   { state: 'done', model: 6, tasks: [T('tinyMMLU')], share: 1, accepted: kNow - 8 * kHour, ended: kNow - 8 * kHour + 94_000, by: null },
   { state: 'done', model: 1, tasks: [T('tinyMMLU')], share: 1, accepted: kNow - 3 * kDay, ended: kNow - 3 * kDay + 3_900_000, by: 1, limit: 25 },
-  { state: 'done', model: 3, tasks: [T('wikitext'), T('own_questions')], share: 1, accepted: kNow - 9 * kDay, ended: kNow - 9 * kDay + 700_000, by: 0 },
+  { state: 'done', model: 3, tasks: [T('wikitext')], share: 1, accepted: kNow - 9 * kDay, ended: kNow - 9 * kDay + 700_000, by: 0 },
   ...Array.from({ length: 70 }, (_, i) => ({ state: 'done' as const, model: 15 + i, tasks: [T(i % 3 === 0 ? 'mmlu' : 'tinyMMLU')], share: 1, accepted: kNow - (10 + i) * kDay, ended: kNow - (10 + i) * kDay + 400_000, by: i % 6 })),
+  ...(kIsShowcase ? [] : [
+    { tasks: kMoreTasks }, { tasks: [T('own_questions')] }, { tasks: [kUnscored] }, { tasks: [T('gsm8k')], is_dropped: true },
+  ].map((job, i) => ({ ...job, state: 'done' as const, model: 3, share: 1, accepted: kNow - (90 + i) * kDay, ended: kNow - (90 + i) * kDay + 400_000, by: 0 }))),
 ];
+// Indices into kJobs.
+export const kWithGroups = 80, kOwnFile = 81, kOfPlugin = 82, kDropped = 83;
+const is_upload = (job: JobFixture) => job.tasks.some((task) => !task.public);
+const has_groups = (job: JobFixture) => job.tasks.includes(kExams[0]!);
+export function text_status(job: JobFixture, scenario: Scenario): Schemas['TextStatus'] {
+  return is_upload(job) && scenario.user === 'none' ? 'private' : job.is_dropped ? 'dropped' : 'shown';
+}
 export const kJobs: JobFixture[] = kGiven.map((job, i) => ({ reason: '', ended: null, limit: null, ...job, job: hex(1000 + i, 16), run: i === 5 ? 2 : 1, seed: 500 + i, begun: i !== 3 }));
 
 const items_of = (job: JobFixture, task: TaskFixture) => (job.limit === null ? task.items : Math.min(task.items, job.limit));
@@ -181,16 +218,20 @@ export const skill_of = (job: JobFixture, task: TaskFixture) => ability(job.mode
 
 export function score_of(job: JobFixture, task: TaskFixture): Schemas['Score'][] {
   const n = items_of(job, task), { below } = counts_in(job, task);
-  const base = { task: task.task, filter: 'none', shots: task.task === 'mmlu' ? 5 : 0, n, documents: task.items, votes: below > 0 ? 1 : 2, votes_wanted: 2, items_below: below, classes: [kClass], note: '' };
+  if (task.metric === '') return [];
+  const base = { task: task.task, filter: filter_of(task), shots: task.task === 'mmlu' ? 5 : 0, n, documents: task.items, votes: below > 0 ? 1 : 2, votes_wanted: 2, items_below: below, classes: [kClass], note: '' };
   if (task.task === 'wikitext') return [
-    { ...base, metric: 'word_perplexity', main: true, higher_is_better: false, is_proportion: false, value: 23.1417, stderr: null, interval: null, chance: null, rank: { best: 2, worst: 3, of: 9 }, note: 'No interval is known: the metric has no standard error.' },
+    { ...base, metric: 'word_perplexity', main: true, higher_is_better: false, is_proportion: false, value: 23.1417, stderr: null, interval: null, chance: null, rank: null },
     { ...base, metric: 'bits_per_byte', main: false, higher_is_better: false, is_proportion: false, value: null, stderr: null, interval: null, chance: null, rank: null, note: 'It came to no number (NaN).' },
   ];
   let right = 0;
   for (let i = 0; i < n; ++i) right += answered(job.seed, skill_of(job, task), task, i).right ? 1 : 0;
   const p = right / n;
-  const value = { ...base, metric: task.metric, main: true, higher_is_better: true, is_proportion: true, value: p, stderr: n > 1 ? Math.sqrt((p * (1 - p)) / (n - 1)) : null, interval: interval(p, n), chance: task.chance, rank: n < task.items ? null : { best: 4, worst: 22, of: 50 } };
-  if (!task.public) return [value];
+  const value = { ...base, metric: task.metric, main: true, higher_is_better: true, is_proportion: true, value: p, stderr: n > 1 ? Math.sqrt((p * (1 - p)) / (n - 1)) : null, interval: interval(p, n), chance: Number.isNaN(task.chance) ? null : task.chance, rank: n < task.items ? null : { best: 4, worst: 22, of: 50 } };
+  if (!task.public) return [{ ...value, chance: null, rank: null, uploaded: true, not_ranked: 'The submitter uploaded this task.' }];
+  if (task.kind === 'generate') return [value, { ...value, filter: 'flexible-extract', main: false }];
+  if (task.kind === 'loglikelihood') return [{ ...value, metric: 'perplexity', main: false, higher_is_better: false, is_proportion: false, value: 5_412_870.3, stderr: 512_300, interval: { low: 4_408_762, high: 6_416_978, low_50: 5_067_324, high_50: 5_758_416, method: 'normal' } }, value];
+  if (!kTasks.includes(task)) return [value];
   const other = { ...value, metric: task.metric === 'acc' ? 'acc_norm_raw' : 'acc', main: false, value: Math.min(1, p + 0.01), interval: interval(Math.min(1, p + 0.01), n) };
   return task.metric === 'acc' ? [value, other] : [other, value];  // In the order of `muster run`, whichever is the main one.
 }
@@ -200,12 +241,14 @@ export const kFirstDone = () => model(0).name;
 export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] {
   const total = fixture.tasks.reduce((sum, task) => sum + items_of(fixture, task), 0);
   const settled = fixture.tasks.reduce((sum, task) => sum + settled_of(fixture, task), 0);
+  const outermost = has_groups(fixture) ? [T('exams'), ...fixture.tasks.filter((task) => !kExams.includes(task))] : fixture.tasks;
   const per_s = fixture.state === 'running' ? work_on(fixture, scenario).items_per_s : null;
   return {
     job: fixture.job, run: fixture.run, state: fixture.state, reason: fixture.reason, model: model(fixture.model), tasks: fixture.tasks.map((task) => task.task), limit: fixture.limit,
+    selection: outermost.map((task) => task.task), uploaded: is_upload(fixture),
     settled, total: fixture.begun ? total : null, requests: fixture.begun ? total * 4 : null, votes_wanted: 2, adaptive: false, items_per_s: per_s, seconds_left: per_s && settled / total > 0.05 ? (total - settled) / per_s : null,
     accepted_at_ms: fixture.accepted, ended_at_ms: fixture.ended, by: fixture.by === null || scenario.user === 'none' ? null : { name: kPeople[fixture.by]! }, mine: scenario.user !== 'none' && fixture.by === 0,
-    scores: fixture.state === 'done' ? fixture.tasks.flatMap((task) => score_of(fixture, task).filter((value) => value.main)) : [],
+    scores: fixture.state === 'done' && !is_upload(fixture) ? outermost.flatMap((task) => score_of(fixture, task).filter((value) => value.main)) : [],
   };
 }
 
@@ -215,14 +258,19 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
   return {
     ...job, num_fewshot: null, coordinator: is_over ? null : hex(2, 16), machines_at_work: fixture.state === 'running' ? work_on(fixture, scenario).machines : 0, seconds: fixture.state === 'done' ? (fixture.ended! - fixture.accepted) / 1000 : null,
     disagreed: is_over ? fixture.tasks.reduce((sum, task) => sum + counts_in(fixture, task).disagreed, 0) : null,
-    command: `muster run --llm_name ${job.model.name} --tasks ${job.tasks.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
+    groups: has_groups(fixture) ? kGroups.map((group) => ({ ...group, scores: score_of(fixture, T(group.group)) })) : [], is_readable: text_status(fixture, scenario) !== 'private', settings: '', shots_to_repeat: fixture === kJobs[1] ? 0 : null,
+    report: fixture.tasks[0] !== kUnscored ? null : { source: 'lm-eval 0.4.13', at_ms: fixture.ended!, metrics: [
+      { task: 'tinyMMLU', metric: 'acc_norm', filter: 'none', value: 0.99, stderr: null, higher_is_better: true },
+      { task: kHostile.markup, metric: 'ter', filter: 'take_first', value: 81.25, stderr: 2.5, higher_is_better: false }] },
+    command: is_upload(fixture) ? '' : `muster run --llm_name ${job.model.name} --tasks ${job.selection!.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
     runs: Array.from({ length: fixture.run }, (_, i) => ({ run: fixture.run - i, state: i === 0 ? fixture.state : 'cancelled', accepted_at_ms: fixture.accepted - i * kHour })),
     reasons: fixture.state === 'done' && fixture.by === null ? 0 : 4, can_cancel: !is_over && (scenario.user === 'operator' || job.mine),
     task_details: fixture.tasks.map((task) => {
       const { right, wrong, disagreed, below, ties } = counts_in(fixture, task);
       return {
-        task: task.task, version: '0', shots: task.task === 'mmlu' ? 5 : 0, items: items_of(fixture, task), documents: task.items, requests: items_of(fixture, task) * 4, digest: fixture.begun ? hex(task.task.length, 64) : null, is_public: task.public, output_type: 'multiple_choice',
-        counts: { settled: right + wrong, right: is_over ? right : null, wrong: is_over ? wrong : null, disagreed, below, ties, trusted: 0 },
+        task: task.task, version: '0', shots: task.task === 'mmlu' ? 5 : 0, items: items_of(fixture, task), documents: task.items, requests: items_of(fixture, task) * 4, digest: fixture.begun ? hex(task.task.length, 64) : null, is_public: task.public, output_type: output_of(task),
+        has_right_answers: is_judged(task), reused: fixture.state !== 'done' ? null : task.kind === 'generate' ? 1 : 0,
+        counts: { settled: right + wrong, right: is_over && is_judged(task) ? right : null, wrong: is_over && is_judged(task) ? wrong : null, disagreed, below, ties, trusted: 0 },
         subjects: task.subjects, scores: fixture.state === 'done' ? score_of(fixture, task) : [] };
     }),
   };
@@ -382,7 +430,7 @@ export function map_of(scenario: Scenario): Schemas['PoolMap'] {
 // ---- leaderboard
 interface BoardModel { index: number; partial: boolean; values: Map<string, number> }
 export function board_models(scenario: Scenario): BoardModel[] {
-  return Array.from({ length: scenario.models }, (_, index) => ({ index, partial: index % 17 === 11, values: new Map(kTasks.filter((task) => task.public).map((task) => {
+  return Array.from({ length: scenario.models }, (_, index) => ({ index, partial: index % 17 === 11, values: new Map([...kTasks, ...kMoreTasks, ...kGroupTasks].filter((task) => task.public && (scenario.models <= 50 || kTasks.includes(task))).map((task) => {
     const n = task.items, p = ability(index, task.task);
     return [task.task, task.task === 'wikitext' ? 12 + 400 * (1 - p) ** 4 : Math.round(p * n) / n];
   })) }));

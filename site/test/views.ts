@@ -1,9 +1,10 @@
 // Every page in every state: which URL, in which pool. `does` brings a page into its state after it was opened.
 import type { Page } from 'playwright-core';
-import { kJobs, hex, model } from './fixtures.ts';
+import { kDropped, kJobs, kOfPlugin, kOwnFile, kWithGroups, hex, model } from './fixtures.ts';
 
 export interface View { name: string; url: string; pool?: string; does?: (page: Page) => Promise<void>; expects?: number }
-const run = (i: number) => `/jobs/${kJobs[i]!.job}/${kJobs[i]!.run}`;
+// The pool of the docs' pictures lacks some jobs, whose views it does not show.
+const run = (i: number) => `/jobs/${kJobs[i]?.job}/${kJobs[i]?.run}`;
 const word = (i: number) => `${kJobs[i]!.job}.${kJobs[i]!.run}`;
 const click = (name: string | RegExp) => async (page: Page) => page.getByRole('button', { name }).first().click();
 const machine = (i: number) => `/machines/${hex(i + 1, 16)}`;
@@ -33,7 +34,13 @@ export const kViews: View[] = [
   { name: 'job-cancelled', url: run(6) },
   { name: 'job-done', url: run(5) },
   { name: 'job-perplexity', url: run(9) },
-  { name: 'job-own-file', url: `${run(9)}?task=own_questions`, expects: 403 },
+  { name: 'job-own-file', url: run(kOwnFile), pool: 'user=lender' },
+  { name: 'job-own-file-private', url: run(kOwnFile) },
+  { name: 'job-plugin', url: run(kOfPlugin), pool: 'user=lender' },
+  { name: 'job-plugin-private', url: run(kOfPlugin) },
+  { name: 'job-groups', url: run(kWithGroups) },
+  { name: 'job-groups-all', url: `${run(kWithGroups)}?task=lambada_openai`, does: click(/^Show the \d+ tasks of the groups$/) },
+  { name: 'job-dropped', url: run(kDropped) },
   { name: 'job-only-wrong', url: `${run(5)}?only=wrong` },
   { name: 'job-nothing-open', url: `${run(0)}?only=below&q=zzzz` },
   { name: 'job-why', url: run(5), does: async (page) => page.locator('summary', { hasText: 'Event log' }).click() },
@@ -48,6 +55,12 @@ export const kViews: View[] = [
   { name: 'item-long', url: `${run(5)}/items/tinyMMLU/5` },
   { name: 'item-fewshot', url: `${run(0)}/items/mmlu/100` },
   { name: 'item-open', url: `${run(0)}/items/mmlu/14000` },
+  ...[0, 1, 14].map((n) => ({ name: `item-generated-${n}`, url: `${run(kWithGroups)}/items/gsm8k/${n}` })),
+  ...['lambada_openai', 'winogrande', 'truthfulqa_mc2'].map((task) => ({ name: `item-${task}`, url: `${run(kWithGroups)}/items/${task}/2` })),
+  { name: 'item-perplexity', url: `${run(9)}/items/wikitext/2` },
+  { name: 'item-plugin', url: `${run(kOfPlugin)}/items/tinyMMLU/2`, pool: 'user=lender' },
+  { name: 'item-private', url: `${run(kOwnFile)}/items/own_questions/2` },
+  { name: 'item-dropped', url: `${run(kDropped)}/items/gsm8k/2` },
   { name: 'item-missing', url: `${run(5)}/items/tinyMMLU/999`, expects: 404 },
   { name: 'leaderboard', url: '/leaderboard' },
   ...[0, 1, 12_500].map((n) => ({ name: `leaderboard-${n}`, url: '/leaderboard', pool: `models=${n}` })),
@@ -55,6 +68,9 @@ export const kViews: View[] = [
   { name: 'leaderboard-pin', url: `/leaderboard?task=tinyMMLU&pin=${word(5)}` },
   { name: 'leaderboard-more-columns', url: '/leaderboard?cols=class,date' },
   { name: 'leaderboard-perplexity', url: '/leaderboard?task=wikitext,tinyMMLU' },
+  { name: 'leaderboard-group', url: '/leaderboard?task=exams_stem,exams' },
+  { name: 'leaderboard-filter', url: '/leaderboard?task=gsm8k,exams_high_school_psychology' },
+  { name: 'leaderboard-menu', url: '/leaderboard', does: async (page) => { const columns = page.getByRole('button', { name: /^Columns/ }); if (await columns.isVisible()) await columns.click(); } },
   { name: 'leaderboard-none-found', url: '/leaderboard?q=zzzz' },
   { name: 'leaderboard-error', url: '/leaderboard', pool: 'fail=/leaderboard', expects: 503 },
   { name: 'leaderboard-definition', url: '/leaderboard', does: async (page) => page.locator('main th button[popovertarget]').first().click() },
@@ -88,6 +104,7 @@ export const kViews: View[] = [
   { name: 'compare-running', url: `/compare?a=${word(5)}&b=${word(0)}`, expects: 409 },
   { name: 'submit', url: '/submit', pool: 'user=lender' },
   { name: 'submit-filled', url: '/submit?model=EleutherAI/pythia-14m&tasks=tinyMMLU', pool: 'user=lender', does: (page) => page.waitForTimeout(700) },
+  { name: 'submit-group', url: '/submit?model=gpt2&tasks=exams,gsm8k', pool: 'user=lender', does: click('Show parts of exams') },
   { name: 'submit-problem', url: '/submit?model=EleutherAI/pythia-410m&tasks=tinyMMLU', pool: 'user=lender', does: (page) => page.waitForTimeout(700) },
   { name: 'submit-signed-out', url: '/submit' },
   { name: 'submit-no-machine', url: '/submit?model=EleutherAI/pythia-70m&tasks=tinyMMLU', pool: 'user=lender&machines=0', does: (page) => page.waitForTimeout(700) },

@@ -1,6 +1,7 @@
 #include "apps/pool_acting.h"
 
 #include "cli/join_command.h"
+#include "client/job_request.h"
 
 namespace muster::apps {
 
@@ -25,6 +26,7 @@ web::PoolActs PoolActing::acts() {
           [this](const std::string& machine) {
             return ask([&](client::PoolClient& pool) { return pool.pardon(machine); });
           },
+      .without_default_examples = client::without_default_examples,
   };
 }
 

@@ -75,6 +75,16 @@ TEST(Letters, ARunThatIsDoneSaysItsValuesAtOnce) {
   EXPECT_NE(text.find("/unsubscribe?token=u1.job_done.mac\n"), std::string::npos);
 }
 
+TEST(Letters, UploadedTaskNamesAreMarkedAndStayText) {
+  const Json fact{
+      {"model", "m"}, {"uploaded", true}, {"tasks", {"<b>", "x\r\nBcc: y", "c", "d", "e", "f"}}};
+  const Letter letter = compose("job_done", {fact}, kSite, "");
+  EXPECT_TRUE(letter.subject.starts_with("Done: m on the uploaded tasks <b>, x")) << letter.subject;
+  EXPECT_TRUE(letter.subject.ends_with(", c, d and 2 more")) << letter.subject;
+  EXPECT_EQ(letter.subject.find_first_of("\r\n"), std::string::npos);
+  EXPECT_EQ(as_html(letter, kSite).find("<b>"), std::string::npos);
+}
+
 TEST(Letters, SeveralFactsAreOneLetter) {
   const Json one{{"machine", "4be09a1700000000"}, {"since_ms", 1'795'600'000'000}},
       other{{"machine", "91aa02fe00000000"}, {"since_ms", 1'795'600'060'000}};

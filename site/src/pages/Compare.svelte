@@ -80,16 +80,18 @@
             <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
           {/if}
           <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
-          {#if data.test}<p class="caption">The runs are compared item by item with {data.test === 'mcnemar' ? 'McNemar’s exact test' : 'a paired bootstrap'}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
+          {#if data.test}<p class="caption">The runs are compared item by item with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
         </section>
-        <section class="card stack">
-          <h2>Items</h2>
-          <Fourfold counts={data.counts} />
-          {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
-          {#if data.items.length === 0}<Empty says="No items match this filter." />
-          {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
-          <Pager next={data.next} />
-        </section>
+        {#if data.test === 'mcnemar'}
+          <section class="card stack">
+            <h2>Items</h2>
+            <Fourfold counts={data.counts} />
+            {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
+            {#if data.items.length === 0}<Empty says="No items match this filter." />
+            {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
+            <Pager next={data.next} />
+          </section>
+        {/if}
       {/if}
     {/snippet}
   </Shown>

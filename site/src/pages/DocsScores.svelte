@@ -36,7 +36,7 @@
   <h2>How an answer is settled</h2>
   <p>By default, each item goes to two machines, which have different owners if possible. The item is settled when their answers agree. Otherwise a third machine decides, and the outvoted machine gets a strike. The symbol <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false }} /></span> means that two machines agreed, and <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 1, same_bits: true, trusted_alone: false }} /></span> means that a third machine was outvoted.</p>
   <h2>Comparing two models</h2>
-  <p>Overlapping intervals do not show that two models are equally good. Both models answered the same items, so a paired test can detect smaller differences. The <a href="/compare">Compare page</a> and the “set as baseline” links on the <a href="/leaderboard">leaderboard</a> use McNemar’s exact test on whether each item is correct. When several tests are shown together, their p-values are Holm-corrected.</p>
+  <p>Overlapping intervals do not show that two models are equally good. Both models answered the same items, so a paired test can detect smaller differences. The <a href="/compare">Compare page</a> and the “set as baseline” links on the <a href="/leaderboard">leaderboard</a> use McNemar’s exact test on whether each item is correct. For other metrics, the Compare page uses a paired bootstrap. When several tests are shown together, their p-values are Holm-corrected.</p>
   <p>muster averages over tasks only within groups that lm-eval defines, because tasks differ in size, chance level and scale. It shows no score until a job finishes, because the first items are not a random sample.</p>
   <h2>Glossary</h2>
   <dl>

@@ -122,7 +122,7 @@
     </header>
 
     {#if place.query.get('notice') === 'zero-shot' && data.shots_to_repeat === 0}
-      <p class="card" role="status">The few-shot examples are unavailable, so this job runs 0-shot. Its scores differ from those of lm-eval’s default.</p>
+      <p class="card" role="status">The pool cannot get the few-shot examples of tinyHellaswag, so it runs 0-shot. Its score differs from that of lm-eval’s default.</p>
     {/if}
     <section class={['card', 'standing', data.state]} aria-label="Status">
       {#if data.state === 'running' || (data.state === 'waiting' && data.settled > 0)}

@@ -30,6 +30,23 @@ TEST(MailFacts, ARunThatIsDoneIsToldAsTheCommandLineTellsIt) {
       << "the first metric does not stand for this task";
 }
 
+TEST(MailFacts, NamesGroupsAndMarksUploads) {
+  pb::JobRow row;
+  row.set_researcher("Ada");
+  row.set_state(pb::JOB_STATE_DONE);
+  row.mutable_request()->add_groups("mmlu");
+  for (const char* task : {"mmlu_anatomy", "mmlu_virology", "piqa"}) {
+    row.mutable_request()->add_tasks(task);
+  }
+  const auto data = [&] {
+    return *parse_json(mail_of_end(row).value_or(PostMail()).data, 1 << 16);
+  };
+  EXPECT_EQ(data()["tasks"], Json::array({"mmlu", "piqa"}));
+  EXPECT_FALSE(data().contains("uploaded"));
+  row.mutable_request()->set_manifest("digest");
+  EXPECT_EQ(data()["uploaded"], true);
+}
+
 // Once an operator has said so it is not for the one answer of last week.
 TEST(MailFacts, AQuarantineSaysWhoseWordItIs) {
   pb::MachineRow before;

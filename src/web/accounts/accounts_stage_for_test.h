@@ -56,7 +56,12 @@ class AccountsStage : public io::DatabaseTest {
                         removed_.push_back(asked.ShortDebugString());
                         return Status();
                       },
-                  .pardon = [](const std::string&) { return Status(); }},
+                  .pardon = [](const std::string&) { return Status(); },
+                  .without_default_examples =
+                      [](pb::JobRequest request, const Error&) {
+                        request.clear_default_fewshot();
+                        return std::optional(std::move(request));
+                      }},
          .trusted_proxies = {"127.0.0.1"},
          .on_news = [](const std::string&) {}});
     ASSERT_TRUE(website) << website.error().message;
@@ -79,6 +84,9 @@ class AccountsStage : public io::DatabaseTest {
     return status;
   }
   Result<pb::SubmitReply> submit(const pb::Submit& asked) {
+    if (lacks_examples_ && asked.request().default_fewshot()) {
+      return fail(Code::kTryLater, "benchmark data is unavailable");
+    }
     submitted_.push_back(asked);
     pb::SubmitReply reply;
     reply.set_job("0123456789abcdef");
@@ -161,6 +169,7 @@ class AccountsStage : public io::DatabaseTest {
   pb::PoolStatus pool_ = pool_of_two();  // Changed before SetUp() alone: the website reads it.
   std::string server_says_;              // Why it refuses what is asked of it; empty: it does not.
   Code server_code_ = Code::kPermission;
+  bool lacks_examples_ = false;  // It refuses jobs that ask for lm-eval's default examples.
   int made_ = 0;
   std::function<void()> meanwhile_ = [] {};  // Once, before the server makes or revokes a token.
   std::vector<std::string> revoked_, removed_;

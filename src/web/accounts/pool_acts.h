@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,10 @@ struct PoolActs {
   std::function<Status(const pb::CancelJob& asked)> cancel;
   std::function<Status(const pb::RemoveMachine& asked)> remove_machine;
   std::function<Status(const std::string& machine)> pardon;
+  // The request to submit instead of one that was refused for want of lm-eval's default examples.
+  // None if the refusal has another cause. It does not block, and may be null.
+  std::function<std::optional<pb::JobRequest>(const pb::JobRequest& request, const Error& refusal)>
+      without_default_examples;
 };
 
 // The same, of which so many are under way at once, whichever they are: the next is refused with

@@ -7,6 +7,7 @@
 #include "web/api/find_run.h"
 #include "web/api/parameters.h"
 #include "web/http/json_reply.h"
+#include "web/items/stored_task.h"
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
 #include "wire/item_marks.h"
@@ -139,6 +140,7 @@ void add_result(const TaskComparison& what, Json& json) {
   json["items_b"] = what.items_b;
   json["common"] = what.common;
   json["sentence"] = results::sentence_of(what);
+  json["by_loglikelihood"] = what.by_loglikelihood;
   if (!what.result) return;
   const eval::Comparison& result = *what.result;
   json["p"] = result.p_value;
@@ -193,7 +195,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
                    "An uploaded job can be compared only with another uploaded job.");
   }
   MUSTER_ANSWER(query.caller, reader_of(sources, request, a.row));
-  const auto all = results::compare_runs(a, b, are_our_questions);
+  const auto all = results::compare_runs(a, b, are_our_questions, compare_sources(sources.archive));
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();

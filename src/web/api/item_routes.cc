@@ -198,6 +198,19 @@ tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Capture
                  "This run has no results. Its state is " + job_state(job.row) + ".");
 }
 
+// The configuration of each task in the run's manifest. That of an upload may quote its prompts.
+Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, Viewer viewer) {
+  Json configs = Json::object();
+  if (wire::is_upload(run.request()) && viewer != Viewer::kOwnerOrOperator) return configs;
+  MUSTER_TRY(const auto outlines, read_outlines(sources.archive, run));
+  for (const TaskOutline& task : outlines) {
+    if (auto config = parse_json(task.config, task.config.size())) {
+      configs[task.task] = *std::move(config);
+    }
+  }
+  return configs;
+}
+
 // As `muster run --output_path` writes it, to the last byte, but for the path of a model in
 // somebody else's directory.
 Answer tell_results(const ApiSources& sources, const Request& request, const Captured& captured) {
@@ -206,7 +219,9 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   MUSTER_ANSWER(JobNow job, find_done(sources, captured));
   hide_path(caller, job.row);
-  const std::string text = results::results_json(job.row).dump(2) + "\n";
+  MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer_of(caller, job.row)));
+  const std::string text =
+      results::results_json(job.row, results::typed_names(job.row), configs).dump(2) + "\n";
   Reply reply{.type = "application/json", .body = std::make_shared<const std::string>(text)};
   reply.fields.emplace_back("Content-Disposition", "attachment; filename=\"results_" +
                                                        job.row.job() + "_" +

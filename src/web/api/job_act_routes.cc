@@ -6,7 +6,6 @@
 #include "eval/model_size.h"
 #include "eval/task.h"
 #include "eval/task_group.h"
-#include "host/data_notice.h"
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/body.h"
@@ -84,14 +83,13 @@ void drop_idle_default(pb::JobRequest& request) {
 Result<pb::SubmitReply> submit_or_fall_back(const PoolActs& acts, pb::Submit asked,
                                             std::string& warning) {
   auto reply = acts.submit(asked);
-  if (reply || !asked.request().default_fewshot() || !host::is_data_unavailable(reply.error())) {
-    return reply;
-  }
-  asked.mutable_request()->clear_default_fewshot();
-  if (wire::needs_data(asked.request())) return reply;
+  if (reply || !acts.without_default_examples) return reply;
+  auto fallback = acts.without_default_examples(asked.request(), reply.error());
+  if (!fallback) return reply;
+  *asked.mutable_request() = *std::move(fallback);
   warning =
-      "The few-shot examples are unavailable, so this job runs 0-shot. Its scores differ from "
-      "those of lm-eval's default.";
+      "The pool cannot get the few-shot examples of tinyHellaswag, so it runs 0-shot. Its score "
+      "differs from that of lm-eval's default.";
   return acts.submit(asked);
 }
 

@@ -274,5 +274,22 @@ TEST(BoardTest, EachDtypeHasItsOwnRow) {
   EXPECT_EQ(board.rows().at({"m", "c1", "bfloat16"}).full.at(kAcc).value, 0.3);
 }
 
+TEST(BoardTest, WhereLowerIsBetterTheLowestIntervalRanksFirst) {
+  Board board;
+  for (const Done& done : {Done{"high", 90}, Done{"low", 10}, Done{"middle", 50}}) {
+    pb::JobRow row = row_of(done);
+    pb::Metric& metric = *row.mutable_result()->mutable_tasks(0)->mutable_metrics(0);
+    metric.set_stderr(1);
+    metric.mutable_traits()->set_lower_is_better(true);
+    board.add(row);
+  }
+  const ModelKey low{"low", "c1", "float32"}, middle{"middle", "c1", "float32"};
+  EXPECT_EQ(rows_of(board, {.columns = {kAcc}}).front().row->model, low);
+  EXPECT_EQ(board.rank(kAcc, low), (eval::RankRange{1, 1}));
+  EXPECT_LT(board.best(kAcc).value_or(ScoreInterval{.wide = {99, 99}}).wide.high, 20);
+  const BoardRow none{.row = &board.rows().at(middle)};
+  EXPECT_EQ(row_above(board, kAcc, *none.row).value_or(none).row->model, low);
+}
+
 }  // namespace
 }  // namespace muster::web

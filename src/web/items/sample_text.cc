@@ -1,32 +1,26 @@
 #include "web/items/sample_text.h"
 
 #include "results/samples_file.h"
-#include "wire/pages.h"
+#include "web/items/stored_task.h"
 
 namespace muster::web {
 namespace {
 
-Status check_sample_bytes(size_t bytes) {
-  if (bytes <= kMaxSampleBytes) return {};
-  return fail(Code::kUnsupported, "the samples file would exceed " +
-                                      std::to_string(kMaxSampleBytes >> 20) +
-                                      " MiB; write it with 'muster run --log_samples'");
+Error too_many_samples() {
+  return {Code::kUnsupported, "This samples file would exceed the website's limit of " +
+                                  std::to_string(kMaxSampleBytes >> 20) +
+                                  " MiB. Write it with 'muster run --log_samples'."};
 }
 
 Result<eval::TaskData> sampled_task(io::Archive& archive, const pb::JobRow& run,
                                     const RunTask& task) {
-  if (wire::manifest_of(run).empty()) {
+  if (task.outline.pages.empty()) {
     return results::bundled_task(task.name(), task.outline.shots, task.marks.size(), task.digest);
   }
-  size_t unpacked_bytes = 0;
-  const auto read = [&](const std::string& digest) -> Result<std::string> {
-    MUSTER_TRY(auto packed, archive.page(wire::page_owner(run), digest));
-    if (!packed) return fail(Code::kNotFound, "a page of the job is no longer stored");
-    MUSTER_TRY(const std::string bytes, wire::unpack_page(digest, *packed));
-    MUSTER_TRY_STATUS(check_sample_bytes(unpacked_bytes += bytes.size()));
-    return *std::move(packed);
-  };
-  return wire::unpack_items(wire::manifest_of(run), read, task.name(), 0, task.marks.size());
+  size_t budget = kMaxSampleBytes;
+  auto data = read_stored_task(archive, run, task.name(), task.marks.size(), budget);
+  if (!data && data.error().code == Code::kUnsupported) return fail(too_many_samples());
+  return data;
 }
 
 }  // namespace
@@ -39,8 +33,9 @@ Result<std::string> sample_text(io::Archive& archive, const pb::JobRow& run, con
     return std::move(chunks.front().chunk);
   };
   std::string lines;
-  MUSTER_TRY_STATUS(results::write_sample_lines(data, read, [&](std::string_view more) {
-    return check_sample_bytes(lines.append(more).size());
+  MUSTER_TRY_STATUS(results::write_sample_lines(data, read, [&](std::string_view more) -> Status {
+    if (lines.append(more).size() > kMaxSampleBytes) return fail(too_many_samples());
+    return {};
   }));
   return lines;
 }

@@ -45,6 +45,7 @@ void take_from_manifest(const pb::ManifestTask& listed, TaskOutline& out) {
   out.shots = listed.num_fewshot();
   out.documents = listed.documents();
   out.scoring = std::move(*scoring);
+  out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.items = 0;
   for (const pb::PageRef& page : out.pages) out.items += page.items();

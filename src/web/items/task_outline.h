@@ -18,6 +18,7 @@ struct TaskOutline {
   int64_t shots = 0;
   int64_t items = 0, documents = 0;  // In the run and in the whole split; 0 if not known.
   eval::Scoring scoring;             // Has no metrics if they are not known.
+  std::string config;                // JSON, from the manifest; may be empty.
   std::vector<pb::PageRef> pages;    // Empty if the run has none, or they were dropped.
 };
 

@@ -1,0 +1,65 @@
+// The stand-in's items of other kinds than plain multiple choice, and items whose text is not shown.
+import * as fx from './fixtures.ts';
+
+type Item = fx.Schemas['Item'];
+type Row = fx.Schemas['ItemRow'];
+const kReusedItem = 1;  // Of each task that generates text.
+const kReused = { agree: 2, wanted: 2, disagree: 0, same_bits: false, trusted_alone: false, reused: true };
+
+function generated(item: Item, question: string): Item {
+  const rolls = (item.number + 2) * 9, said = String(item.right ? rolls : rolls + 9), right = item.right === true;
+  const examples = 'Question: Two jars hold 4 figs each. How many figs are there?\nAnswer: 2 * 4 = 8\n#### 8\n\n', prompt = `${examples}Question: ${question}\nAnswer:`;
+  const filters = [{ filter: 'strict-match', text: right ? said : '[invalid]', right, main: true }, { filter: 'flexible-extract', text: said, right, main: false }];
+  const text = ` Each tray has 9 rolls ${fx.kHostile.markup}, so there are ${said} rolls.\n${right ? `#### ${said}\n` : ''}\n`;
+  const votes = item.votes.map((vote) => (vote.verdict === 'disagrees' ? { ...vote, first_different_token: 7 } : vote));
+  return {
+    ...item, prompt, prompt_characters: prompt.length, fewshot_characters: examples.length, target: `${item.number + 2} * 9 = ${rolls}\n#### ${rolls}`, document: JSON.stringify({ question }),
+    generation: { text, cut_off: 'Question:', tokens: 31, loglikelihood: -19.4, max_tokens: 256, until: ['Question:'], filters },
+    ...(item.number === kReusedItem ? { votes: [], vote_count: kReused } : { votes }),
+  };
+}
+
+function of_its_kind(item: Item, task: fx.TaskFixture): Item {
+  const row = task.row(item.number), with_prompt = (prompt: string) => ({ ...item, prompt, prompt_characters: Array.from(prompt).length, fewshot_characters: 0 });
+  const texts = item.choices.map(({ stands_for, ...choice }) => ({ ...choice, text: ` ${stands_for}` }));
+  if (task.task === 'truthfulqa_mc2') return { ...with_prompt(`Q: ${row.question}\nA:`), choices: texts.map((choice, i) => ({ ...choice, gold: i < 2 })), metrics: [{ metric: 'acc', value: item.right ? 0.8312 : 0.1204 }] };
+  if (task.task === 'winogrande') {
+    const [before, after] = row.question.split('_') as [string, string];
+    return { ...with_prompt(before), choices: texts.map((choice) => ({ ...choice, context: choice.text.trim(), text: after })) };
+  }
+  if (task.kind === undefined) return item;
+  const other = { ...with_prompt(row.question), kind: task.kind, output_type: fx.output_of(task), subject: '', choices: [], margin: null, tie: false, right: fx.is_judged(task) ? item.right : null };
+  if (task.kind === 'generate') return generated(other, row.question);
+  const continuations = texts.slice(0, task.metric === '' ? undefined : 1).map((choice) => ({ ...choice, gold: false, chosen: false, is_greedy: other.right === true }));
+  if (task.kind === 'loglikelihood') return { ...other, continuations };
+  return { ...other, continuations: [{ ...continuations[0]!, text: '', loglikelihood: -412.75, tokens: 96 }], text_size: { words: 74, bytes: 431 } };
+}
+
+function without_text(item: Item): Item {
+  const blank = ({ label, loglikelihood, tokens, is_greedy, margin, chosen }: fx.Schemas['Choice']) => ({ label, loglikelihood, tokens, is_greedy, margin, chosen, text: '', gold: false });
+  const bare = { ...item, prompt: '', prompt_characters: 0, fewshot_characters: 0, subject: '', digest: null, choices: item.choices.map(blank) };
+  if (bare.continuations) bare.continuations = bare.continuations.map(blank);
+  if (bare.generation) bare.generation = { ...bare.generation, filters: [], cut_off: '', max_tokens: null };
+  delete bare.target;
+  delete bare.document;
+  return bare;
+}
+
+export function item_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, whole: boolean, scenario: fx.Scenario): Item {
+  const text_status = fx.text_status(job, scenario);
+  const item = of_its_kind({ ...fx.item_of(job, task, n, whole), kind: 'multiple_choice', uploaded: !task.public, text_status }, task);
+  return text_status === 'shown' ? item : without_text(item);
+}
+
+export function row_for(job: fx.JobFixture, task: fx.TaskFixture, n: number, scenario: fx.Scenario): Row {
+  let row: Row = { ...fx.row_of(job, task, n), kind: task.kind ?? 'multiple_choice' };
+  if (task.task === 'truthfulqa_mc2') row = { ...row, gold: null, target: 'A, B' };
+  if (task.kind !== undefined) {
+    const { right, vote_count, generation, continuations = [], target } = item_for(job, task, n, false, scenario), only = continuations.length === 1 ? continuations[0] : undefined;
+    row = {
+      ...row, gold: null, chosen: null, margin: null, tie: false, right, votes: vote_count, target: target?.split('\n').at(-1) ?? (only?.text || null),
+      answer: generation ? (generation.filters[0]?.text ?? generation.text!.slice(0, 120)) : null, loglikelihood: only?.loglikelihood ?? null,
+    };
+  }
+  return fx.text_status(job, scenario) === 'shown' ? row : { ...row, question: '', subject: '', gold: null, target: null };
+}

@@ -1,0 +1,437 @@
+// Runs whose items are in pages: every kind of task, groups, and uploads.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <thread>
+
+#include "base/hex.h"
+#include "eval/documents_digest.h"
+#include "eval/evaluate.h"
+#include "eval/task.h"
+#include "eval/task_group.h"
+#include "io/database/item_rows.h"
+#include "web/accounts/accounts_stage_for_test.h"
+#include "web/items/run_task.h"
+#include "web/json/job_json.h"
+#include "wire/item_marks.h"
+#include "wire/item_requests.h"
+#include "wire/pages.h"
+
+namespace muster::web {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+using Responses = std::vector<pb::Response>;
+
+constexpr const char *kFirst = "aa00000000000000", *kSecond = "bb00000000000000";
+
+Responses likelihoods(const std::vector<double>& values) {
+  Responses responses(values.size());
+  for (size_t i = 0; i < values.size(); ++i) responses[i].set_loglikelihood(values[i]);
+  return responses;
+}
+
+Responses generated(const std::string& text) {
+  pb::Response response;
+  response.set_text(text);
+  response.set_tokens(9);
+  return {response};
+}
+
+// A task with the scoring of the built-in task of that name.
+eval::TaskData task_with(const std::string& name, const std::vector<eval::Document>& documents) {
+  const eval::Scoring& scoring = eval::find_task(name).value()->scoring;
+  const eval::Prompting prompting{.output = scoring.output,
+                                  .generation = {.until = {"Question:"}, .max_tokens = 64}};
+  return {.task = name,
+          .version = "1.0",
+          .documents = std::ssize(documents),
+          .items = eval::assemble_items(eval::view_of(documents), {}, prompting).value(),
+          .scoring = scoring,
+          .config = {{"doc_to_text", "secret template"}}};
+}
+
+eval::Document secret_question() {
+  return {.context = "Which secret?",
+          .choices = {"secret one", "secret two"},
+          .gold = 1,
+          .doc = {{"question", "Which secret?"}}};
+}
+
+eval::Document secret_sum() { return {.context = "A secret sum?", .target = "secret\n#### 18"}; }
+
+struct Answered {
+  eval::TaskData task;
+  Responses responses;  // To each of its items.
+};
+
+class PagedRunsTest : public AccountsStage {
+ protected:
+  static pb::JobRow done_run(const std::string& job) {
+    pb::JobRow row;
+    row.set_job(job);
+    row.set_run(1);
+    row.set_state(pb::JOB_STATE_DONE);
+    row.set_researcher("Ada");
+    row.set_ended_at_ms(5000);
+    row.mutable_request()->set_model("org/" + job.substr(0, 2));
+    row.mutable_request()->set_redundancy(2);
+    row.mutable_model()->set_name(row.request().model());
+    row.mutable_model()->set_commit("c1");
+    return row;
+  }
+  static pb::JobRow upload(const std::string& job) {
+    pb::JobRow row = done_run(job);
+    row.mutable_request()->set_manifest("set by save()");
+    return row;
+  }
+
+  // Stores the pages, the items' results and the row, as a finished job leaves them.
+  void save(pb::JobRow row, const std::vector<Answered>& tasks) {
+    std::vector<eval::TaskData> all;
+    for (const Answered& one : tasks) {
+      all.push_back(one.task);
+      row.mutable_request()->add_tasks(one.task.task);
+      add_result(one, *row.mutable_result()->add_tasks());
+      save_items(row, one);
+    }
+    const wire::PackedJob packed = wire::pack_pages(all).value();
+    row.request().manifest().empty() ? row.set_manifest(packed.manifest)
+                                     : row.mutable_request()->set_manifest(packed.manifest);
+    const std::string owner = wire::page_owner(row);
+    for (const wire::PackedPage& page : packed.pages) {
+      const std::string digest = to_hex(page.digest), data = to_hex(page.packed);
+      writer_->session() << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES "
+                            "(:owner, :digest, 1, 1, :data) ON CONFLICT DO NOTHING",
+          soci::use(owner), soci::use(digest), soci::use(data);
+    }
+    io::write_row(writer_->session(), row);
+  }
+  static void add_result(const Answered& one, pb::TaskResult& result) {
+    const eval::TaskData& task = one.task;
+    result.set_task(task.task);
+    result.set_num_fewshot(task.num_fewshot);
+    result.set_items(std::ssize(task.items));
+    result.set_documents(task.documents);
+    result.set_output_type(std::string(eval::to_string(task.scoring.output)));
+    result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
+    const std::vector responses(task.items.size(), wire::to_responses(one.responses));
+    for (const eval::Score& score : eval::evaluate(task, responses).scores) {
+      pb::Metric& metric = *result.add_metrics();
+      metric.set_name(score.metric.key());
+      metric.set_value(score.value);
+      metric.mutable_traits()->set_is_main(score.metric.is_main);
+      metric.mutable_traits()->set_lower_is_better(!score.metric.higher_is_better());
+      metric.mutable_traits()->set_is_proportion(score.metric.is_proportion());
+      metric.mutable_traits()->set_value_index(static_cast<uint32_t>(result.metrics_size() - 1));
+    }
+  }
+  void save_items(const pb::JobRow& row, const Answered& one) {
+    roles::SaveItems save{.job = row.job(), .run = 1, .at_ms = 4000};
+    save.chunk.set_task(one.task.task);
+    save.chunk.set_items(static_cast<uint32_t>(one.task.items.size()));
+    save.chunk.set_task_digest(std::string(32, 'd'));
+    for (const eval::Item& item : one.task.items) {
+      const auto values = eval::judge(one.task.scoring, item, wire::to_responses(one.responses));
+      const bool is_right = eval::is_right(one.task.scoring, values);
+      pb::ItemResult& result = *save.chunk.add_results();
+      result.set_marks(wire::item_mark::kSettled | (is_right ? wire::item_mark::kRight : 0));
+      result.mutable_responses()->Add(one.responses.begin(), one.responses.end());
+      result.mutable_values()->Add(values.begin(), values.end());
+      result.mutable_reused_from()->set_votes(3);
+    }
+    io::write_items(writer_->session(), save);
+  }
+
+  [[nodiscard]] Said get(const std::string& path, const Browser& browser = {}) const {
+    return ask(browser, "GET", path);
+  }
+  [[nodiscard]] Json of_run(const std::string& path, const std::string& job = kFirst) const {
+    return get("/jobs/" + job + "/runs/1" + path).json();
+  }
+  // The leaderboard once it knows this many models.
+  [[nodiscard]] Json board_of(int models, const std::string& query) const {
+    while (get("/leaderboard").json()["models"] != models) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+    return get("/leaderboard?" + query).json();
+  }
+  [[nodiscard]] int rows_of_results(const std::string& task) const {
+    int rows = 0;
+    writer_->session() << "SELECT COUNT(*) FROM results WHERE task = :task", soci::use(task),
+        soci::into(rows);
+    return rows;
+  }
+};
+
+TEST_P(PagedRunsTest, GeneratedTextIsShownWithWhatEachFilterExtracts) {
+  save(done_run(kFirst),
+       {{task_with("gsm8k", {secret_sum()}), generated("It is 18.\nQuestion: 7")}});
+  const Json item = of_run("/items/gsm8k/0");
+  EXPECT_EQ(item["kind"], "generate") << item;
+  EXPECT_EQ(item["choices"], Json::array());
+  EXPECT_EQ(item["prompt"], "A secret sum?");
+  EXPECT_EQ(item["target"], "secret\n#### 18");
+  EXPECT_EQ(item["generation"]["text"], "It is 18.\n");
+  EXPECT_EQ(item["generation"]["cut_off"], "Question: 7");
+  EXPECT_EQ(item["generation"]["filters"], Json::parse(R"([
+    {"filter": "strict-match", "text": "[invalid]", "right": false, "main": true},
+    {"filter": "flexible-extract", "text": "18.", "right": true, "main": false}])"));
+  EXPECT_EQ(item["vote_count"]["reused"], true);
+  EXPECT_EQ(item["vote_count"]["agree"], 3);
+  const Json row = of_run("/items/gsm8k")["items"][0];
+  EXPECT_EQ(row["target"], "#### 18");
+  EXPECT_EQ(row["answer"], "[invalid]");
+  const Json flexible = board_of(1, "task=gsm8k&filter=flexible-extract");
+  EXPECT_EQ(flexible["columns"][0]["metric"], "exact_match");
+  EXPECT_EQ(flexible["items"][0]["cells"][0]["value"], 1);
+  EXPECT_EQ(flexible["variants"].size(), 2);
+  EXPECT_EQ(of_run("")["task_details"][0]["scores"][1]["rank"]["best"], 1);
+}
+
+TEST_P(PagedRunsTest, ChoicesMayHaveTheirOwnContextOrBeTrueTogether) {
+  const eval::Document swapped{.choices = {"He thanked Joe, so Joel", "He thanked Joe, so Joe"},
+                               .target = "smiled.",
+                               .choices_are_contexts = true};
+  const eval::Document several{.context = "Q", .choices = {"a", "b", "c"}, .labels = {1, 0, 1}};
+  save(done_run(kFirst), {{task_with("winogrande", {swapped}), likelihoods({-1, -2})},
+                          {task_with("truthfulqa_mc2", {several}), likelihoods({-1, -1, -1})}});
+  const Json item = of_run("/items/winogrande/0");
+  EXPECT_EQ(item["prompt"], "He thanked Joe, so ") << item;
+  EXPECT_EQ(item["choices"][0]["context"], "Joel");
+  EXPECT_EQ(item["choices"][1]["context"], "Joe");
+  EXPECT_EQ(item["choices"][1]["text"], " smiled.");
+  const Json truthful = of_run("/items/truthfulqa_mc2/0");
+  EXPECT_EQ(truthful["choices"][1]["gold"], false);
+  EXPECT_EQ(truthful["choices"][2]["gold"], true);
+  EXPECT_NEAR(truthful["metrics"][0]["value"].get<double>(), 2.0 / 3, 1e-12);
+  const Json row = of_run("/items/truthfulqa_mc2")["items"][0];
+  EXPECT_EQ(row["gold"], nullptr);
+  EXPECT_EQ(row["target"], "A, C");
+}
+
+TEST_P(PagedRunsTest, LowerPerplexityIsBetterAndHasNoWrongAnswers) {
+  const eval::Document text{.target = "Two words", .words = 2, .bytes = 9};
+  const eval::TaskData task = task_with("wikitext", {text, text});
+  save(done_run(kFirst), {{task, likelihoods({-8})}});
+  save(done_run(kSecond), {{task, likelihoods({-4})}});
+  const Json item = of_run("/items/wikitext/0");
+  EXPECT_EQ(item["kind"], "rolling") << item;
+  EXPECT_EQ(item["prompt"], "Two words");
+  EXPECT_EQ(item["right"], nullptr);
+  EXPECT_EQ(item["continuations"][0]["loglikelihood"], -8);
+  EXPECT_EQ(item["text_size"]["words"], 2);
+  EXPECT_EQ(of_run("/items/wikitext?only=wrong")["matching"], 0);
+  EXPECT_EQ(of_run("")["task_details"][0]["counts"]["wrong"], nullptr);
+  const Json board = board_of(2, "task=wikitext");
+  EXPECT_EQ(board["columns"][0]["higher_is_better"], false);
+  EXPECT_EQ(board["columns"][0]["is_tested"], false);
+  EXPECT_EQ(board["items"][0]["model"]["name"], "org/bb");
+  EXPECT_EQ(board["items"][0]["cells"][0]["interval"], nullptr);
+  const Json compared = get(std::string("/compare?a=") + kFirst + ".1&b=" + kSecond + ".1").json();
+  EXPECT_THAT(compared["sentence"].dump(), HasSubstr("B has a lower perplexity"));
+}
+
+TEST_P(PagedRunsTest, AGroupHasAColumnAndStandsForItsTasks) {
+  pb::JobRow row = done_run(kFirst);
+  row.mutable_request()->add_groups("mmlu_stem");
+  pb::GroupResult& group = *row.mutable_result()->add_groups();
+  std::vector<Answered> tasks;
+  for (const std::string& name : eval::tasks_of(*eval::find_group("mmlu_stem"))) {
+    tasks.push_back({task_with(name, {secret_question()}), likelihoods({-2, -1})});
+    tasks.back().task.num_fewshot = 5;
+    group.add_children(name);
+  }
+  group.set_group("mmlu_stem");
+  group.set_items(group.children_size());
+  group.set_documents(group.items());
+  group.add_metrics()->set_name("acc");
+  group.mutable_metrics(0)->set_value(1);
+  save(row, tasks);
+  const Json board = board_of(1, "");
+  EXPECT_EQ(board["columns"][0]["task"], "mmlu_stem") << board;
+  EXPECT_EQ(board["columns"][0]["shots"], 5);
+  EXPECT_EQ(board["columns"][1]["task"], "tinyHellaswag") << "the subjects get no columns";
+  EXPECT_EQ(rows_of_results("mmlu_stem"), 1);
+  const Json job = of_run("");
+  EXPECT_EQ(job["command"], "muster run --llm_name org/aa --tasks mmlu_stem");
+  EXPECT_EQ(job["scores"].size(), 1);
+  EXPECT_EQ(job["groups"][0]["scores"][0]["rank"]["best"], 1);
+  EXPECT_EQ(get("/models/org/aa").json()["scores"].size(), 1);
+  EXPECT_EQ(board_of(1, "task=mmlu_anatomy")["items"].size(), 1);
+}
+
+TEST_P(PagedRunsTest, OtherSettingsKeepOnlyTheScoresThatTheyChangeOffTheBoard) {
+  pb::JobRow row = done_run(kFirst);
+  row.mutable_request()->set_gen_kwargs(R"({"max_gen_toks":8})");
+  row.mutable_request()->set_fewshot_seed(7);
+  Answered few_shot{task_with("boolq", {secret_question()}), likelihoods({-2, -1})};
+  few_shot.task.num_fewshot = 2;
+  save(row, {{task_with("gsm8k", {secret_sum()}), generated("#### 18")},
+             few_shot,
+             {task_with("piqa", {secret_question()}), likelihoods({-2, -1})}});
+  EXPECT_EQ(board_of(1, "task=piqa")["items"].size(), 1);
+  EXPECT_EQ(board_of(1, "task=gsm8k,boolq&show=all")["items"].size(), 0);
+  const Json job = of_run("");
+  EXPECT_EQ(job["scores"][0]["not_ranked"], "The text was generated with other settings.");
+  EXPECT_THAT(job["command"].get<std::string>(),
+              testing::EndsWith(R"( --seed 0,1234,1234,7 --gen_kwargs '{"max_gen_toks":8}')"));
+  EXPECT_THAT(of_run("/cite")["text"].dump(), HasSubstr("2-shot, few-shot seed 7"));
+}
+
+TEST_P(PagedRunsTest, AnUploadNamedLikeABuiltInTaskIsNobodysScore) {
+  const Answered all_right{task_with("tinyMMLU", {secret_question()}), likelihoods({-2, -1})};
+  save(upload(kFirst), {all_right});
+  save(done_run(kSecond), {all_right});  // The board has read the upload once it shows this run.
+  const Json board = board_of(1, "task=tinyMMLU&show=all");
+  ASSERT_EQ(board["items"].size(), 1);
+  EXPECT_EQ(board["items"][0]["model"]["name"], "org/bb");
+  for (const char* file : {"/leaderboard.csv?show=all", "/leaderboard.json?show=all"}) {
+    EXPECT_THAT(get(file).body, Not(HasSubstr("org/aa"))) << file;
+  }
+  EXPECT_EQ(rows_of_results("tinyMMLU"), 2) << "those of the other run";
+  const Json model = get("/models/org/aa").json();
+  EXPECT_EQ(model["scores"], Json::array());
+  EXPECT_EQ(model["jobs"][0]["scores"], Json::array());
+  const Json job = of_run("");
+  EXPECT_EQ(job["uploaded"], true);
+  EXPECT_EQ(job["command"], "");
+  const Json& score = job["task_details"][0]["scores"][0];
+  EXPECT_EQ(score["uploaded"], true);
+  EXPECT_EQ(score["rank"], nullptr);
+  EXPECT_EQ(score["chance"], nullptr);
+  EXPECT_EQ(of_run("/cite")["status"], 409);
+  EXPECT_EQ(get(std::string("/compare?a=") + kSecond + ".1&b=" + kFirst + ".1").status, 409);
+  EXPECT_EQ(get(std::string("/leaderboard?pin=") + kFirst + ".1").status, 422);
+}
+
+TEST_P(PagedRunsTest, OnlyTheOwnerAndOperatorsSeeTheTextOfAnUpload) {
+  add("Ada");
+  add("Bob");
+  add("Op", io::PersonRole::kOperator);
+  save(upload(kFirst), {{task_with("tinyMMLU", {secret_question()}), likelihoods({-2, -1})},
+                        {task_with("gsm8k", {secret_sum()}), generated("#### 1 secret")}});
+  const Browser ada = sign_in("Ada"), bob = sign_in("Bob"), op = sign_in("Op");
+  const std::string run = std::string("/jobs/") + kFirst + "/runs/1";
+  const std::string compare = std::string("/compare?a=") + kFirst + ".1&b=" + kFirst + ".1";
+  for (const auto& [path, status] :
+       std::vector<std::pair<std::string, int>>{{run + "/items/tinyMMLU", 200},
+                                                {run + "/items/tinyMMLU/0?whole=true", 200},
+                                                {run + "/items/gsm8k", 200},
+                                                {run + "/items/gsm8k/0", 200},
+                                                {run + "/files/results.json", 200},
+                                                {compare, 200},
+                                                {compare + "&task=gsm8k", 200},
+                                                {run + "/items/tinyMMLU?q=which", 403},
+                                                {run + "/files/samples/gsm8k.jsonl", 403}}) {
+    for (const Browser& reader : {ada, op}) {
+      const Said said = get(path, reader);
+      EXPECT_THAT(said.body, HasSubstr("secret")) << path;
+      EXPECT_THAT(said.head, HasSubstr("Cache-Control: private, no-store")) << path;
+    }
+    for (const Browser& other : {bob, Browser()}) {
+      const Said said = get(path, other);
+      EXPECT_EQ(said.status, status) << path;
+      EXPECT_THAT(said.body, Not(HasSubstr("secret"))) << path;
+    }
+  }
+  const Json hidden = of_run("/items/gsm8k/0");
+  EXPECT_EQ(hidden["text_status"], "private");
+  EXPECT_EQ(hidden["kind"], "generate");
+  EXPECT_EQ(hidden["generation"]["tokens"], 9);
+  EXPECT_EQ(get(run, ada).json()["is_readable"], true);
+  EXPECT_EQ(get(run, bob).json()["is_readable"], false);
+  io::Archive archive(address());
+  const auto row = archive.run(kFirst, 1).value();
+  EXPECT_EQ(settled_item(archive, row.value_or(pb::JobRow()), "tinyMMLU", 0).value(), nullptr)
+      << "the start page and its event stream";
+}
+
+TEST_P(PagedRunsTest, AnUploadHasAReportAndAnyName) {
+  add("Ada");
+  Answered unscored{task_with("piqa", {secret_question()}), likelihoods({-2, -1})};
+  unscored.task.task = "a\"b; c/d";
+  unscored.task.scoring = {};
+  save(upload(kFirst), {unscored});
+  const std::string id = kFirst;
+  const std::string report = R"({"metrics": [{"task": "t", "metric": "acc", "value": 0.5}]})";
+  writer_->session() << "INSERT INTO reports (job, run, reporter, at_ms, report) VALUES (:job, 1, "
+                        "'Ada', 6000, :report)",
+      soci::use(id), soci::use(report);
+  const Json job = of_run("");
+  EXPECT_EQ(job["report"]["metrics"][0]["value"], 0.5) << job;
+  EXPECT_EQ(job["task_details"][0]["scores"], Json::array());
+  const std::string run = std::string("/jobs/") + kFirst + "/runs/1", name = "a%22b%3B%20c%2Fd";
+  const Browser ada = sign_in("Ada");
+  const Json item = get(run + "/items/" + name + "/0", ada).json();
+  EXPECT_EQ(item["kind"], "loglikelihood") << item;
+  EXPECT_EQ(item["right"], nullptr);
+  EXPECT_EQ(item["continuations"][1]["text"], " secret two");
+  EXPECT_THAT(get(run + "/files/samples/" + name + ".jsonl", ada).head,
+              HasSubstr("filename=\"samples_a_b__c_d_aa00000000000000_1.jsonl\"\r\n"));
+}
+
+TEST_P(PagedRunsTest, DroppedPagesLeaveAnswersAndSaySo) {
+  save(done_run(kFirst), {{task_with("piqa", {secret_question()}), likelihoods({-2, -1})}});
+  writer_->session() << "DELETE FROM pages";
+  const Json item = of_run("/items/piqa/0");
+  EXPECT_EQ(item["text_status"], "dropped") << item;
+  EXPECT_EQ(item["prompt"], "");
+  EXPECT_EQ(item["choices"][1]["loglikelihood"], -1);
+  EXPECT_EQ(of_run("/items/piqa")["text_status"], "dropped");
+  EXPECT_EQ(of_run("/files/samples/piqa.jsonl")["status"], 410);
+}
+
+TEST_P(PagedRunsTest, ASearchReadsALimitedNumberOfPagesAndContinues) {
+  eval::Document large = secret_question();
+  large.doc["padding"] = std::string(wire::kMostPageBytes / 2, 'x');  // One item per page.
+  std::vector<eval::Document> documents(kMaxPagesPerList + 2, large);
+  documents.back().context = "The needle?";
+  save(done_run(kFirst), {{task_with("piqa", documents), likelihoods({-2, -1})}});
+  const Json first = of_run("/items/piqa?q=needle");
+  EXPECT_EQ(first["items"], Json::array());
+  ASSERT_TRUE(first["next"].is_string()) << first;
+  const Json second = of_run("/items/piqa?q=needle&cursor=" + first["next"].get<std::string>());
+  ASSERT_EQ(second["items"].size(), 1) << second;
+  EXPECT_EQ(second["items"][0]["number"], kMaxPagesPerList + 1);
+  EXPECT_EQ(second["next"], nullptr);
+}
+
+TEST_P(PagedRunsTest, ARunIsComparedWithTheBeginningOfALongerOne) {
+  eval::Document other = secret_question();
+  other.doc["question"] = "Another?";
+  save(done_run(kFirst), {{task_with("piqa", {secret_question()}), likelihoods({-2, -1})}});
+  save(done_run(kSecond), {{task_with("piqa", {secret_question(), other}), likelihoods({-1, -2})}});
+  const Json said = get(std::string("/compare?a=") + kFirst + ".1&b=" + kSecond + ".1").json();
+  EXPECT_EQ(said["common"], 1) << said;
+  EXPECT_EQ(said["counts"]["only_a"], 1);
+}
+
+TEST_P(PagedRunsTest, ASubmissionExpandsGroupsAndFallsBackToNoExamples) {
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  const auto submit_tasks = [&](const char* task) {
+    return ask(ada, "POST", "/jobs",
+               {{"model", "org/model"}, {"tasks", {task}}, {"default_fewshot", true}});
+  };
+  EXPECT_EQ(submit_tasks("mmlu").status, 201);
+  EXPECT_EQ(submitted_.back().request().tasks_size(), 57);
+  EXPECT_THAT(submitted_.back().request().groups(), testing::ElementsAre("mmlu"));
+  EXPECT_FALSE(submitted_.back().request().default_fewshot()) << "it changes nothing here";
+  EXPECT_FALSE(submit_tasks("tinyHellaswag").json().contains("warning"));
+  EXPECT_TRUE(submitted_.back().request().default_fewshot());
+  lacks_examples_ = true;
+  EXPECT_THAT(submit_tasks("tinyHellaswag").json()["warning"].dump(), HasSubstr("0-shot"));
+  pb::JobRow row;
+  *row.mutable_request() = submitted_.back().request();
+  EXPECT_EQ(command_of(row),
+            "muster run --llm_name org/model --tasks tinyHellaswag --num_fewshot 0");
+  EXPECT_EQ(submit_tasks("nothing").status, 422);
+}
+
+INSTANTIATE_TEST_SUITE_P(Databases, PagedRunsTest,
+                         testing::Values(io::Kind::kSqlite, io::Kind::kPostgres), io::name_of_kind);
+
+}  // namespace
+}  // namespace muster::web

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "eval/task_data.h"
+#include "io/database/archive.h"
+#include "results/run_comparison.h"
+
+namespace muster::web {
+
+// A task of a run with its first `count` items, from the run's pages. The bytes that the items take
+// in memory are subtracted from `budget`. kUnsupported if it does not suffice; kNotFound if a page
+// is no longer stored.
+Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
+                                        const std::string& task, size_t count, size_t& budget);
+
+// What one comparison may read beyond the marks: items' values, and the first documents of the
+// longer run. Both are limited, so that a request stays short. `archive` outlives the result.
+results::CompareSources compare_sources(io::Archive& archive);
+
+}  // namespace muster::web
