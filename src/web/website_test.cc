@@ -15,6 +15,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json.h"
+#include "eval/task.h"
 #include "io/database/databases_for_test.h"
 #include "io/database/item_rows.h"
 #include "io/database/message_text.h"
