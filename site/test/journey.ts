@@ -53,7 +53,7 @@ try {
   await page.getByText(/^\d+ items?, \d+ requests?$/).waitFor();
   await is_well('a form that is filled in');
   await press('Run');
-  await page.waitForURL(/\/jobs\/[0-9a-f]{16}\/\d+$/);
+  await page.waitForURL((url) => /^\/jobs\/[0-9a-f]{16}\/\d+$/.test(url.pathname));
   const run = new URL(page.url()).pathname;
   // No reload: it comes by events.
   await page.getByText('Done', { exact: true }).waitFor({ timeout: kJob_ms });

@@ -4,9 +4,9 @@ import os
 import subprocess
 import tempfile
 
-from .programs import BIN
+from .programs import BIN, MODELS
 
-DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../data")
+DATA = os.path.join(os.path.dirname(MODELS), "deps/bundle")
 
 
 def items(task, limit=None, bin_dir=BIN):

@@ -12,8 +12,8 @@ from pool.test_cases import PagesTest
 from pool.waiting import eventually
 
 
-def run_path(results):
-    return f"/jobs/{results['muster']['job']}/runs/{results['muster']['run']}"
+def run_path(run):
+    return f"/jobs/{run['job']}/runs/{run['run']}"
 
 
 class WebsiteTasks(PagesTest):
@@ -29,22 +29,32 @@ class WebsiteTasks(PagesTest):
         with urllib.request.urlopen(request, timeout=30) as reply:
             return json.load(reply)
 
+    def upload(self, env):
+        """An upload whose task has the name of a built-in one, with a perfect reported score."""
+        request = {"kind": "loglikelihood", "context": "A secret question", "continuation": " yes"}
+        item = json.dumps({"task": "tinyMMLU", "doc_id": 0, "requests": [request]})
+        asked = self.muster("ask", "--llm_name", NEOX, "--json", typed=item + "\n", env=env)
+        self.assertEqual(asked.returncode, 0, asked.stderr)
+        done = json.loads(asked.stdout.splitlines()[-1])
+        report = json.dumps({"metrics": [{"task": "tinyMMLU", "metric": "acc", "value": 1}]})
+        reported = self.muster("report", done["job"], typed=report, env=env)
+        self.assertEqual(reported.returncode, 0, reported.stderr)
+        return run_path(done)
+
     def test_built_in_tasks_and_an_upload(self):
-        with open(self.path("tinyMMLU.csv"), "w", encoding="utf-8") as file:
-            file.write("context,A,B,gold\nA secret question,yes,no,A\n")
         made = self.muster("user", "create", "Ada", "--email", "ada@example.org", "--role", "researcher",
                            "--password_stdin", "--database", os.path.join(self.server.state, "server.db"),
                            typed="correct Horse 7 staple\n")
         self.assertEqual(made.returncode, 0, made.stderr)
         token = json.loads(self.muster("token", "create", "--role", "researcher", "--owner", "Ada", "--json").stdout)
-        upload = self.run_job("--tasks", self.path("tinyMMLU.csv"), model=NEOX, env={"MUSTER_TOKEN": token["word"]})
+        upload = self.upload({"MUSTER_TOKEN": token["word"]})
         tasks = "mmlu_social_sciences,winogrande,lambada_openai"
         results = self.run_job("--tasks", tasks, "--limit", "1", model=NEOX)[-1]["results"]
         self.assert_built_in(results, tasks)
-        self.assert_upload(upload[-1]["results"], token["word"])
+        self.assert_upload(upload, token["word"])
 
     def assert_built_in(self, results, tasks):
-        run, group = run_path(results), "mmlu_social_sciences"
+        run, group = run_path(results["muster"]), "mmlu_social_sciences"
         detail = self.tell(run)
         self.assertIn(f"--tasks {tasks} --limit 1", detail["command"])
         accuracy = results["results"][group]["acc,none"]
@@ -63,11 +73,12 @@ class WebsiteTasks(PagesTest):
         self.assertEqual((item["kind"], item["choices"]), ("loglikelihood", []))
         self.assertEqual(item["prompt"] + item["continuations"][0]["text"], json.loads(item["document"])["text"])
 
-    def assert_upload(self, results, token):
+    def assert_upload(self, run, token):
         """The leaderboard has already read the later run."""
-        self.assertEqual(list(results["results"]), ["tinyMMLU"])
+        detail = self.tell(run)
+        self.assertEqual((detail["tasks"], detail["scores"]), (["tinyMMLU"], []))
+        self.assertEqual(detail["report"]["metrics"][0]["value"], 1)
         self.assertEqual(self.tell("/leaderboard?task=tinyMMLU&show=all")["items"], [])
-        run = run_path(results)
         for path in (f"{run}/items/tinyMMLU", f"{run}/items/tinyMMLU/0"):
             self.assertNotIn("secret", json.dumps(self.tell(path)))
             self.assertIn("A secret question", json.dumps(self.tell_to(token, path)))
