@@ -9,6 +9,7 @@
     connect_proxy    an HTTP proxy, and what such a one does to those who use it
     namespaces       another machine, in a network namespace of its own
     stand_in_engine  an engine that does what a test says
+    formula_engine   an engine for every kind of request, whose answers a test can compute
     fake_hub         a Hugging Face Hub with one small model
     status           what a daemon says on its --status_port
     evaluation       what a task asks, and what one engine alone answers
