@@ -75,7 +75,12 @@ Result<TaskRows> read_task_rows(const Task& task, const TaskOptions& options, Da
 }
 
 Documents documents_from(const std::vector<Json>& rows, size_t count, RowReader read) {
-  return {count, [&rows, read](size_t index) { return read(rows[index]); }};
+  const auto at = [&rows, read](size_t index) {
+    Result<Document> document = read(rows[index]);
+    if (!document) document.error().code = Code::kDataLoss;  // Also for a missing column.
+    return document;
+  };
+  return {count, at};
 }
 
 Result<Prompting> prompting_of(const Task& task, const TaskOptions& options) {

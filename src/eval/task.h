@@ -16,7 +16,7 @@
 
 namespace muster::eval {
 
-// kDataLoss if the row lacks a column or has a value of another type.
+// Fails if the row lacks a column or has a value of another type.
 using RowReader = Result<Document> (*)(const Json& row);
 
 // A built-in task. Names, versions and numbers are lm-eval's. Each is defined in eval/tasks/.

@@ -5,11 +5,13 @@
 RUNS is a JSON object of names and arguments of simple_evaluate(). Each run's results and samples files go to OUT/NAME.
 Start it in build/deps/datasets with the Python of build/deps/transformers."""
 
+import inspect
 import json
 import os
 import statistics
 import sys
 import types
+from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from lm_eval import simple_evaluate
@@ -18,6 +20,12 @@ from lm_eval.loggers import EvaluationTracker
 from lm_eval.models.utils import postprocess_generated_text
 from lm_eval.tasks import TaskManager
 from pool import formula_engine
+
+# Of lm_eval/tasks. Indexing all of its definitions would take longer than the runs.
+FOLDERS = (
+    *("arc", "gsm8k", "hellaswag", "lambada", "mmlu/default", "openbookqa", "piqa", "super_glue/boolq"),
+    *("tinyBenchmarks", "truthfulqa", "wikitext", "winogrande"),
+)
 
 
 class FormulaModel(LM):
@@ -40,7 +48,8 @@ def main():
     sys.modules["tinyBenchmarks"] = types.SimpleNamespace(
         evaluate=lambda values, scenario: {scenario: {"gpirt": statistics.fmean(values)}}
     )
-    manager = TaskManager()
+    definitions = Path(inspect.getfile(TaskManager)).parent
+    manager = TaskManager(include_path=[definitions / folder for folder in FOLDERS], include_defaults=False)
     for name, arguments in runs.items():
         tracker = EvaluationTracker(output_path=os.path.join(out, name))
         results = simple_evaluate(FormulaModel(), task_manager=manager, evaluation_tracker=tracker, **arguments)
