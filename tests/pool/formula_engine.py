@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A stand-in for the transformers engine that serves every kind of request. Each answer is a function of its request, so
-a test can give the same answers to lm-eval. A worker finds it through MUSTER_TRANSFORMERS_ENGINE."""
+"""A stand-in for the transformers engine that serves every kind of request. Each answer is a function of its request,
+so a test can give the same answers to lm-eval. A worker finds it through MUSTER_TRANSFORMERS_ENGINE."""
 
 import json
 import os

@@ -19,6 +19,7 @@ from lm_eval.api.model import LM
 from lm_eval.loggers import EvaluationTracker
 from lm_eval.models.utils import postprocess_generated_text
 from lm_eval.tasks import TaskManager
+
 from pool import formula_engine
 
 # Of lm_eval/tasks. Indexing all of its definitions would take longer than the runs.

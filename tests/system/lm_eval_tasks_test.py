@@ -32,14 +32,22 @@ def runs():
     return {
         "none": {"tasks": every_kind, "limit": 4, "num_fewshot": 0},
         "few": {"tasks": [*plain, "mmlu"], "limit": 2, "num_fewshot": 3, "fewshot_random_seed": 7},
-        "default": {"tasks": ["tinyBenchmarks", "gsm8k"], "limit": 3, "gen_kwargs": {"until": ["."], "max_gen_toks": 9}},
+        "default": {
+            "tasks": ["tinyBenchmarks", "gsm8k"],
+            "limit": 3,
+            "gen_kwargs": {"until": ["."], "max_gen_toks": 9},
+        },
     }
 
 
 def flags_of(run):
     """The flags that `muster run` and `muster requests` share."""
     flags = ["--limit", str(run["limit"])]
-    for key, flag in (("num_fewshot", "--num_fewshot"), ("fewshot_random_seed", "--seed"), ("gen_kwargs", "--gen_kwargs")):
+    for key, flag in (
+        ("num_fewshot", "--num_fewshot"),
+        ("fewshot_random_seed", "--seed"),
+        ("gen_kwargs", "--gen_kwargs"),
+    ):
         if key in run:
             flags += [flag, json.dumps(run[key])]
     return flags
@@ -151,14 +159,18 @@ class BuiltInTasks(PoolTest):
         job = ["--tasks", "tinyHellaswag", "--limit", "1", "--redundancy", "1"]
         zero_shot = self.run_job(*job, "--num_fewshot", "0", model=NEOX)[0]["job"]
         done = self.muster("run", "--llm_name", NEOX, *job)
-        self.assert_fails(done, 0, "warning: running tinyHellaswag with 0", "--data_dir", f"job {zero_shot} has already")
+        self.assert_fails(
+            done, 0, "warning: running tinyHellaswag with 0", "--data_dir", f"job {zero_shot} has already"
+        )
         self.assert_fails(self.muster("run", "--llm_name", NEOX, *job, "--num_fewshot", "10"), 75, "--data_dir")
 
     def test_what_is_not_built_in_gets_the_plugin_command(self):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
         run = ["run", "--llm_name", "lab/tiny", "--tasks"]
         self.assert_fails(self.muster(*run, "piqa,drop", "-L", "5"), 78, "'drop'", command + "piqa,drop --limit 5\n")
-        self.assert_fails(self.muster(*run, "piqa", "--apply_chat_template"), 78, command + "piqa --apply_chat_template\n")
+        self.assert_fails(
+            self.muster(*run, "piqa", "--apply_chat_template"), 78, command + "piqa --apply_chat_template\n"
+        )
         self.assert_fails(self.muster(*run, "gsm8k", "--gen_kwargs", "num_beams=4"), 78, "'num_beams' is not supported")
 
     def test_the_documentation_lists_the_catalog(self):
