@@ -123,8 +123,6 @@ def _apply_event(line: bytes, job: Job, bar: Any) -> None:
     match event:
         case {"type": "accepted", "job": str(name), "run": int(run)}:
             job.id, job.run = name, run
-            verb = "attached to" if event.get("attached") else "submitted"
-            tqdm.write(f"{_PREFIX}{verb} job {job.id}", file=sys.stderr)
         case {"type": "progress", "settled": int(settled)}:
             bar.set_postfix_str(event.get("reason", ""), refresh=False)
             if not bar.update(settled - bar.n):

@@ -250,7 +250,8 @@ def test_report_has_the_finite_metrics_of_a_jobs_tasks_and_groups():
 
 
 WITHOUT_TORCH = """
-import importlib.util, json, site, sys
+import importlib.util, json, signal, site, sys
+signal.signal(signal.SIGINT, signal.default_int_handler)
 site.addsitedir(sys.argv[3])
 assert not any(name.startswith("lm_eval.") or name == "lm_eval_muster" for name in sys.modules)
 assert importlib.util.find_spec("torch") is None

@@ -99,7 +99,9 @@ def compare(model, manager, tasks, **arguments):
                     continue
                 tokens = len(oracle.tok_encode(request[-1]))
                 assert repeats == [pytest.approx(reference[0], abs=tolerances[task] * (1 + tokens))], task
-    assert actual["results"] == {name: pytest.approx(one, rel=0.02) for name, one in expected["results"].items()}
+    for name, values in expected["results"].items():
+        close = {key: pytest.approx(one, rel=0.02) if isinstance(one, float) else one for key, one in values.items()}
+        assert actual["results"][name] == close
     return len(tolerances), {config["output_type"] for config in actual["configs"].values()}, longest
 
 
@@ -116,11 +118,11 @@ def test_equals_the_hf_backend_with_a_chat_template(pool, model, manager):
     compare(model, manager, CHAT_TASKS, num_fewshot=2, **chat)
 
 
-def test_sampling_survives_an_interrupt(pool, model, capsys):
+def test_sampling_survives_an_interrupt(pool, model):
     def jobs():
         return pool.muster("jobs", "--json").stdout.splitlines()
 
-    def interrupt(count=len(jobs())):  # noqa: B008
+    def interrupt(count):
         eventually(lambda: len(jobs()) > count, "the job is not accepted")
         signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
 
@@ -128,14 +130,15 @@ def test_sampling_survives_an_interrupt(pool, model, capsys):
     requests = [Instance("generate_until", {}, ("Once upon a time", settings), 0, ("story", 0, 3))] * 3
     for worker in pool.workers[2:]:
         worker.send_signal(signal.SIGSTOP)
-    threading.Thread(target=interrupt, daemon=True).start()
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # A background process starts with it ignored.
+    threading.Thread(target=interrupt, args=[len(jobs())], daemon=True).start()
     with pytest.raises(Detached):
         MusterLM(model, seed=1).generate_until(requests)
     for worker in pool.workers[2:]:
         worker.send_signal(signal.SIGCONT)
-    capsys.readouterr()
+    submitted = len(jobs())
     lm = MusterLM(model, seed=1)
     assert len(set(lm.generate_until(requests))) == 3
-    assert "attached to job" in capsys.readouterr().err
-    assert lm.get_model_info()["muster_jobs"][0]["tasks"][0]["votes"] == 2
+    (job,) = lm.get_model_info()["muster_jobs"]
+    assert (len(jobs()), job["run"], job["tasks"][0]["votes"]) == (submitted, 1, 2)
     assert pool.coordinator.count("does not agree") == 0
