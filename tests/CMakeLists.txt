@@ -25,6 +25,12 @@ if(MUSTER_WHOLE)
 endif()
 if(MUSTER_SANITIZE OR MUSTER_ALL_TESTS)
   add_subdirectory(fuzz)
+  # From rows and answers to the result files, which spans several layers.
+  add_executable(lm_eval_results_test scoring/lm_eval_results_test.cc)
+  target_link_libraries(lm_eval_results_test PRIVATE muster_host muster_results GTest::gmock GTest::gtest_main)
+  target_compile_definitions(lm_eval_results_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+  muster_precompile(lm_eval_results_test tests)
+  add_test(NAME eval.lm_eval_results COMMAND lm_eval_results_test)
   # Real roles over simulated ports, as text. One test a script.
   add_executable(interaction_test interaction/runner.cc interaction/commands.cc interaction/stage.cc)
   target_include_directories(interaction_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")

@@ -201,8 +201,10 @@ Status compare(const CompareOptions& options) {
   if (all.empty()) {
     const std::string task =
         options.task.empty() ? "have no task" : "did not both run " + options.task;
-    return fail(Code::kFailed, "runs " + name_of(a) + " and " + name_of(b) + " " + task +
-                                   (options.task.empty() ? " in common" : ""));
+    return fail(Code::kFailed,
+                "runs " + name_of(a) + " and " + name_of(b) + " " + task +
+                    (options.task.empty() ? " in common" : "") +
+                    (options.metric.empty() ? "" : " with the metric " + options.metric));
   }
   if (options.json) {
     Json tasks = Json::array();

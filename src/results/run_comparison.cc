@@ -224,7 +224,10 @@ std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
   std::vector<TaskComparison> all, groups;
   for (const std::string& task : a.row.request().tasks()) {
     const auto of_a = compared_task(a, task), of_b = compared_task(b, task);
-    if (of_a && of_b) all.push_back(comparer.compare_task(*of_a, *of_b));
+    if (!of_a || !of_b) continue;
+    if (sources.metric.empty() || wire::find_metric(of_a->result.metrics(), sources.metric)) {
+      all.push_back(comparer.compare_task(*of_a, *of_b));
+    }
   }
   adjust(all);
   if (!sources.with_groups) return all;

@@ -42,7 +42,7 @@ using IsOurs = std::function<bool(const std::string& task, int64_t shots, const 
                                   size_t items)>;
 
 struct CompareSources {
-  std::string metric;  // Empty: each task's main metric.
+  std::string metric;  // Empty: each task's main metric. Else A's tasks without it are skipped.
   // ItemResult.values[index] of the first `count` items. Without it, only a main metric that is a
   // proportion can be compared.
   std::function<Result<std::vector<double>>(const RunItems& run, const pb::TaskResult& task,

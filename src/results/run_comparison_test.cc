@@ -109,5 +109,97 @@ TEST(RunComparison, ManyItemsAreCountedForPeople) {
             "0.001).");
 }
 
+pb::TaskResult& task_of(RunItems& run, int index = 0) {
+  return *run.row.mutable_result()->mutable_tasks(index);
+}
+
+pb::MetricTraits& add_metric(pb::TaskResult& task, const std::string& name) {
+  task.set_output_type("loglikelihood");
+  pb::Metric& metric = *task.add_metrics();
+  metric.set_name(name);
+  metric.mutable_traits()->set_is_main(task.metrics_size() == 1);
+  metric.mutable_traits()->set_value_index(static_cast<uint32_t>(task.metrics_size() - 1));
+  return *metric.mutable_traits();
+}
+
+TEST(RunComparison, TheDigestsOfTheDocumentsDecideWhereBothRunsHaveThem) {
+  RunItems a = run_of({{"t", "10"}}, "chat"), b = run_of({{"t", "11"}}, "plain");
+  task_of(a).set_documents_digest("same");
+  task_of(b).set_documents_digest("same");
+  const TaskComparison reworded = compare_runs(a, b, nothing_is_ours).at(0);
+  EXPECT_TRUE(reworded.same_items && reworded.prompts_differ && reworded.result);
+  b.tasks[0].set_task_digest("chat");
+  task_of(b).set_documents_digest("other answers");
+  EXPECT_EQ(compare_runs(a, b, nothing_is_ours).at(0).common, 0);
+}
+
+TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {
+  RunItems a = run_of({{"t", "101"}}, "a"), b = run_of({{"t", "11"}}, "b");
+  const CompareSources sources{
+      .first_documents = [&](const RunItems& run, const pb::TaskResult&, size_t count) {
+        return std::string(&run == &a && count == 2 ? "first two" : "");
+      }};
+  task_of(b).set_documents_digest("first two");
+  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, sources).at(0).common, 2);
+  EXPECT_EQ(compare_runs(b, a, nothing_is_ours, sources).at(0).common, 2);
+  task_of(b).set_documents_digest("two others");
+  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, sources).at(0).common, 0);
+}
+
+TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
+  RunItems a = run_of({{"t", std::string(20, '0')}});
+  add_metric(task_of(a), "perplexity").set_lower_is_better(true);
+  add_metric(task_of(a), "acc").set_is_mean(true);
+  add_metric(task_of(a), "estimate");
+  const RunItems b = a;
+  CompareSources sources{
+      .values = [&](const RunItems& run, const pb::TaskResult&, uint32_t index, size_t count) {
+        const double of_a = index == 0 ? -3 : 1, of_b = index == 0 ? -2.5 : 0;
+        return Result<std::vector<double>>(std::vector<double>(count, &run == &a ? of_a : of_b));
+      }};
+  const auto sentence = [&] {
+    return said(compare_runs(a, b, nothing_is_ours, sources).at(0), 0.5);
+  };
+  EXPECT_EQ(sentence(),
+            "On the same 20 items B has a lower perplexity than A; that may be chance (p = 0.50).");
+  sources.metric = "acc";
+  EXPECT_EQ(sentence(),
+            "On the same 20 items B is right on 20 fewer than A; that may be chance (p = 0.50).");
+  sources.metric = "estimate";
+  EXPECT_TRUE(
+      sentence().ends_with("estimate is an estimate for the whole task; use its raw mean."));
+  sources.metric = "other";
+  EXPECT_TRUE(compare_runs(a, b, nothing_is_ours, sources).empty());
+  sources = {};
+  EXPECT_EQ(sentence(),
+            "The 20 items that both answered cannot be compared: only 'muster compare' tests "
+            "perplexity.");
+}
+
+TEST(RunComparison, AnUnscoredTaskIsNotTested) {
+  RunItems run = run_of({{"t", "00"}});
+  task_of(run).set_output_type("unscored");
+  const TaskComparison comparison = compare_runs(run, run, nothing_is_ours).at(0);
+  EXPECT_FALSE(comparison.result);
+  EXPECT_EQ(comparison.obstacle, "the pool computed no metrics");
+}
+
+TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
+  RunItems a = run_of({{"t", "000"}, {"u", "000"}}), b = run_of({{"t", "111"}, {"u", "111"}});
+  for (RunItems* run : {&a, &b}) {
+    for (const int index : {0, 1}) add_metric(task_of(*run, index), "acc").set_is_proportion(true);
+  }
+  pb::GroupResult& group = *a.row.mutable_result()->add_groups();
+  group.set_group("g");
+  group.add_children("t");
+  group.add_children("u");
+  group.add_metrics()->set_name("acc");
+  const TaskComparison whole = compare_runs(a, b, nothing_is_ours, {.with_groups = true}).at(2);
+  EXPECT_EQ(whole.common, 6);
+  EXPECT_DOUBLE_EQ(whole.p_adjusted, 0.03125);
+  b.tasks.pop_back();
+  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, {.with_groups = true}).size(), 1u);
+}
+
 }  // namespace
 }  // namespace muster::results

@@ -101,6 +101,8 @@ void add_group_sections(const wire::OutlineEntry& entry, Json& out) {
   out["group_subtasks"][name] =
       std::vector<std::string>(group.children().begin(), group.children().end());
   out["versions"][name] = group.version().empty() ? "N/A" : group.version();
+  // lm-eval has no further entries for a group of groups.
+  if (static_cast<size_t>(group.children_size()) != entry.tasks.size()) return;
   out["higher_is_better"][name] = directions_of(entry.tasks);
   if (const auto shots = wire::common_fewshot(entry)) out["n-shot"][name] = *shots;
 }

@@ -52,6 +52,8 @@ muster_fuzz_target(request_target 100000 SOURCES "${CMAKE_SOURCE_DIR}/src/web/ht
 muster_fuzz_target(frame_cbor 50000)
 muster_fuzz_target(names 300000 LIBS muster_eval)
 muster_fuzz_target(benchmark_file 10000 LIBS muster_eval_files)
+muster_fuzz_target(pickle 20000 LIBS muster_eval)
+muster_fuzz_target(scoring 20000 LIBS muster_eval)
 muster_fuzz_target(safetensors 550000 LIBS muster_engine_weights)
 muster_fuzz_target(checkpoint_index 100000 LIBS muster_engine_weights)
 # Of libraries that are not built here, for LibTorch's and gRPC's sake, these files need neither.
