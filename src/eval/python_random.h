@@ -1,8 +1,8 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <random>
 #include <vector>
 
 namespace muster::eval {
@@ -17,8 +17,8 @@ class PythonRandom {
 
   // random(): uniform in [0, 1), with 53 bits.
   double random() {
-    const auto high = static_cast<uint32_t>(engine_() >> 5);
-    const auto low = static_cast<uint32_t>(engine_() >> 6);
+    const auto high = next_word() >> 5;
+    const auto low = next_word() >> 6;
     return (high * 67108864.0 + low) / 9007199254740992.0;
   }
 
@@ -32,7 +32,20 @@ class PythonRandom {
   std::vector<size_t> choices(size_t size, size_t count);
 
  private:
-  std::mt19937 engine_;
+  static constexpr uint32_t kWords = 624;
+
+  uint32_t next_word() {
+    if (used_ == kWords) twist();
+    uint32_t word = state_[used_++];
+    word ^= word >> 11;
+    word ^= (word << 7) & 0x9d2c5680U;
+    word ^= (word << 15) & 0xefc60000U;
+    return word ^ (word >> 18);
+  }
+  void twist();
+
+  std::array<uint32_t, kWords> state_{19650218};
+  uint32_t used_ = kWords;
 };
 
 }  // namespace muster::eval

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <cmath>
+#include <fstream>
 #include <functional>
 
 #include "eval/documents_digest.h"
@@ -16,7 +17,6 @@
 #include "eval/pickle.h"
 #include "eval/python_pattern.h"
 #include "eval/python_random.h"
-#include "eval/reference_for_test.h"
 #include "eval/text.h"
 
 namespace muster::eval {
@@ -26,7 +26,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 const Json& python(const char* section) {
-  static const Json whole = read_test_data("python.json");
+  static const Json whole = Json::parse(std::ifstream(MUSTER_SOURCE_DIR "/tests/data/python.json"));
   return whole.at(section);
 }
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <fstream>
 #include <sstream>
 
-#include "eval/reference_for_test.h"
 #include "eval/task.h"
 #include "host/evaluate_job.h"
 #include "results/results_file.h"
@@ -22,7 +22,8 @@ using testing::Contains;
 using testing::ElementsAre;
 
 const Json& lm_eval(const char* section) {
-  static const Json whole = eval::read_test_data("scoring.json");
+  static const Json whole =
+      Json::parse(std::ifstream(MUSTER_SOURCE_DIR "/tests/data/scoring.json"));
   return whole.at(section);
 }
 
