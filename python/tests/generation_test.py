@@ -126,6 +126,7 @@ def test_a_near_tie_is_accepted_either_way(engine, made, tmp_path):
             copy.lm_head.weight[twin] = copy.lm_head.weight[best] * (1 - deficit / top)
         answer = ask(tiny.load(tiny.save(copy, tmp_path / str(accepted))), drafts=[[twin]], count=1)
         assert (answer.draft, answer.token_ids) == ((0, (twin,)) if accepted else (-1, (best,)))
+        assert answer.is_greedy != accepted
 
 
 def test_generation_ends_by_each_rule_and_a_draft_must_too(engine, monkeypatch):

@@ -64,13 +64,17 @@ class Generation:
 
 @dataclass(frozen=True)
 class PoolGeneration:
-    """`text` is not cut at the stop strings. `draft` is the index of the accepted draft, or -1."""
+    """`text` is not cut at the stop strings. `draft` is the index of the accepted draft, or -1.
+
+    `is_greedy` is false if that draft has a token that this engine would not have chosen itself.
+    """
 
     text: str
     tokens: int
     token_ids: tuple[int, ...]
     loglikelihood: float
     draft: int
+    is_greedy: bool
 
 
 Request = Loglikelihood | Rolling | Generate

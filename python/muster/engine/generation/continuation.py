@@ -40,6 +40,7 @@ class Continuation:
         self._max_bytes = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * prompt.max_new_tokens)
         self._bytes_bound = 0  # Spares decoding the whole text at every token.
         self._is_complete = False
+        self._is_greedy = True
 
     @property
     def confirms_draft(self) -> bool:
@@ -68,7 +69,7 @@ class Continuation:
         end = self._tokenizer.eos_token_id
         if end is not None and (end_text := self._tokenizer.decode(end)):
             text = text.partition(end_text)[0]
-        return PoolGeneration(text, len(self.tokens), tuple(self.tokens), self._loglikelihood, draft)
+        return PoolGeneration(text, len(self.tokens), tuple(self.tokens), self._loglikelihood, draft, self._is_greedy)
 
     def _next_token(self, logits: torch.Tensor) -> int | None:
         position = len(self.tokens)
@@ -76,6 +77,7 @@ class Continuation:
         if self._draft is None:
             return choice.best()
         if position < len(self._draft) and choice.allows(self._draft[position], self._tolerance):
+            self._is_greedy = self._is_greedy and self._draft[position] == choice.best()
             return self._draft[position]
         return None
 
