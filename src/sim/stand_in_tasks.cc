@@ -8,6 +8,8 @@ namespace {
 
 constexpr double kLarge = 1000;  // More than any task here has: items of a job that is large.
 constexpr size_t kLargeContext = 2000;  // Bytes, of each of those.
+// The engine takes as long for any item, so a job that generates needs items of similar cost.
+constexpr size_t kGeneratingContext = 400;
 
 roles::FrozenTask without_items(const eval::Task& task) {
   return {.task = task.name,
@@ -52,11 +54,9 @@ eval::Item rolling_item(int64_t doc, const std::string& text) {
           .bytes = static_cast<int64_t>(text.size())};
 }
 
-// The prompt costs as much as the generation, since the engine takes as long to check as to
-// generate. Every other target is what the model generates without rounding.
+// Every other target is what the model generates without rounding.
 eval::Item generate_item(int64_t doc, const std::string& text) {
-  const Question question{
-      text + std::string(400, ' '), "", eval::Kind::kGenerate, {.max_tokens = 6}};
+  const Question question{text, "", eval::Kind::kGenerate, {.max_tokens = 6}};
   const std::string target = doc % 2 == 0 ? generate({.exact = true}, question, {}, 0).text() : "?";
   return {.doc_id = doc, .requests = {question}, .target = target};
 }
@@ -94,10 +94,11 @@ Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRe
     const eval::Kind kind = tasks->empty() ? kind_of(request) : eval::Kind::kLoglikelihood;
     tasks->push_back(without_items(*task));
     tasks->back().scoring = scoring_of(kind);
+    const bool generates = kind_of(request) == eval::Kind::kGenerate;
     const bool large = request.limit() > kLarge;
     const auto count = large ? static_cast<int64_t>(request.limit())
                              : eval::limited(task->documents, request.limit());
-    const std::string padding(large ? kLargeContext : 0, 'x');
+    const std::string padding(large ? kLargeContext : generates ? kGeneratingContext : 0, 'x');
     for (int64_t doc = 0; doc < count; ++doc) {
       std::string text = request.model();
       text.append(name).append(std::to_string(doc)).append(padding);

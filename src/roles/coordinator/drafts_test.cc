@@ -210,6 +210,17 @@ TEST_F(DraftsTest, AMachineThatReadsAnswersLeavesTheCheckToAnother) {
   EXPECT_EQ(grant(), MachineNames{"b1"});
 }
 
+TEST_F(DraftsTest, AMachineThatStallsIsNotWaitedForAgain) {
+  ask_and_reply("a1", generated({1}));
+  ask("b1");
+  ready_reader("s1");
+  work_for("b1", Lease::kExclusiveFor);
+  ASSERT_EQ(grant(), MachineNames{"s1"});
+  EXPECT_TRUE(machines.has_claim("b1"));
+  reply("s1", generated({1}));
+  EXPECT_FALSE(machines.has_claim("b1"));
+}
+
 TEST_F(DraftsTest, TheResultSaysWhenOnlySuchAMachineCouldCheck) {
   ask_and_reply("a1", generated({1}));
   ready_reader("s1");

@@ -164,7 +164,10 @@ void Leasing::stop_settled(const Item& item, Effects& effects) {
       });
       const bool all_in = std::all_of(lease.items.begin(), lease.items.end(),
                                       [&](uint32_t i) { return items_[i].votes.has(name); });
-      if (in_vain && !all_in) withdraw(id, effects);
+      if (!in_vain || all_in) continue;
+      // A copy has overtaken it, so other machines stop leaving checks to it until it answers.
+      if (item.generates() && !lease.is_exclusive) (void)machines_.note_fruitless(name);
+      withdraw(id, effects);
     }
   }
 }

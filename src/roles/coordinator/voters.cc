@@ -44,8 +44,12 @@ size_t turn_of(const Situation& s, const std::string& machine, const Item& item)
   return two_agree ? asked_of(s, *s.machines.owner(machine), item) : 1;
 }
 
-bool could_copy_text(const Situation& s, const std::string& machine, const Item& item) {
-  return item.generates() && item.votes.size() > 0 && s.machines.reads_answers(machine);
+bool has_text_to_check(const Item& item) { return item.generates() && item.votes.size() > 0; }
+
+// It cannot read the earlier answers, and nothing suggests that waiting for it is in vain.
+bool is_preferred_checker(const Situation& s, const std::string& machine) {
+  return !s.machines.reads_answers(machine) && s.machines.has_claim(machine) &&
+         s.machines.find(machine)->failures == 0;
 }
 
 // All the owner's machines have failed on the item.
@@ -80,12 +84,10 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
 }
 
 bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
-  if (!could_copy_text(s, machine, item)) return false;
+  if (!has_text_to_check(item) || !s.machines.reads_answers(machine)) return false;
   const auto& lent = s.machines.lent();
   return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
-    const std::string& other = entry.first;
-    return !s.machines.reads_answers(other) && entry.second.failures == 0 &&
-           s.machines.has_claim(other) && may_be_drawn(s, other, item);
+    return is_preferred_checker(s, entry.first) && may_be_drawn(s, entry.first, item);
   });
 }
 
@@ -98,7 +100,8 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
   size_t first = SIZE_MAX;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!may_be_drawn(s, name, item)) continue;
-    const size_t turn = 2 * turn_of(s, name, item) + (could_copy_text(s, name, item) ? 1 : 0);
+    const bool comes_second = has_text_to_check(item) && !is_preferred_checker(s, name);
+    const size_t turn = 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);
     if (turn > first) continue;
     if (turn < first) names.clear();
     first = turn;
