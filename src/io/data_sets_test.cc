@@ -9,7 +9,6 @@
 
 #include "base/digest.h"
 #include "dial/listener_for_test.h"
-#include "host/data_notice.h"
 #include "io/split_files.h"
 
 namespace muster::io {
@@ -102,7 +101,8 @@ TEST_F(DataSources, ACheckReportsEveryRefusalAtOnceAsUnavailableData) {
     serve(status, "");
     requests = 0;
     const Error error = data.check(splits).error();
-    EXPECT_TRUE(host::is_data_unavailable(error)) << error.message;
+    EXPECT_EQ(error.code, Code::kTryLater) << error.message;
+    EXPECT_THAT(error.message, HasSubstr("benchmark data is unavailable: a/b"));
     EXPECT_THAT(error.message, HasSubstr("--data_dir"));
     EXPECT_EQ(requests, 1);
   }
