@@ -116,9 +116,6 @@ std::vector<std::string> unused_option_notes(const eval::TaskData& task,
   if (task.scoring.output == eval::Output::kRolling && options.num_fewshot > 0) {
     notes.emplace_back("--num_fewshot has no effect on perplexity");
   }
-  if (task.scoring.output != eval::Output::kGenerate && !options.gen_kwargs.empty()) {
-    notes.emplace_back("--gen_kwargs has no effect, because no text is generated");
-  }
   const Json& kwargs = get_or_null(task.config, "generation_kwargs");
   if (get_or_null(kwargs, "do_sample") == false && get_or_null(kwargs, "temperature") > 0) {
     notes.emplace_back("temperature has no effect without do_sample=True, as in lm-eval");
@@ -163,6 +160,12 @@ Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const 
   Benchmarks all;
   for (const std::string& path : paths) {
     MUSTER_TRY_STATUS(add_benchmark(expanded(path), overrides, options, all));
+  }
+  const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
+    return task.scoring.output == eval::Output::kGenerate;
+  });
+  if (!paths.empty() && !generates && !options.gen_kwargs.empty()) {
+    all.notes.emplace_back("--gen_kwargs has no effect on these files: none generates text");
   }
   return all;
 }

@@ -39,7 +39,7 @@ def score(ids, skipped):
 def continued(ids):
     for _ in range(3):
         ids = ids + [model(torch.tensor([ids])).logits[0, -1].argmax().item()]
-    return tokenizer.decode(ids[-3:])
+    return tokenizer.decode(ids[-3:], clean_up_tokenization_spaces=False)
 encode = tokenizer.encode
 print(json.dumps([
     [[score(encode(q["context"] + " " + c), len(encode(q["context"]))) for c in q["choices"]] for q in quiz],

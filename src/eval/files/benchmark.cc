@@ -18,6 +18,15 @@
 namespace muster::eval::files {
 namespace {
 
+// Empties the two lines of a Markdown code fence around the whole text, which keeps line numbers.
+void erase_code_fence(std::string& text) {
+  const size_t end = text.find_last_not_of(" \n") + 1, first_break = text.find('\n');
+  const bool is_closed = std::string_view(text).substr(0, end).ends_with("\n```");
+  if (!text.starts_with("```") || !is_closed) return;
+  text.resize(end - 3);
+  text.erase(0, first_break);
+}
+
 Scoring exact_match_scoring(const Settings& settings) {
   Metric metric{.name = "exact_match", .measure = Measure::kExactMatch, .is_main = true};
   if (!settings.pattern.empty()) {
@@ -107,7 +116,8 @@ Status check_request_bytes(std::span<const Document> documents, std::span<const 
 }  // namespace
 
 Result<Table> read_table(std::string_view bytes, bool is_json, const Settings& settings) {
-  MUSTER_TRY(const DecodedText decoded, decode_text(bytes, settings.encoding));
+  MUSTER_TRY(DecodedText decoded, decode_text(bytes, settings.encoding));
+  erase_code_fence(decoded.text);
   MUSTER_TRY(Table table,
              is_json || looks_like_json(decoded.text)
                  ? read_json_rows(decoded.text)

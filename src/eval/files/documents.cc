@@ -77,17 +77,18 @@ Json canonical_doc(const Document& document, Output type) {
   return {{"context", document.context}, {"choices", document.choices}, {"gold", document.gold}};
 }
 
-Status read_rows(const Table& table, const Layout& layout, const Settings& settings,
-                 std::vector<Document>& documents, std::vector<Question>& questions) {
+Status read_rows(const Table& table, const std::vector<const Row*>& rows, const Layout& layout,
+                 const Settings& settings, std::vector<Document>& documents,
+                 std::vector<Question>& questions) {
   size_t total_bytes = 0, total_choices = 0;
-  for (const Row& row : table.rows()) {
-    MUSTER_TRY(Document document, read_row(table, layout, settings, row, questions));
+  for (const Row* row : rows) {
+    MUSTER_TRY(Document document, read_row(table, layout, settings, *row, questions));
     const size_t bytes = document_bytes(document);
-    if (bytes > kMaxItemBytes) return oversized_item(table.place(row.number), bytes);
+    if (bytes > kMaxItemBytes) return oversized_item(table.place(row->number), bytes);
     total_bytes += bytes;
     total_choices += document.choices.size();
     if (total_bytes > kMaxTextBytes || total_choices > kMaxValues) {
-      return bad_file(table.place(row.number) +
+      return bad_file(table.place(row->number) +
                       ": the items up to here exceed 256 MiB or 4,000,000 choices; split the file");
     }
     documents.push_back(std::move(document));
@@ -107,15 +108,20 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
                                      std::optional<GoldFormat> preferred) {
   MUSTER_TRY(const Layout layout, find_layout(table, settings));
   MUSTER_TRY_STATUS(check_keys_apply(settings, layout.type));
-  if (table.rows().empty()) return bad_file("the file has a header but no rows");
+  const std::vector<const Row*> rows = item_rows(layout, table);
+  if (rows.empty()) return bad_file("the file has a header but no rows");
   FileDocuments file{layout.type, {}, std::nullopt, table.notes};
+  if (const size_t skipped = table.rows().size() - rows.size(); skipped > 0) {
+    file.notes.push_back("rows skipped because they have only an index: " +
+                         std::to_string(skipped));
+  }
   std::vector<Question> questions;
-  MUSTER_TRY_STATUS(read_rows(table, layout, settings, file.documents, questions));
+  MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, questions));
   std::string summary = std::to_string(file.documents.size()) +
                         (file.documents.size() == 1 ? " item, " : " items, ") +
                         task_type_name(layout.type);
   if (layout.type == Output::kMultipleChoice) {
-    const auto place = [&](size_t row) { return table.place(table.rows()[row], layout.answer); };
+    const auto place = [&](size_t row) { return table.place(*rows[row], layout.answer); };
     MUSTER_TRY(const Golds golds,
                resolve_golds(questions, {settings.gold_format, preferred, place}));
     for (size_t i = 0; i < questions.size(); ++i) file.documents[i].gold = golds.indexes[i];

@@ -107,7 +107,8 @@ TEST(BenchmarkFile, EverySpreadsheetLayoutGivesTheSameDocuments) {
       "sep=;\n" + semicolons,
       "Questions, part 1;;\n\n# \"draft\n" + semicolons + ";;;;\n\n",
       "context\tA\tB\tC\tgold\n\"Un café,\n\"\"noir\"\"?\"\tyes\tit's no\t\tA\n2; 3\tx\ty\tz\tC\n",
-      ",context,A,B,C,gold\n0,\"Un café,\n\"\"noir\"\"?\",yes,it's no,,A\n1,2; 3,x,y,z,C\n",
+      ",context,A,B,C,gold\n0,\"Un café,\n\"\"noir\"\"?\",yes,it's no,,A\n1,,,,,\n2,2; 3,x,y,z,C\n",
+      "```csv\n" + plain + "```\n",
       "context, A, B, C, gold\n \"Un café,\n\"\"noir\"\"?\" , yes, it's no, , A\n2; 3 ,x,y,z, C",
       replace_all(plain, "\n2; 3", "\n,,,,\n\n" + header + "\n2; 3"),
       sheet(header + ",,", "A,,", "C,,a remark"),
@@ -133,7 +134,7 @@ TEST(BenchmarkFile, EveryJsonLayoutGivesTheSameDocuments) {
       R"({"version": 1, "data": [)" + with_comma + "]}",
       R"({"context": {"0": "Un café,\n\"noir\"?", "1": "2; 3"},
           "choices": {"0": ["yes", "it's no"], "1": ["x", "y", "z"]}, "gold": {"0": 0, "1": 2.0}})",
-      R"({"Question": "Un café,\n\"noir\"?", "A": "yes", "B": "it's no", "answer": "A"}
+      R"({"Question": "Un café,\n\"noir\"?", "A": "yes", "B": "it's no", "C": NaN, "answer": "A"}
          {"answer": "C", "C": "z", "B": "y", "A": "x", "Question": "2; 3", "id": null})",
       R"({"question": "Un café,\n\"noir\"?", "options": {"A": "yes", "B": "it's no"}, "answer": "A"}
          {"question": "2; 3", "options": {"text": ["x", "y", "z"], "label": ["1", "2", "3"]},
@@ -150,6 +151,7 @@ TEST(BenchmarkFile, CellsKeepTheirText) {
             R"({"context":"\"Hi\" he said","target":"5\" disk"})");
   EXPECT_EQ(read("context,target\n=1+1,007\nNA,null\n"),
             R"({"context":"=1+1","target":"007"}{"context":"NA","target":"null"})");
+  EXPECT_EQ(read(R"({"text": "\" NaN", "id": NaN})"), R"({"text":"\" NaN"})");
   EXPECT_EQ(read("text\n a \n", R"({"keep_spaces": true})"), R"({"text":" a "})");
   EXPECT_THAT(documents_of("text\n a \n").value().notes, Contains(HasSubstr("--keep_spaces")));
   EXPECT_EQ(read(R"({"context": " a ", "target": 12})"), R"({"context":" a ","target":"12"})");

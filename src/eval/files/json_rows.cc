@@ -37,6 +37,28 @@ size_t end_of_value(std::string_view text, size_t at) {
   return std::min(at, text.size());
 }
 
+// Python's json module writes a missing value of pandas as NaN.
+std::string with_null_for_nan(std::string_view json) {
+  std::string result;
+  bool in_string = false;
+  while (!json.empty()) {
+    const bool is_nan = !in_string && json.starts_with("NaN");
+    const std::string_view token = json.substr(0, is_nan ? 3 : json.front() == '\\' ? 2 : 1);
+    if (token == "\"") in_string = !in_string;
+    result += is_nan ? "null" : token;
+    json.remove_prefix(token.size());
+  }
+  return result;
+}
+
+Result<Json> parse_row(std::string_view text, size_t begin, size_t end) {
+  const std::string_view json = text.substr(begin, end - begin);
+  if (json.find("NaN") != std::string_view::npos) {
+    if (auto value = parse_json(with_null_for_nan(json), SIZE_MAX)) return value;
+  }
+  return parse_json_part(text, begin, end);
+}
+
 // The rows in an object's only array of objects; null if there is no such array.
 Json* wrapped_rows(Json& object) {
   Json* found = nullptr;
@@ -128,7 +150,7 @@ Result<Table> read_json_rows(std::string_view text) {
     line += static_cast<size_t>(std::ranges::count(text.substr(counted, at - counted), '\n'));
     counted = at;
     const size_t end = end_of_value(text, at);
-    MUSTER_TRY(Json value, parse_json_part(text, at, end));
+    MUSTER_TRY(Json value, parse_row(text, at, end));
     if (is_first && !is_array && skip_any(text, end, kJsonSpace) == text.size()) {
       return table_of_document(std::move(value), line);
     }

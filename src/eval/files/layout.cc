@@ -80,17 +80,21 @@ Columns prompt_columns(const Layout& layout) {
   return columns;
 }
 
-// The columns that have a name and no meaning, other than an index.
-Columns unused_columns(const Layout& layout, const Table& table) {
+// The columns without a meaning: either those that number the rows, or all others.
+Columns spare_columns(const Layout& layout, const Table& table, bool wants_index) {
   constexpr std::string_view kIndexNames[] = {"", "id", "idx", "index", "unnamed0", "no", "nr"};
-  Columns used = prompt_columns(layout), unused;
+  Columns used = prompt_columns(layout), spare;
   used.insert(used.end(), layout.choices.begin(), layout.choices.end());
   if (layout.type != Output::kRolling) used.push_back(layout.answer);
   for (size_t column = 0; column < table.columns().size(); ++column) {
     const bool is_index = is_among(kIndexNames, column_key(table.columns()[column]));
-    if (!is_index && std::ranges::count(used, column) == 0) unused.push_back(column);
+    if (is_index == wants_index && std::ranges::count(used, column) == 0) spare.push_back(column);
   }
-  return unused;
+  return spare;
+}
+
+Columns unused_columns(const Layout& layout, const Table& table) {
+  return spare_columns(layout, table, /*wants_index=*/false);
 }
 
 class LayoutFinder {
@@ -291,6 +295,18 @@ class LayoutFinder {
 Result<Layout> find_layout(const Table& table, const Settings& settings) {
   if (table.columns().empty()) return bad_file("the file is empty");
   return LayoutFinder(table, settings).find();
+}
+
+std::vector<const Row*> item_rows(const Layout& layout, const Table& table) {
+  const Columns indexes = spare_columns(layout, table, /*wants_index=*/true);
+  const auto is_index = [&](const auto& cell) {
+    return std::ranges::binary_search(indexes, cell.first);
+  };
+  std::vector<const Row*> rows;
+  for (const Row& row : table.rows()) {
+    if (!std::ranges::all_of(row.cells, is_index)) rows.push_back(&row);
+  }
+  return rows;
 }
 
 std::string describe(const Layout& layout, const Table& table) {

@@ -33,6 +33,9 @@ struct Layout {
 // kDataLoss: a column is missing, or several could be meant. The message names the option to give.
 Result<Layout> find_layout(const Table& table, const Settings& settings);
 
+// The table's rows, without those that have nothing but an index.
+std::vector<const Row*> item_rows(const Layout& layout, const Table& table);
+
 // For the user: "prompt from 'question', answer from 'answer'; not used: 'id'".
 std::string describe(const Layout& layout, const Table& table);
 
