@@ -46,7 +46,7 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
             flags.settings["choice_columns"] = names;
           },
           "One column with a list of choices, or one column per choice")
-      ->type_name("COLUMN,...")
+      ->type_name("COLUMN")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->group(kBenchmarkGroup);

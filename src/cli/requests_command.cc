@@ -52,7 +52,17 @@ Json request_line(const eval::Request& request) {
   return Json{{"context", request.context}, {"continuation", request.continuation}};
 }
 
+bool needs_pool_decoding(const eval::Item& item) {
+  const eval::Generation& generation = item.requests.front().generation;
+  return generation.do_sample.value_or(false) || generation.repetition_penalty.value_or(1) != 1;
+}
+
 void print_task_requests(const eval::TaskData& task) {
+  if (std::ranges::any_of(task.items, needs_pool_decoding)) {
+    print_requests_note(task.task +
+                        ": 'muster-engine generate' ignores the settings for sampling "
+                        "and repetition_penalty; only a pool applies them");
+  }
   for (const eval::Item& item : task.items) {
     for (const eval::Request& request : item.requests) {
       std::printf("%s\n", request_line(request).dump().c_str());

@@ -14,6 +14,7 @@
 #include "cli/lm_eval_flags.h"
 #include "cli/plugin_command.h"
 #include "cli/server_address.h"
+#include "client/benchmark_file.h"
 #include "client/job_pages.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
@@ -38,6 +39,11 @@ void print_run_note(const std::string& note) {
 }
 
 Error leave_to_plugin(const Error& error, const RunCommandOptions& options) {
+  if (std::ranges::any_of(options.run.tasks, client::names_benchmark_file)) {
+    return {error.code, error.message +
+                            ". lm-eval cannot read a benchmark file, so remove the flag "
+                            "and put the text into the file's prompt"};
+  }
   return with_plugin_advice(error, plugin_command(options.lm_eval, options.run, options.server));
 }
 

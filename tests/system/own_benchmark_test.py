@@ -28,7 +28,7 @@ PROMPTS = ["1, 2, 3, 4, 5,", "a b a b a b a", "The United States of"]
 # The oracle uses transformers alone. It also writes the Parquet file, to save a second start.
 ORACLE = """
 import json, sys, pyarrow, pyarrow.parquet, torch, transformers
-path, parquet, quiz, texts, prompts = json.load(sys.stdin)
+path, parquet, quiz, texts, prompts = json.loads(sys.argv[1])
 pyarrow.parquet.write_table(pyarrow.Table.from_pylist(quiz), parquet)
 tokenizer = transformers.AutoTokenizer.from_pretrained(path)
 model = transformers.AutoModelForCausalLM.from_pretrained(path, dtype=torch.float64)
@@ -71,14 +71,12 @@ class OwnBenchmark(PoolTest):
 
     def test_the_three_types_give_the_numbers_of_transformers(self):
         parquet = self.path("quiz.parquet")
-        oracle = subprocess.run(
-            [PYTHON, "-c", ORACLE],
-            input=json.dumps([PYTHIA, parquet, QUIZ, TEXTS, PROMPTS]),
-            stdout=subprocess.PIPE,
-            text=True,
-            check=True,
-        )
-        scores, text_score, generated = json.loads(oracle.stdout)
+        command = [PYTHON, "-c", ORACLE, json.dumps([PYTHIA, parquet, QUIZ, TEXTS, PROMPTS])]
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as oracle:
+            self.start_pool(
+                [["--role", "storage"]] * 2 + [["--role", "compute", "--engine", "transformers"]], env=WITH_TRANSFORMERS
+            )
+            scores, text_score, generated = json.load(oracle.stdout)
         targets = [text.strip() for text in generated[:2]] + ["something else"]
         sequences = self.write(
             "sequences.jsonl",
@@ -88,9 +86,6 @@ class OwnBenchmark(PoolTest):
             ),
         )
         texts = self.write_csv("texts.tsv", [["id", "Text"], *enumerate(TEXTS)], "utf-16", "\t")
-        self.start_pool(
-            [["--role", "storage"]] * 2 + [["--role", "compute", "--engine", "transformers"]], env=WITH_TRANSFORMERS
-        )
 
         flags = ("--redundancy", "1", "--gen_kwargs", "max_gen_toks=3")
         results = self.run_job(
@@ -158,6 +153,7 @@ class OwnBenchmark(PoolTest):
         self.assertEqual(len(self.requests(path, "--gold_format", "index1")), 3)
         self.assert_fails(run(f"{path},tinyMMLU"), 78, f"--tasks {path}'", "--tasks tinyMMLU'")
         self.assert_fails(run("tinyMMLU", "--gold_format", "text"), 2, "only to a benchmark file")
+        self.assert_fails(run(path, "--apply_chat_template"), 78, "lm-eval cannot read a benchmark file")
         self.assert_fails(run(self.path("absent.csv")), 78, "absent.csv")
         self.assert_fails(run(self.write("quiz.xlsx", "PK\3\4")), 78, "CSV UTF-8")
         self.write("quiz.task.json", '{"gold_fromat": "index0"}')

@@ -41,7 +41,7 @@ Result<std::string> render_prompt(const Table& table, const Layout& layout, cons
 }
 
 Result<std::string> answer_of(const Table& table, const Layout& layout, const Row& row) {
-  MUSTER_TRY(const std::string answer, text_at(table, row, layout.answer));
+  MUSTER_TRY(std::string answer, text_at(table, row, layout.answer));
   if (is_blank(answer)) return bad_file(table.place(row, layout.answer) + ": the answer is empty");
   return answer;
 }

@@ -66,6 +66,7 @@ std::optional<ChoiceName> as_choice_name(std::string_view key) {
 
 std::vector<std::string> names_of(const Table& table, const Columns& columns) {
   std::vector<std::string> names;
+  names.reserve(columns.size());
   for (const size_t column : columns) names.push_back(table.columns()[column]);
   return names;
 }
