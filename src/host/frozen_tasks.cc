@@ -19,6 +19,8 @@ constexpr uint32_t kTransformersTopK = 50;
 
 // lm-eval always passes do_sample, so the model's own value never decides whether text is sampled.
 void complete_generation(const eval::Generation& model, eval::Generation& asked) {
+  // lm-eval passes its limit as max_length, and transformers prefers the model's max_new_tokens.
+  if (model.max_tokens > 0) asked.max_tokens = model.max_tokens;
   if (asked.max_tokens == 0) asked.max_tokens = eval::kDefaultGeneratedTokens;
   if (asked.end_tokens.empty()) asked.end_tokens = model.end_tokens;
   if (!asked.repetition_penalty) asked.repetition_penalty = model.repetition_penalty.value_or(1);

@@ -96,6 +96,12 @@ TEST(FrozenTasks, AGenerationObstacleStopsOnlyJobsThatGenerate) {
   EXPECT_TRUE(apply_generation_defaults(model, tasks));
 }
 
+TEST(FrozenTasks, TheModelsMaxNewTokensReplacesTheTasksLimit) {
+  pb::ModelPin model;
+  model.mutable_generation()->set_max_tokens(2048);
+  EXPECT_EQ(completed(model, {.max_tokens = 8}).value().max_tokens, 2048u);
+}
+
 struct MissingIrtFile final : eval::DataSource {
   Result<eval::Rows> read(const eval::Split& split) override { return eval::no_data().read(split); }
   Result<std::string> irt_file() override {

@@ -15,9 +15,8 @@ struct ForeignSetting {
   std::optional<double> neutral = std::nullopt;  // A value with which it has no effect.
 };
 
-// lm-eval overrides max_length and pad_token_id, but max_new_tokens wins over its max_length.
+// lm-eval overrides max_length and pad_token_id.
 constexpr ForeignSetting kForeignSettings[] = {
-    {"max_new_tokens"},
     {"min_length", 0},
     {"min_new_tokens", 0},
     {"max_time"},
@@ -75,6 +74,9 @@ class GenerationReader {
     if (const auto value = number("top_k", 0, std::numeric_limits<uint32_t>::max())) {
       generation.set_top_k(static_cast<uint32_t>(*value));
       if (generation.top_k() != *value) object_to_value("top_k");
+    }
+    if (const auto value = number("max_new_tokens", 1, wire::kMaxGeneratedTokens)) {
+      generation.set_max_tokens(static_cast<uint32_t>(*value));
     }
     read_do_sample();
     read_end_tokens();

@@ -192,6 +192,8 @@ TEST(GenerationConfig, ReplacesTheSettingsOfConfigJson) {
             "end_tokens: 2 end_tokens: 9");
   EXPECT_EQ(pin.generation_obstacle(), "");
   EXPECT_FALSE(pin_with({{kGenerationConfig, "{}"}}).has_generation());
+  EXPECT_EQ(pin_with({{kGenerationConfig, R"({"max_new_tokens":2048})"}}).generation().max_tokens(),
+            2048u);
   EXPECT_EQ(pin.bytes(), pin_with({}).bytes());
 }
 
@@ -206,7 +208,7 @@ TEST(GenerationConfig, WhatCannotBeAppliedIsAnObstacleAndNoError) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "not a valid JSON object"},
       {"[1]", "not a valid JSON object"},
-      {R"({"max_new_tokens":2048})", "sets max_new_tokens"},
+      {R"({"max_new_tokens":4097})", "invalid max_new_tokens"},
       {R"({"forced_bos_token_id":0})", "sets forced_bos_token_id"},
       {R"({"bad_words_ids":[[1]]})", "sets bad_words_ids"},
       {R"({"token_healing":true})", "sets token_healing"},
