@@ -16,7 +16,7 @@ from muster.engine import cli
 from muster.engine.errors import EngineError
 from muster.engine.model.description import describe
 from muster.engine.options import Options
-from muster.engine.requests import Generate, Loglikelihood
+from muster.engine.requests import Decoding, Generate, Loglikelihood
 from muster.engine.scoring.probe import PROBE_TEXT
 
 CONTEXT = "The ferry left the harbour at dawn, and then it"
@@ -36,6 +36,8 @@ def test_adapter(kind, llama, tmp_path):
     tiny.assert_equals_plain(engine, adapted, REQUESTS)
     assert tiny.results(engine, REQUESTS) != tiny.results(base, REQUESTS)
     assert tiny.results(engine, [Generate("a", (), 3)])[0].tokens == 3
+    (answer,) = tiny.results(engine, [Generate("a", (), 3, Decoding())])
+    assert tiny.results(engine, [Generate("a", (), 3, Decoding(), (answer.token_ids,))])[0].draft == 0
     assert engine.digest() != base.digest()
 
 
