@@ -126,8 +126,8 @@ def test_sampling_survives_an_interrupt(pool, model):
         eventually(lambda: len(jobs()) > count, "the job is not accepted")
         signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
 
-    settings = {"temperature": 1.0, "top_p": 0.9, "max_gen_toks": 8}
-    requests = [Instance("generate_until", {}, ("Once upon a time", settings), 0, ("story", 0, 3))] * 3
+    settings = {"temperature": 2.0, "top_p": 0.9, "max_gen_toks": 8}
+    requests = [Instance("generate_until", {}, ("It is a", settings), 0, ("story", 0, 3))] * 3
     for worker in pool.workers[2:]:
         worker.send_signal(signal.SIGSTOP)
     signal.signal(signal.SIGINT, signal.default_int_handler)  # A background process starts with it ignored.
