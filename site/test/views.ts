@@ -69,6 +69,7 @@ export const kViews: View[] = [
   { name: 'leaderboard-more-columns', url: '/leaderboard?cols=class,date' },
   { name: 'leaderboard-perplexity', url: '/leaderboard?task=wikitext,tinyMMLU' },
   { name: 'leaderboard-group', url: '/leaderboard?task=exams_stem,exams' },
+  { name: 'leaderboard-group-subject', url: '/leaderboard?task=exams_high_school_government_and_politics,exams_high_school_macroeconomics,exams_high_school_psychology,gsm8k' },
   { name: 'leaderboard-filter', url: '/leaderboard?task=gsm8k,exams_high_school_psychology' },
   { name: 'leaderboard-menu', url: '/leaderboard', does: async (page) => { const columns = page.getByRole('button', { name: /^Columns/ }); if (await columns.isVisible()) await columns.click(); } },
   { name: 'leaderboard-none-found', url: '/leaderboard?q=zzzz' },

@@ -76,6 +76,7 @@
     if (!data) return `job ${short(job)} · muster`;
     return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.name}` : `${kJobWords[data.state]}: ${data.model.name} · muster`;
   });
+  const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored') ?? false);
   const kMaxDisputed = 5;  // Tasks that the status line names.
   const disputed = $derived(detail.data?.task_details.filter((task) => (task.counts.disagreed ?? 0) > 0) ?? []);
 
@@ -108,7 +109,7 @@
         <div class="row no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
           {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && !data.settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
-          {#if data.state === 'done' && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
+          {#if data.state === 'done' && is_scored && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
         </div>
       </div>
       <p class="facts second small-text">
@@ -132,7 +133,7 @@
         <p class="row small-text second">
           <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> working</span>
           {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
-          {#if data.task_details.some((task) => task.output_type !== 'unscored')}<span>Scores appear when all items are settled.</span>{/if}
+          {#if is_scored}<span>Scores appear when all items are settled.</span>{/if}
         </p>
       {:else if data.state === 'waiting'}
         <p class="big">Waiting</p>

@@ -16,6 +16,7 @@
   import Pager from '../parts/Pager.svelte';
   import Search from '../parts/Search.svelte';
   import Shown from '../parts/Shown.svelte';
+  import Underscored from '../parts/Underscored.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
   import { kMoreColumns, room_for_more, text_in } from '../lib/board_columns.ts';
   import { kDefinitions } from '../lib/definitions.ts';
@@ -132,7 +133,7 @@
               <th class="right n"><Definition term="n" text="n" /></th>
               {#each more as column (column)}<th class="right more"><Definition term={column} text={kDefinitions[column][0]} /></th>{/each}
               {#each data.columns.slice(1) as column (column.task)}
-                <th class="right other"><a href={sorted_by(column.task)} title="Sort by {column.task}">{column.task}</a>{@render about(column)}</th>
+                <th class="right other"><a href={sorted_by(column.task)} title="Sort by {column.task}"><Underscored text={column.task} /></a>{@render about(column)}</th>
               {/each}
               {#if data.pinned}<th class="versus">Versus baseline</th>{/if}
             </tr>
@@ -185,7 +186,10 @@
   .about a { min-height: 1.5rem; display: inline-flex; align-items: center }
   .about { display: flex; flex-wrap: wrap; align-items: center; gap: 0 0.75rem; min-height: 1.25rem; font-size: var(--size-12) }
   .about .mono { font-size: var(--size-12) }
-  .metric { display: block; font-weight: 400; font-size: var(--size-12) }
+  .metric { display: block; width: max-content; max-width: 10rem; margin-left: auto; font-weight: 400; font-size: var(--size-12) }
+  /* The name of a subject, or a metric with its filter, may take several lines. */
+  .board th.value, .board th.other { white-space: normal; overflow-wrap: break-word }
+  th.value :global(button) { width: max-content; max-width: 10rem; white-space: normal; overflow-wrap: anywhere; text-align: right }
   .plot { width: 32%; min-width: 9rem; padding-inline: 0.5rem 1.25rem !important }
   td.plot { vertical-align: middle }
   .versus { max-width: 9rem }

@@ -35,7 +35,7 @@
       {#each item.choices as choice, i (i)}
         <tr class={{ chosen: choice.chosen }}>
           <td class="label strong">{choice.label}</td>
-          <td class="text" dir="auto">{#if choice.context !== undefined}{choice.context}<span class="second">{choice.text}</span>{:else}{choice.stands_for ?? choice.text}{/if}</td>
+          <td class="text" dir="auto">{#if choice.context !== undefined}{choice.context}<span class="scored">{choice.text}</span>{:else}{choice.stands_for ?? choice.text}{/if}</td>
           <td class="right strong nats">{nats(choice.loglikelihood)}</td>
           <td class="plot">
             {#if has_values}
@@ -56,11 +56,12 @@
       {/each}
     </tbody>
   </table>
-  {#if item.choices.some((choice) => choice.context !== undefined)}<p class="caption">Each choice extends the prompt differently. The model scores only the grey ending.</p>{/if}
+  {#if item.choices.some((choice) => choice.context !== undefined)}<p class="caption">Each choice extends the prompt differently. The model scores only the underlined ending.</p>{/if}
 </section>
 
 <style>
   .label { width: 2rem; padding-left: 0.5rem !important }
+  .scored { text-decoration: underline; text-decoration-color: var(--control); text-underline-offset: 0.2em }
   .text { max-width: 24rem }
   .plot { width: 30%; min-width: 5rem; padding-inline: 0.5rem 1.25rem !important }
   td.plot { vertical-align: middle }

@@ -28,7 +28,7 @@
       <tbody>
         {#each generation.filters as one, index (index)}
           <tr>
-            <td class="whole-words">{one.filter}{#if one.main && generation.filters.length > 1}<span class="second">{' (main)'}</span>{/if}</td>
+            <td class="whole-words">{one.filter}{#if one.main && generation.filters.length > 1}<span class="second">&nbsp;(main)</span>{/if}</td>
             <td><code dir="auto">{one.text}</code></td>
             <td><span class="result"><Cell look={one.right ? 'right' : 'wrong'} />{one.right ? 'Match' : 'No match'}</span></td>
           </tr>

@@ -12,10 +12,12 @@
   const has_target = $derived(kind === 'multiple_choice' || items.some((item) => item.target));
   const kHeads: Record<Schemas['ItemKind'], string> = { multiple_choice: 'Chosen', generate: 'Answer', loglikelihood: 'Log-likelihood', rolling: 'Log-likelihood' };
   const expected = (item: Schemas['ItemRow']) => item.gold ?? item.target ?? kNone;
-  const said = (item: Schemas['ItemRow']) => item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null);
+  // An item with several requests, or with private text, has no single answer to show.
+  const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => (item.answer ?? item.loglikelihood ?? null) !== null));
+  const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
   function in_short(item: Schemas['ItemRow']): string {
     if (kind === 'multiple_choice') return `chose ${said(item)}, correct ${expected(item)}, margin ${margin(item.margin)}`;
-    return [said(item) === kNone ? 'settled' : `${kHeads[kind].toLowerCase()} ${said(item)}`, ...(item.target ? [`target ${item.target}`] : [])].join(', ');
+    return [has_answers ? `${kHeads[kind].toLowerCase()} ${said(item)}` : 'settled', ...(item.target ? [`target ${item.target}`] : [])].join(', ');
   }
 </script>
 
@@ -24,7 +26,7 @@
     <tr>
       <th>Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
       {#if has_target}<th class="answer">{#if kind === 'multiple_choice'}<Definition term="gold" text="Correct" />{:else}Target{/if}</th>{/if}
-      <th class="answer">{kHeads[kind]}</th>
+      <th class="answer">{has_answers ? kHeads[kind] : 'Status'}</th>
       {#if kind === 'multiple_choice'}<th class="right answer"><Definition term="margin" text="Margin" /></th>{/if}
       <th class="votes"><Definition term="votes" text="Votes" /></th>
     </tr>

@@ -18,7 +18,7 @@
       {#each shows_all ? report.metrics : report.metrics.slice(0, kFirst) as one, index (index)}
         <tr>
           <td dir="auto">{one.task}</td>
-          <td dir="auto">{one.metric}{one.filter === 'none' ? '' : `, ${one.filter}`}{#if one.higher_is_better === false}{' '}<span class="second" title="Lower is better">↓</span>{/if}</td>
+          <td dir="auto">{one.metric}{one.filter === 'none' ? '' : `, ${one.filter}`}{#if one.higher_is_better === false}&nbsp;<span class="second" title="Lower is better">↓</span>{/if}</td>
           <td class="right">{score(one.value)}</td>
           <td class="right wide">{one.stderr === null ? 'N/A' : score(one.stderr)}</td>
         </tr>
