@@ -396,13 +396,13 @@ TEST_P(WebsiteTest, WhatWasNotKeptIsGone) {
 
 TEST_P(WebsiteTest, HasTheFilesOfARunAndHowToCiteIt) {
   save_job(kJob, pb::JOB_STATE_DONE);
-  save_items(kJob, 0, 40);
+  for (const uint32_t first : {0u, 40u, 80u}) save_items(kJob, first, first < 80 ? 40 : 20);
   open();
   const Said file = ask(std::string(kRun) + "/files/results.json");
   EXPECT_EQ(file.json()["results"]["tinyMMLU"]["acc,none"], 0.16);
   EXPECT_THAT(file.head, HasSubstr("filename=\"results_0123456789abcdef_1.json\""));
   const Said samples = ask(std::string(kRun) + "/files/samples/tinyMMLU.jsonl");
-  EXPECT_EQ(std::count(samples.body.begin(), samples.body.end(), '\n'), 40) << samples.body;
+  EXPECT_EQ(std::count(samples.body.begin(), samples.body.end(), '\n'), 100) << samples.body;
   const auto first = parse_json(samples.body.substr(0, samples.body.find('\n')), 1 << 20);
   ASSERT_TRUE(first);
   EXPECT_EQ((*first)["doc_id"], 0);
@@ -465,7 +465,11 @@ TEST_P(WebsiteTest, OfTwoTasksOneMayDifferByChance) {
   for (const std::string& job : {std::string(kJob), other}) {
     save_job(job, pb::JOB_STATE_DONE);
     for (const uint32_t first : {0u, 40u, 80u}) save_items(job, first, first < 80 ? 40 : 20);
-    change_job(job, [](pb::JobRow& row) { row.mutable_request()->add_tasks("tinyHellaswag"); });
+    change_job(job, [](pb::JobRow& row) {
+      row.mutable_request()->add_tasks("tinyHellaswag");
+      add_result(row, 0.5);
+      row.mutable_result()->mutable_tasks(1)->set_task("tinyHellaswag");
+    });
   }
   // The other one is right on the first twelve besides.
   writer_->session() << "UPDATE item_marks SET marks = 'QQQQQQQQQQQQ' || SUBSTR(marks, 13) WHERE "

@@ -108,7 +108,7 @@ Json neighbour_json(const Board& board, const ColumnKey& column, const Board::Ro
 
 // The page shows mmlu, and leaves its subjects to the run's page.
 bool is_part_of_group_score(const Board::Row& row, const ColumnKey& column) {
-  return row.full.contains({aggregate_of(column.task), column.metric, column.shots});
+  return row.full.contains({parent_of(column.task), column.metric, column.shots});
 }
 
 Json board_scores_json(Board& board, const Board::Row& row) {

@@ -68,6 +68,13 @@ struct Answered {
 
 class PagedRunsTest : public AccountsStage {
  protected:
+  void SetUp() override {
+    AccountsStage::SetUp();
+    pb::PoolRow pool;
+    pool.set_pool("9be1");
+    io::write_row(writer_->session(), pool);
+  }
+
   static pb::JobRow done_run(const std::string& job) {
     pb::JobRow row;
     row.set_job(job);
@@ -152,7 +159,7 @@ class PagedRunsTest : public AccountsStage {
   }
   // The leaderboard once it knows this many models.
   [[nodiscard]] Json board_of(int models, const std::string& query) const {
-    while (get("/leaderboard").json()["models"] != models) {
+    for (int tries = 0; tries < 1500 && get("/leaderboard").json()["models"] != models; ++tries) {
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
     return get("/leaderboard?" + query).json();

@@ -102,8 +102,9 @@ std::vector<std::string> usual_tasks(const Board& board, size_t most) {
     models[column.task] = std::max(models[column.task], count);
   }
   // A group that has results stands for its subjects.
+  const std::map<std::string, int64_t> with_results = models;
   std::erase_if(models,
-                [&](const auto& task) { return models.contains(aggregate_of(task.first)); });
+                [&](const auto& task) { return with_results.contains(parent_of(task.first)); });
   for (const eval::Task& task : eval::tasks()) {
     if (task.is_bundled) models.try_emplace(task.name, 0);
   }

@@ -14,14 +14,6 @@ std::string parent_of(const std::string& name) {
   return "";
 }
 
-std::string aggregate_of(const std::string& name) {
-  std::string outermost;
-  for (std::string above = parent_of(name); !above.empty(); above = parent_of(above)) {
-    if (!eval::find_group(above)->metrics.empty()) outermost = above;
-  }
-  return outermost;
-}
-
 const eval::Task* first_task_of(const std::string& name) {
   const eval::Group* group = eval::find_group(name);
   if (group == nullptr) return eval::find_task(name).value_or(nullptr);

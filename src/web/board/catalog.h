@@ -12,9 +12,6 @@ namespace muster::web {
 // The built-in group that has this task or group as a child; empty if there is none.
 std::string parent_of(const std::string& name);
 
-// The outermost built-in group whose metrics include this task or group; empty if there is none.
-std::string aggregate_of(const std::string& name);
-
 // The built-in task of this name, or the first task of the group of this name. Null otherwise.
 const eval::Task* first_task_of(const std::string& name);
 
