@@ -75,7 +75,8 @@ function(muster_library name)
       name MATCHES "^(engine_(model|scoring|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test ${tests})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
-    target_link_libraries(${name}_test PRIVATE muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
+    # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
+    target_link_libraries(${name}_test PRIVATE c muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
     target_compile_definitions(${name}_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     if(NOT name MATCHES "^engine_(model|scoring|program)$")  # LibTorch has its own flags.
       muster_precompile(${name}_test tests)

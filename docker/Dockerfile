@@ -59,7 +59,7 @@ FROM ${BASE} AS runtime
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates libgrpc++1.51 libsoci-core4.0 libsoci-sqlite3-4.0 \
       libsoci-postgresql4.0 libpq5 libsodium23 libspdlog1.10 libcurl4 libssl3 libutf8proc2 libmimalloc2.0 \
-      libprometheus-cpp-core1.0 tzdata > /dev/null \
+      libprometheus-cpp-core1.0 libonig5 tzdata > /dev/null \
  && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/* /usr/share/doc/* /usr/share/man/* \
  && useradd --system --uid 10001 --user-group --home-dir /var/lib/muster --create-home muster \
  && install -d -o muster -g muster -m 700 /var/lib/muster/.cache /var/lib/muster/.cache/huggingface /var/lib/muster/.local \
@@ -90,11 +90,7 @@ RUN python3 -m venv --without-pip /usr/lib/muster/transformers \
  && pip --python /usr/lib/muster/transformers/bin/python install -q --no-cache-dir --no-deps ./python
 
 FROM runtime AS worker-cuda-0
-USER root
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libonig5 > /dev/null \
- && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/*
 COPY --from=build /out/worker /usr
-USER 10001:10001
 
 FROM worker-cuda-0 AS muster-worker-transformers
 USER root

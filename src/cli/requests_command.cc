@@ -155,7 +155,7 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
   add_benchmark_flags(*command, options->benchmark);
   command->footer(
       "The lines are the input of 'muster-engine score' and 'muster-engine generate'.\n\n"
-      "Example:\n  muster requests tinyMMLU --limit 2\n  muster requests questions.csv");
+      "Example:\n  muster requests tinyMMLU --limit 2");
   commands["requests"] = [options] { return print_requests(*options); };
 }
 

@@ -55,7 +55,7 @@ Status check_is_data_file(const Path& path) {
 
 // "a.csv.task.json" or "a.task.json"; empty if there is neither.
 Result<Path> find_task_file(const Path& path) {
-  const Path full = Path(path).concat(kTaskFileSuffix);
+  Path full = Path(path).concat(kTaskFileSuffix);
   const Path shortened = Path(path).replace_extension().concat(kTaskFileSuffix);
   std::error_code error;
   const auto is_there = [&](const Path& file) {

@@ -34,7 +34,7 @@ OnigSyntaxType* python_syntax() {
 
 // Python's \w has no combining marks but all numbers, and its \s includes U+001C to U+001F.
 std::string translate_escape(char letter, bool in_set) {
-  const std::string word = R"([\p{L}\p{N}_])";
+  std::string word = R"([\p{L}\p{N}_])";
   if (letter == 'w') return word;
   if (letter == 'W') return R"([^\p{L}\p{N}_])";
   if (letter == 's') return R"([\s\x1c-\x1f])";
@@ -191,12 +191,13 @@ Result<std::string> PythonPattern::erase_all(std::string_view text) const {
   if (text.empty()) return std::string();
   MUSTER_TRY(const auto matches, find_all(text));
   std::string out;
-  const char* kept = text.data();
+  size_t kept = 0;
   for (const Match& match : matches) {
-    out.append(kept, match.whole.data());
-    kept = match.whole.data() + match.whole.size();
+    const auto begin = static_cast<size_t>(match.whole.data() - text.data());
+    out.append(text.substr(kept, begin - kept));
+    kept = begin + match.whole.size();
   }
-  return out.append(kept, text.data() + text.size());
+  return out.append(text.substr(kept));
 }
 
 }  // namespace muster::eval

@@ -36,7 +36,7 @@ void append(std::string& out, int32_t code_point) {
 
 // Whether a cased letter comes first, apart from the marks that Unicode's case rules ignore.
 template <typename Iterator>
-bool starts_with_cased(Iterator begin, Iterator end) {
+bool starts_with_cased(const Iterator& begin, const Iterator& end) {
   const Iterator first = std::find_if(begin, end, [](char32_t c) {
     const auto category = utf8proc_category(static_cast<int32_t>(c));
     return category != UTF8PROC_CATEGORY_MN && category != UTF8PROC_CATEGORY_ME &&

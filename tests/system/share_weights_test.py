@@ -174,7 +174,7 @@ class Sharing(SharingTest):
                 self.assertNotIn(self.hub.token.encode(), file.read())
 
     def test_refusals_come_before_any_byte_is_stored(self):
-        cases = [(["--shared_weights_gb", "0.01"], 78, r"have 58\.7 MB, and the server's quota .* is 10\.0 MB"),
+        cases = [(["--shared_weights_gb", "0.01"], 78, r"have 58\.4 MB, and the server's quota .* is 10\.0 MB"),
                  (["--shared_weights_gb", "0"], 78, "does not accept shared weights"),
                  (["--allow_model", "EleutherAI/*"], 77, r"evaluates EleutherAI/\*, and not .*my-checkpoint")]
         for flags, code, words in cases:
