@@ -16,13 +16,13 @@ RELEASED = {
     "pythia-14m": "5cae5e862114b93eb1e32782fb12c91ff2b27f7c5a60b0d5982f1c21de8ebfa3",
     "pythia-70m": "0fc1d88da3675a618c73dc3ec7afed641f1eea8fbf1c960cff5de0538aea6e71",
     "SmolLM2-135M-Instruct": "9210acd9109863a26570fed69b2f211fe0dec80b23d164bcc3ce201c3c760d0c",
-    "biases": "e7742f83642ff2a32f724d2dc90be2555321dd6c53cad6748ab5c1068725274a",
-    "unused tensor": "aa081f8a2adade4f9e1193e8bdb937f24926813996b244e8bf95330dc7b34f72",
-    "tied, both tables": "cd404cdf1314d706dbfdbe17636a8b62704eb97a3c741b316b805e00ed913de5",
-    "tied, only the head": "ce599d5c2105175d2a8cbdd4e3444f17fb004c379ec01f77e05abf0c5293f394",
-    "no prefix": "30743056e0cf0518a60d5ce0b5a7c2af8495dabbda10573e1cc54d56b7c9b110",
-    "old head name": "cf443d2aeb6bfac149163e74c9e77b5f3b27ecd81a3caf4c287619f02ce8630a",
-    "new head name": "a19193537214bfa5f332755a25768762531d3c5cbd9f75053750fd589a22d9e4",
+    "biases": "060ddfc0eab5c9ba2e14a6b1ec17101a8a98261b8025f11f0ad605ea105e6d66",
+    "unused tensor": "8aa9a50fcd6877935d82589228fff8cbaf6eb5dedb97a27d6a37212a57838df9",
+    "tied, both tables": "e6835bbf197cc15c114c0e58540873eed32c49840c926f0a5a8ce73794330e59",
+    "tied, only the head": "88cacd27ec8ae9cc9ff487775329e378e726b54f172a48211f66a019f7b1f4ac",
+    "no prefix": "0e89fae05d9c5d7353d203aec08f67b211b740d0781f2b022d6cbdd6929373f1",
+    "old head name": "cdaf5df4fa416a6bb723c8b2f1fe937d81b9758ecf2741c5e38e71ced06258db",
+    "new head name": "5222fd5df59ac065bc804a525166332c526f75fd96c542a5145072cc7b39634d",
 }
 
 

@@ -299,7 +299,7 @@ Answer cite_run(const ApiSources& sources, const Request& request, const Capture
 }  // namespace
 
 void add_item_routes(Routes& routes, const ApiSources& sources) {
-  const auto add = [&](const char* path, auto answer) {
+  const auto add = [&](const char* path, const auto& answer) {
     routes.add("GET", std::string("/jobs/{job}/runs/{run}") + path,
                [=](const Request& request, const Captured& captured) {
                  return answer(sources, request, captured);

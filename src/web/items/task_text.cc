@@ -51,7 +51,7 @@ Status TaskText::load(size_t page) {
 }
 
 Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
-  const std::shared_ptr<const Question> none;
+  std::shared_ptr<const Question> none;
   if (status_ != TextStatus::kShown) return none;
   if (bundled_) {
     if (number >= bundled_->size()) return none;
