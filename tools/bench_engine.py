@@ -22,6 +22,7 @@ from typing import Any, BinaryIO
 import cbor2
 
 ROOT = Path(__file__).resolve().parents[1]
+BUNDLE = ROOT / "build/deps/bundle"
 CHOICES = 4  # Requests per item, in both tasks.
 FEW_SHOT_SEED = 1234
 
@@ -53,7 +54,7 @@ def read_items(bin_directory: Path, case: Case) -> list[Item]:
     output = subprocess.check_output([bin_directory / "muster", "requests", case.task])
     pairs = [(line["context"], line["continuation"]) for line in map(json.loads, output.splitlines())]
     task = [pairs[begin : begin + CHOICES] for begin in range(0, len(pairs), CHOICES)]
-    gold = [json.loads(line)["gold"] for line in (ROOT / "data" / f"{case.task}.jsonl").read_bytes().splitlines()]
+    gold = [json.loads(line)["gold"] for line in (BUNDLE / f"{case.task}.jsonl").read_bytes().splitlines()]
     chance = random.Random(FEW_SHOT_SEED)
     items = []
     for number in range(case.items):

@@ -4,9 +4,9 @@ import os
 import subprocess
 import tempfile
 
-from .programs import BIN, MODELS
+from .programs import BIN
 
-DATA = os.path.join(os.path.dirname(MODELS), "deps/bundle")
+DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../build/deps/bundle")
 
 
 def items(task, limit=None, bin_dir=BIN):
