@@ -149,6 +149,7 @@ def main():
         given_up, left_out = pool.said(GIVEN_UP), pool.said(LEFT_OUT)
         starved = watch.end()
         opened = [relay.carried for relay in pool.relays]
+        opened[-1] -= 1  # The coordinator looks up reusable answers over a connection of its own.
     finally:
         pool.close()
 

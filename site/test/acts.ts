@@ -28,8 +28,8 @@ await test('Back restores filter and scroll', '', async (page) => {
   await page.evaluate(() => scrollTo(0, 700));
   await page.locator('main [data-row]').nth(12).click();
   await until('the job is there', async () => (await at(page)).startsWith('/jobs/'));
+  await until('the job is shown from its top', async () => (await page.evaluate(() => scrollY)) === 0);
   await settled(page);
-  assert.equal(await page.evaluate(() => scrollY), 0);
   await page.goBack();
   await until('the list is back at its place', async () => (await at(page)) === '/jobs?state=done' && (await page.evaluate(() => scrollY)) > 600);
 });

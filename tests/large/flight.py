@@ -89,8 +89,12 @@ class Flight:
     def __init__(self):
         self.lock, self.directions, self.stores, self.view = threading.Lock(), {}, {}, 0
         self.most, self.records, self.again, self.unread = 0, 0, 0, ""
+        self.line = None
 
     def heed(self, connection, upwards, piece):
+        self.line = self.line or connection
+        if connection is not self.line:  # A coordinator's second connection, for pages and reusable answers.
+            return
         key = connection, upwards
         if key not in self.directions:
             self.directions[key] = Messages(PREFACE if upwards else b"")
