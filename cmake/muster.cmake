@@ -76,7 +76,8 @@ function(muster_library name)
     add_executable(${name}_test ${tests})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
     # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
-    target_link_libraries(${name}_test PRIVATE c muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
+    # g++ would move a plain -lc to the end.
+    target_link_libraries(${name}_test PRIVATE -l:libc.so.6 muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
     target_compile_definitions(${name}_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     if(NOT name MATCHES "^engine_(model|scoring|program)$")  # LibTorch has its own flags.
       muster_precompile(${name}_test tests)
