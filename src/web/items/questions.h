@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "eval/item.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
 
 namespace muster::web {
 
