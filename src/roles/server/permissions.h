@@ -7,9 +7,9 @@
 
 namespace muster::roles::server {
 
-// Whether a call's holder may ask for what it asks: a researcher for jobs, an operator for all, a
-// node for nothing, nor whoever has no role. kPermission, in words for him. The exceptions
-// are a download of shared weights, which only a worker may ask for, and a coordinator's pages.
+// Authorizes a call by the caller's role. A researcher may make calls about jobs, and an operator
+// may make any call. A worker may only download shared weights, which no other role may do, and a
+// coordinator may only use pages. Otherwise kPermission, with a message for the caller.
 Status may_ask(const pb::Envelope& call);
 // Whose a job that he begins is: an operator's is no researcher's (empty).
 std::string researcher_of(const pb::Holder& holder);
