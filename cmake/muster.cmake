@@ -72,16 +72,14 @@ function(muster_library name)
   endif()
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
   if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
-      name MATCHES "^(engine_(model|scoring|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
+      name MATCHES "^(engine_(model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
     add_executable(${name}_test ${tests})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
     # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
     # g++ would move a plain -lc to the end.
     target_link_libraries(${name}_test PRIVATE -l:libc.so.6 muster_${name} GTest::gtest GTest::gmock GTest::gtest_main)
     target_compile_definitions(${name}_test PRIVATE MUSTER_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-    if(NOT name MATCHES "^engine_(model|scoring|program)$")  # LibTorch has its own flags.
-      muster_precompile(${name}_test tests)
-    endif()
+    muster_precompile(${name}_test tests)
     set(prefix "${name}.")
     if(name MATCHES "^roles")
       set(prefix "${name}.parts.")  # ./dev test parts

@@ -7,11 +7,7 @@ if(MUSTER_WHOLE)
   muster_precompile(muster programs)
 
   add_executable(muster-engine muster_engine.cc)
-  # It uses nothing of LibTorch, which defines some of libstdc++ too: whoever comes first is needed.
-  target_link_libraries(muster-engine PRIVATE -Wl,--as-needed stdc++ m muster_engine_program CLI11::CLI11)
-  add_executable(muster-engine-torch muster_engine_torch.cc)
-  target_link_libraries(muster-engine-torch PRIVATE muster_engine_program CLI11::CLI11)
-  add_dependencies(muster-engine muster-engine-torch)
+  target_link_libraries(muster-engine PRIVATE muster_engine_program CLI11::CLI11)
 
   # Arrow C++ comes from the pyarrow wheel, whose libraries carry their version in their names.
   file(GLOB arrow_libraries "${MUSTER_ARROW}/libarrow.so.*" "${MUSTER_ARROW}/libparquet.so.*")
@@ -30,16 +26,15 @@ if(MUSTER_WHOLE)
   set(beside "$ORIGIN/../lib/muster")
   set_target_properties(muster PROPERTIES INSTALL_RPATH "${beside}" BUILD_WITH_INSTALL_RPATH ON)
   set_target_properties(muster-engine PROPERTIES INSTALL_RPATH "${beside}")
-  set_target_properties(muster-engine-torch PROPERTIES INSTALL_RPATH "${beside}/torch/lib;${beside}")
   # The real path still leads to the wheel if build/deps is a link.
   file(REAL_PATH "${MUSTER_ARROW}" arrow_folder)
   set_target_properties(muster-parquet PROPERTIES BUILD_RPATH "${arrow_folder}" INSTALL_RPATH "${beside}/arrow;${beside}")
-  foreach(program muster muster-engine muster-engine-torch muster-parquet)
+  foreach(program muster muster-engine muster-parquet)
     target_link_options(${program} PRIVATE -Wl,--disable-new-dtags)
   endforeach()
 
   install(TARGETS muster COMPONENT muster)
-  install(TARGETS muster-engine muster-engine-torch COMPONENT worker)
+  install(TARGETS muster-engine COMPONENT worker)
   install(TARGETS muster-parquet COMPONENT parquet)
   install(FILES ${arrow_libraries} DESTINATION lib/muster/arrow COMPONENT parquet)
   file(GLOB arrow_licences "${MUSTER_ARROW}-*.dist-info/licenses/*")

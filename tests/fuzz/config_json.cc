@@ -1,9 +1,9 @@
-// config.json (engine/model/decoder_spec.h). A model that is let in has sizes that go together and
+// config.json (engine/families/decoder_spec.h). A model that is let in has sizes that go together and
 // that can be computed with: heads in whole groups, an even number of turning dimensions of a
 // head's, a number of parameters that another reckoning confirms, and angles that are finite. What
 // is refused is refused in one line that names the file; nothing is half read: the same text gives
 // the same model.
-#include "engine/model/decoder_spec.h"
+#include "engine/families/decoder_spec.h"
 
 #include <cmath>
 

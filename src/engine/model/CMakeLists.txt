@@ -1,2 +1,1 @@
-muster_library(engine_model DEPS muster_base muster_engine_weights torch)
-set_source_files_properties(kernels.cc PROPERTIES COMPILE_OPTIONS "-O3;-fno-math-errno;-fno-trapping-math")
+muster_library(engine_model DEPS muster_engine_cores muster_engine_families muster_engine_kernels)

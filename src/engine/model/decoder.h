@@ -1,56 +1,79 @@
 #pragma once
 
-#include <ATen/core/Tensor.h>
-
-#include <functional>
 #include <memory>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "engine/model/cpu_forward.h"
-#include "engine/model/decoder_spec.h"
-#include "engine/model/kernels.h"
-#include "engine/model/token_tree.h"
+#include "engine/families/decoder_spec.h"
+#include "engine/model/prediction.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {
 
-// A language model in float32, on the CPU.
+struct DecoderOptions {
+  // The KV cache evicts its least recently used tokens to stay within this size.
+  int64_t cache_bytes = int64_t{1} << 30;
+  // A single sequence that needs more than cache_bytes may use this much, and fails above it.
+  int64_t max_cache_bytes = INT64_MAX;
+  // One of instruction_sets() in kernels/kernels.h. Empty: MUSTER_INSTRUCTION_SET, or the fastest.
+  std::string instruction_set;
+};
+
+// A language model on the CPU, with a KV cache of the prefixes that it has computed. A prediction
+// depends only on the tokens up to its position: not on the other sequences of a call, the cache,
+// the threads or the instruction set. (With LongRoPE it also depends on whether the sequence is
+// longer than long_rope_after.) Use an object from one thread at a time.
 class Decoder {
  public:
-  // kUnsupported, kNotFound or kDataLoss, naming the file and the field or tensor. Tensors that no
-  // weight of the family has are left alone, as transformers leaves them.
-  static Result<Decoder> load(const Path& directory);
+  // Maps the weights without reading them. kUnsupported, kNotFound or kDataLoss name the file and
+  // the field or tensor.
+  static Result<Decoder> load(const Path& directory, const DecoderOptions& options = {});
+  Decoder(Decoder&&) noexcept;
+  Decoder& operator=(Decoder&&) noexcept;
+  ~Decoder();
 
-  // As CpuForward has it.
-  [[nodiscard]] at::Tensor hidden_states(const TokenTree& tree,
-                                         const std::function<void()>& progress) const {
-    return forward_->hidden_states(tree, progress);
-  }
+  // The default is 1. Cheap if the number does not change.
+  void set_threads(int threads);
 
-  // What the vocabulary looks like after some of those rows. `visit` gets, for each entry of `rows`
-  // in order, the index into `rows`, the logits [vocabulary] and their log-sum-exp; never more than
-  // a block of logits exists at once. It may be called from several threads at a time.
-  void for_each_logits(
-      const at::Tensor& hidden, std::span<const int64_t> rows,
-      const std::function<void(int64_t, const float*, const LogSumExp&)>& visit) const;
+  // For each sequence, one Prediction per output. Common prefixes are computed once, and cached
+  // tokens only if they are outputs, so generation passes its whole sequence at each step. Sequences
+  // that do not fit into the cache together are computed in turn. kFailed, with both sizes, if a
+  // sequence alone exceeds max_cache_bytes.
+  Result<std::vector<std::vector<Prediction>>> predict(std::span<const Sequence> sequences,
+                                                       const Observer& observer = {});
 
-  // About how much a tree of so many rows takes on the CPU besides the weights, `picked` of which
-  // are looked at in for_each_logits.
-  [[nodiscard]] int64_t working_bytes(int64_t rows, int64_t picked) const;
+  // Call this after a prediction that is not finite: its values may have reached earlier tokens.
+  void clear_cache();
+  // Whether sequences with so many distinct tokens in all stay in the cache from call to call.
+  [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const;
+  // About how many new tokens a call needs to run at full speed on the current threads.
+  [[nodiscard]] int64_t efficient_batch_tokens() const;
+  // How many tokens went through the layers since loading.
+  [[nodiscard]] int64_t computed_tokens() const;
 
-  [[nodiscard]] const CpuForward& forward() const { return *forward_; }
-  [[nodiscard]] const DecoderSpec& spec() const { return spec_; }
-  // Of the tensors that the weights were loaded from; costs what digest_of() does.
-  [[nodiscard]] Digest digest() const { return digest_of(used_); }
-  [[nodiscard]] const Checkpoint& checkpoint() const { return checkpoint_; }
+  // Estimates how far two honest machines differ on this model when they compute in `dtype`
+  // ("float32", "float16" or "bfloat16"), in nats per (1 + tokens); at least 1e-4. `probe` is two or
+  // more tokens of ordinary text. Costs two forward passes over them.
+  [[nodiscard]] double tolerance(std::span<const TokenId> probe, std::string_view dtype);
+
+  // Of the names, types, shapes and bytes of the tensors. Reads all of them, on all threads.
+  [[nodiscard]] Digest digest();
+  [[nodiscard]] const DecoderSpec& spec() const;
+  [[nodiscard]] const Checkpoint& checkpoint() const;
 
  private:
-  DecoderSpec spec_;
-  Checkpoint checkpoint_;
-  TensorsByName used_;
-  std::unique_ptr<CpuForward> forward_;
+  struct State;
+  explicit Decoder(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
 };
+
+// The most that a Decoder uses besides its mapped weights and its KV cache.
+inline constexpr int64_t kDecoderWorkingBytes = int64_t{256} << 20;
+
+// The size of the KV cache for one sequence of so many tokens.
+int64_t cache_bytes_for(const DecoderSpec& spec, int64_t tokens);
 
 }  // namespace muster::engine

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/printable.h"
-#include "engine/model/stored_names.h"
+#include "engine/families/stored_names.h"
 
 namespace muster::engine {
 

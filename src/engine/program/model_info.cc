@@ -1,8 +1,8 @@
 #include "engine/program/model_info.h"
 
 #include "engine/cores/core_share.h"
-#include "engine/model/decoder_spec.h"
-#include "engine/model/stored_names.h"
+#include "engine/families/decoder_spec.h"
+#include "engine/families/stored_names.h"
 #include "engine/program/numeric_class.h"
 #include "engine/tokenizer/tokenizer.h"
 #include "engine/weights/checkpoint.h"

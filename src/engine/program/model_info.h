@@ -3,7 +3,7 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
-#include "engine/model/decoder_spec.h"
+#include "engine/families/decoder_spec.h"
 
 namespace muster::engine {
 

@@ -1,4 +1,4 @@
-#include "engine/model/stored_names.h"
+#include "engine/families/stored_names.h"
 
 #include <algorithm>
 #include <vector>

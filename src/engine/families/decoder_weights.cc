@@ -1,5 +1,5 @@
 // Which tensor of the checkpoint is which weight.
-#include "engine/model/decoder_weights.h"
+#include "engine/families/decoder_weights.h"
 
 #include <ATen/Parallel.h>
 #include <ATen/ops/empty.h>
@@ -9,8 +9,8 @@
 #include <cstring>
 #include <numeric>
 
-#include "engine/model/stored_names.h"
-#include "engine/model/weight_names.h"
+#include "engine/families/stored_names.h"
+#include "engine/families/weight_names.h"
 
 namespace muster::engine {
 namespace {

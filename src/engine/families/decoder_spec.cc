@@ -1,4 +1,4 @@
-#include "engine/model/decoder_spec.h"
+#include "engine/families/decoder_spec.h"
 
 #include <algorithm>
 #include <cmath>

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "engine/model/decoder_spec.h"
-#include "engine/model/weight_names.h"
+#include "engine/families/decoder_spec.h"
+#include "engine/families/weight_names.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "engine/model/decoder_spec.h"
+#include "engine/families/decoder_spec.h"
 #include "engine/model/kernels.h"
 #include "engine/model/token_tree.h"
 

@@ -1,0 +1,1 @@
+muster_library(engine_math DEPS muster_base)
