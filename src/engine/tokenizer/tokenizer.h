@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +26,18 @@ class Tokenizer {
   // Llama's; none for GPT-2's), or without. Text that begins with the prefix token's own text
   // gets none added, as lm-eval has it. kDataLoss when `text` is not UTF-8.
   Result<std::vector<TokenId>> encode(std::string_view text, bool add_special);
+  // Encodes the prompt of a generation. Like encode(text, true), but only the begin token's text
+  // suppresses the special tokens, never the end token's.
+  Result<std::vector<TokenId>> encode_prompt(std::string_view text);
 
+  // kUnsupported names a decoding setting that is not implemented. Encoding works regardless.
+  [[nodiscard]] Status can_decode() const;
+  // The text of `ids`, as transformers' decode() returns it. It is always valid UTF-8: other bytes
+  // become U+FFFD. Unknown ids are skipped. Requires can_decode().
+  [[nodiscard]] std::string decode(std::span<const TokenId> ids, bool skip_special) const;
+
+  // The end-of-sequence token; -1 if there is none.
+  [[nodiscard]] TokenId end_token() const { return end_token_; }
   // Stands in for an empty context: the begin token, else the end token; -1 when neither exists.
   [[nodiscard]] TokenId prefix_token() const { return prefix_token_; }
   // Of the bytes of the files that it was read from.
@@ -46,7 +58,7 @@ class Tokenizer {
   PreTokenizer pre_tokenizer_;
   std::vector<std::string_view> pieces_;
   std::vector<TokenId> before_, after_;  // What the post-processor puts around a text.
-  TokenId prefix_token_ = -1;
+  TokenId prefix_token_ = -1, end_token_ = -1;
   std::string prefix_text_;
   Digest digest_;
 };
