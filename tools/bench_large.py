@@ -33,7 +33,7 @@ SHOWN = 20  # Lines of what went wrong.
 # What the processes say of a line that is given up (io/mesh/mesh_client.cc, roles/server), and of messages that found no
 # room on one (mesh_client.cc, lines.cc).
 GIVEN_UP = r"is gone: |connecting again|no server answers|is refused|refuses this machine"
-LEFT_OUT = r"left out|was not passed on|messages to it were dropped"
+LEFT_OUT = r"a message .* was (dropped|not forwarded)|messages .*were dropped"
 
 
 class LargePool(Pool):

@@ -41,7 +41,7 @@ Status Daemon::open_status_port(const DaemonFlags& flags) {
     return {};
   }
   if (flags.status_port_is_given) return fail(port.error());
-  spdlog::warn("no status port: {}, or 0 for none", port.error().message);
+  spdlog::warn("no status port: {}, or pass 0 to disable it", port.error().message);
   return {};
 }
 

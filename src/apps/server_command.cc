@@ -45,7 +45,7 @@ struct ServerOptions {
 
 // CLI11's way to say no: a sentence.
 std::string is_machine_id(const std::string& text) {
-  return is_hex(text, 16) ? "" : "'" + text + "' is no machine id: 16 hex digits";
+  return is_hex(text, 16) ? "" : "'" + text + "' is not a machine id; an id has 16 hex digits";
 }
 
 // What a server begins with. The authority comes first: who has not the key of a pool takes it from
@@ -116,8 +116,8 @@ class LocalTokens {
 void warn_of_clock(const io::ServerDatabase& database) {
   if (database.clock_ahead().count() <= 0) return;
   spdlog::warn(
-      "this machine's clock is {} days ahead of what the pool has counted: answers are kept for so "
-      "much longer",
+      "this machine's clock is {} days ahead of the pool's recorded time, so answers are kept that "
+      "much longer; check the clock",
       std::chrono::ceil<std::chrono::days>(database.clock_ahead()).count());
 }
 
@@ -144,8 +144,9 @@ Result<Address> address_of_server(const ServerOptions& options) {
   if (options.port > 0) address.port = options.port;
   if (address.port == 0) address.port = kServerPort;
   if (is_loopback(address.host) || !options.insecure) return address;
-  return fail(Code::kPermission, "--insecure is for this machine alone (127.0.0.1): on " +
-                                     options.ip + " anyone could join and read; leave it out");
+  return fail(Code::kPermission,
+              "--insecure works only on a loopback address such as 127.0.0.1, because on " +
+                  options.ip + " anyone could join the pool and read its data; remove the flag");
 }
 
 // Asked before the pool is taken from whoever has it: one that cannot serve would leave it without.
@@ -179,7 +180,7 @@ Status serve_pool(const ServerOptions& options) {
   MUSTER_TRY_STATUS(options.state.leave_address(daemon->folder()));
   spdlog::info("the pool's state is in {}", address_of_database.text());
   warn_of_clock(*database);
-  const io::StopSignal::Ending ending_database(signal, "its database");
+  const io::StopSignal::Ending ending_database(signal, "the database");
   MUSTER_TRY(const auto pool, identity::fingerprint(authority.certificate()));
   const LocalTokens tokens(pool);
   io::WeightStore weights(daemon->folder() / "shared-weights",
@@ -191,7 +192,7 @@ Status serve_pool(const ServerOptions& options) {
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
   if (options.shared_weights_gb > 0) mesh.weights = &weights;
-  const io::StopSignal::Ending ending_mesh(signal, "its lines");
+  const io::StopSignal::Ending ending_mesh(signal, "open connections");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
   mesh.on_refusal = [&](const std::string& machine, const std::string& why) {
     loop.post(pb::ROLE_SERVER, roles::Misspoken{machine, why});
@@ -202,8 +203,7 @@ Status serve_pool(const ServerOptions& options) {
                   std::make_unique<roles::server::Server>(role_options(options, *database, tokens),
                                                           database->take_state(), io::Loop::now()));
   if (options.insecure) {
-    spdlog::warn(
-        "--insecure: anyone on this machine may join the pool, and do what an operator may");
+    spdlog::warn("--insecure: anyone on this machine can join the pool and act as an operator");
   } else {
     // Before anybody can ask, who would be refused by the tokens of the server before. But while
     // the database took its time another pool's may have got the port, and left its own.
@@ -221,7 +221,7 @@ Status serve_pool(const ServerOptions& options) {
   daemon->run(
       driver,
       [state = database.get()] {
-        return std::string(state->is_reachable() ? "" : "its database does not answer");
+        return std::string(state->is_reachable() ? "" : "the database is unavailable");
       },
       [&] {
         const auto refused = mesh.refused();
@@ -231,8 +231,8 @@ Status serve_pool(const ServerOptions& options) {
   // No failure: where that is started again, the two would take the pool from each other for ever.
   if (superseded) {
     spdlog::error(
-        "another server has this pool now: it opened {} after this one, or a backup was restored "
-        "there; start this one again only if it is to have the pool",
+        "another server has taken over this pool: it opened {} after this one, or a backup was "
+        "restored there; restart this server only if it should take the pool back",
         address_of_database.text());
   }
   return {};

@@ -39,12 +39,13 @@ Result<std::unique_ptr<io::RecordStore>> open_store(const WorkerOptions& options
   if (!has_role(options, pb::ROLE_STORAGE)) return nullptr;
   MUSTER_TRY(auto store, io::RecordStore::open(node.folder(), node.loop()));
   if (!store->set_aside().empty()) {
-    spdlog::warn("the records were damaged and are set aside in {}; beginning another store",
+    spdlog::warn("the stored records were damaged and have been moved to {}; starting a new store",
                  store->set_aside().string());
   }
   if (store->is_copy()) {
     spdlog::warn(
-        "the records were made elsewhere and copied here; beginning another store with them");
+        "the stored records were copied from another location; starting a new store that contains "
+        "them");
   }
   return store;
 }
@@ -83,14 +84,13 @@ Status work(const WorkerOptions& options) {
   MUSTER_TRY(auto abilities, this_abilities(options.engine, options.device));
   abilities.set_safetensors_only(options.safetensors_only);
   MUSTER_TRY(const auto store, open_store(options, *node));
-  const io::StopSignal::Ending ending_store(node->signal(), "the disk of its store");
+  const io::StopSignal::Ending ending_store(node->signal(), "the disk of the record store");
   io::Models own_models(expanded(options.model_dir), hub);
   io::WeightsClient weights(server, node->credentials(), node->machine());
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
   io::EngineProcess engine({host::engine_program(), options.threads, options.device, abilities},
                            models, node->loop());
-  const io::StopSignal::Ending ending_engine(node->signal(),
-                                             "its engine, or a download of a model");
+  const io::StopSignal::Ending ending_engine(node->signal(), "the engine or a model download");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
   identity.abilities = std::move(abilities);
   return node->run(server, identity, {.engine = &engine, .records = store.get()},

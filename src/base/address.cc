@@ -14,7 +14,7 @@ constexpr size_t kMostHostBytes = 255;
 constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_.";
 
 Error no_address(std::string_view text, const std::string& why) {
-  return {Code::kInvalidArgument, "'" + printable(text, 100) + "' is no address: " + why};
+  return {Code::kInvalidArgument, "'" + printable(text, 100) + "' is not a valid address: " + why};
 }
 
 bool is_v4(const std::string& host) {
@@ -48,7 +48,7 @@ Result<int> parse_port(std::string_view text, std::string_view whole) {
   int port = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
   if (error != std::errc() || end != text.data() + text.size() || port < 1 || port > 65535) {
-    return fail(no_address(whole, "a port is a number from 1 to 65535"));
+    return fail(no_address(whole, "the port must be a number from 1 to 65535"));
   }
   return port;
 }
@@ -69,26 +69,26 @@ Result<Address> parse_address(std::string_view text) {
   std::string_view port;
   const size_t colon = text.rfind(':'), bracket = text.find(']');
   if (text.starts_with('[')) {
-    if (bracket == std::string_view::npos) return fail(no_address(text, "its bracket is open"));
+    if (bracket == std::string_view::npos)
+      return fail(no_address(text, "the closing bracket is missing"));
     address.host = text.substr(1, bracket - 1);
     const std::string_view rest = text.substr(bracket + 1);
     if (!is_v6(address.host) || (!rest.empty() && rest[0] != ':')) {
-      return fail(no_address(text, "in brackets stands an IPv6 address, and behind them a port"));
+      return fail(no_address(text, "brackets must enclose an IPv6 address, as in [IPV6]:PORT"));
     }
     if (!rest.empty()) port = rest;
   } else if (colon != text.find(':')) {
     address.host = text;
     if (!is_v6(address.host)) {
-      return fail(
-          no_address(text, "give HOST:PORT, or an IPv6 address, with a port as [IPV6]:PORT"));
+      return fail(no_address(text, "give HOST:PORT, an IPv6 address or [IPV6]:PORT"));
     }
   } else {
     address.host = text.substr(0, colon);
     if (colon != std::string_view::npos) port = text.substr(colon);
     const bool is_number = is_of(address.host, ".");
     if (is_number ? !is_v4(address.host) : !is_name(address.host)) {
-      return fail(no_address(text, "'" + printable(address.host, 100) +
-                                       "' is neither a host's name nor an IP address"));
+      return fail(no_address(
+          text, "'" + printable(address.host, 100) + "' is neither a host name nor an IP address"));
     }
   }
   if (port.empty()) return address;

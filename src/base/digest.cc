@@ -38,7 +38,8 @@ Result<std::string> from_hex(std::string_view text) {
   const bool done = OPENSSL_hexstr2buf_ex(reinterpret_cast<unsigned char*>(out.data()), out.size(),
                                           &count, std::string(text).c_str(), '\0') == 1;
   ERR_clear_error();
-  if (!done || count * 2 != text.size()) return fail(Code::kDataLoss, "no hexadecimal");
+  if (!done || count * 2 != text.size())
+    return fail(Code::kDataLoss, "the text is not hexadecimal");
   out.resize(count);
   return out;
 }
@@ -47,7 +48,8 @@ std::string Digest::hex() const { return to_hex(view()); }
 
 Result<Digest> Digest::from_bytes(std::string_view bytes) {
   Digest digest;
-  if (bytes.size() != digest.bytes.size()) return fail(Code::kDataLoss, "a digest has 32 bytes");
+  if (bytes.size() != digest.bytes.size())
+    return fail(Code::kDataLoss, "a digest must have 32 bytes");
   std::copy(bytes.begin(), bytes.end(), digest.bytes.begin());
   return digest;
 }

@@ -16,7 +16,8 @@ Result<size_t> read_fully(int fd, char* out, size_t size) {
     const ssize_t n = ::read(fd, out + got, size - got);
     if (n == 0) break;
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return fail(Code::kUnavailable, "the engine's line broke");
+    if (n < 0)
+      return fail(Code::kUnavailable, "the connection between the worker and the engine failed");
     got += static_cast<size_t>(n);
   }
   return got;
@@ -55,7 +56,8 @@ Status write_frame(int fd, const Json& message) {
   for (size_t sent = 0; sent < bytes.size();) {
     const ssize_t n = ::send(fd, bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return fail(Code::kUnavailable, "the other side of the engine's line is gone");
+    if (n < 0)
+      return fail(Code::kUnavailable, "the connection between the worker and the engine is closed");
     sent += static_cast<size_t>(n);
   }
   return {};

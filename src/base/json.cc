@@ -30,7 +30,7 @@ class BoundedReader : public nlohmann::json_sax<Json> {
     return true;
   }
   bool end_object() override {
-    return has_repeats(open_.back()->get_ref<Json::object_t&>()) ? refuse("a key stands twice")
+    return has_repeats(open_.back()->get_ref<Json::object_t&>()) ? refuse("a key appears twice")
                                                                  : close();
   }
   bool start_array(size_t) override { return open(Json::array()); }
@@ -124,7 +124,7 @@ class CborHeads {
       }
       if (!is_string) continue;
       const std::string_view text = take(argument);
-      if (major == 3 && !is_utf8(text)) return fail(Code::kDataLoss, "text that is no UTF-8");
+      if (major == 3 && !is_utf8(text)) return fail(Code::kDataLoss, "a string is not valid UTF-8");
     }
     return {};
   }
@@ -157,7 +157,7 @@ Result<Json> read(std::string_view bytes, size_t max_bytes, Json::input_format_t
   if (format == Json::input_format_t::json) {
     // nlohmann ends at the one and skips the other.
     if (bytes.find('\0') != std::string_view::npos) {
-      return fail(Code::kDataLoss, "JSON: a zero byte is in it");
+      return fail(Code::kDataLoss, "JSON: it contains a zero byte");
     }
     if (bytes.starts_with("\xef\xbb\xbf")) {
       return fail(Code::kDataLoss, "JSON: it begins with a byte-order mark");

@@ -113,7 +113,7 @@ Status list_tokens(const TokenOptions& options) {
                 Json{{"tokens", rows}, {"in_all", list.in_all()}}.dump(-1, ' ', true).c_str());
     return {};
   }
-  Table table({{"Token"}, {"Role"}, {"Owner"}, {"State"}, {"Used"}, {"Good until"}, {"Made by"}});
+  Table table({{"Token"}, {"Role"}, {"Owner"}, {"State"}, {"Used"}, {"Expires"}, {"Created by"}});
   for (const auto& row : list.rows()) {
     table.add_row({row.id(), std::string(wire::to_word(row.role())), row.owner(), state_of(row),
                    uses_of(row), local_time(row.expires_at_ms()), row.created_by()});

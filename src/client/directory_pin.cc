@@ -24,7 +24,8 @@ Result<Path> resolve_directory(const std::string& typed) {
   }
   if (!is_utf8(directory.string()) || directory.string().size() > kMaxDirectoryBytes) {
     return fail(Code::kUnsupported,
-                directory.string() + ": the pool takes paths in UTF-8 of up to 1000 bytes");
+                directory.string() +
+                    ": the path must be UTF-8 of at most 1000 bytes; rename or move the directory");
   }
   return directory;
 }

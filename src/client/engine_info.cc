@@ -67,7 +67,7 @@ Result<Json> engine_info(const Path& engine, const Path& model) {
   if (WIFSIGNALED(status)) {  // Without a word of its own.
     return fail(Code::kFailed, program + " was ended by signal " +
                                    std::to_string(WTERMSIG(status)) + " while it read " + path +
-                                   "; is there memory left?");
+                                   "; it may have run out of memory");
   }
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
     return fail(wire::to_code(sentence(text)), sentence(words));

@@ -61,8 +61,8 @@ Result<identity::Login> renewed_and_kept(const identity::Login& login, dial::Dia
   MUSTER_TRY(auto next, renewed(login, dialer, given_up));
   if (next.certificate == login.certificate) return next;
   if (const auto kept = identity::write_login(identity::login_file(), next); !kept) {
-    on_news("the login was renewed and cannot be kept (" + kept.error().message +
-            "): each command renews it");
+    on_news("the renewed login cannot be saved (" + kept.error().message +
+            "), so each command will renew it again");
   }
   return next;
 }

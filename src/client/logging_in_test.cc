@@ -125,7 +125,7 @@ TEST_F(LoggingInTest, ARenewedLoginIsGoodWhereItCannotBeKept) {
   const auto next = renewed_and_kept(due, dialer, given_up, [&](const auto& what) { news = what; });
   ASSERT_TRUE(next) << next.error().message;
   EXPECT_NE(next->certificate, due.certificate);
-  EXPECT_THAT(news, testing::HasSubstr("cannot be kept (/dev/null/muster"));
+  EXPECT_THAT(news, testing::HasSubstr("cannot be saved (/dev/null/muster"));
 }
 
 // To gRPC a server whose certificate does not hold is one that is not there.
@@ -137,12 +137,13 @@ TEST_F(LoggingInTest, WhoHasLoggedInIsToldThatHisClockIsOff) {
        .login = identity::Login{address, secret_key, certificate(0), authority.certificate()}});
   auto status = pool.status();
   // The door has a second to show its certificate, which a busy machine may not give it.
-  while (!status && status.error().message.find("nothing in time") != std::string::npos) {
+  while (!status &&
+         status.error().message.find("(it did not answer in time)") != std::string::npos) {
     status = pool.status();
   }
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, Code::kUnavailable);
-  EXPECT_THAT(status.error().message, testing::HasSubstr("is the clock of this machine right"));
+  EXPECT_THAT(status.error().message, testing::HasSubstr("check this machine's clock"));
 }
 
 }  // namespace

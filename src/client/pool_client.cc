@@ -394,7 +394,7 @@ Result<pb::ItemChunk> PoolClient::answers(const std::string& job, uint32_t run,
   const size_t end = chunk.first() + static_cast<size_t>(chunk.results_size());
   if (chunk.first() <= item && item < end) return std::move(*reply.mutable_chunk());
   return fail(Code::kNotFound,
-              "item " + std::to_string(item) + " of " + task + " is not kept by the server");
+              "item " + std::to_string(item) + " of " + task + " is not stored on the server");
 }
 
 Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {

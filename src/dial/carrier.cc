@@ -51,7 +51,8 @@ class Asking {
     return fail(code, proxy_.shown() + " " + why);
   }
   [[nodiscard]] tl::unexpected<Error> useless(const std::string& why) const {
-    return no(Code::kUnavailable, why + "; check it, or go without by --proxy none");
+    return no(Code::kUnavailable,
+              why + "; check the proxy, or pass --proxy none to connect directly");
   }
 
   const int socket_;
@@ -65,7 +66,7 @@ Status Asking::wait(short events) {
     case Patience::Waited::kReady:
       return {};
     case Patience::Waited::kTooLong:
-      return useless("took the connection and said nothing in time");
+      return useless("accepted the connection but did not answer in time");
     case Patience::Waited::kGivenUp:
       break;
   }
@@ -94,26 +95,27 @@ Status Asking::hear() {
     heard.append(bytes.data(), static_cast<size_t>(count));
     const auto answer = read_proxy_answer(heard);
     if (!answer) {
-      return useless("is no HTTP proxy: it answers '" + printable(heard, kMostShown) + "' (" +
+      return useless("is not an HTTP proxy: it answered '" + printable(heard, kMostShown) + "' (" +
                      answer.error().message + ")");
     }
     if (!*answer) continue;
     const bool says_more = (*answer)->is_yes() && (*answer)->bytes < heard.size();
-    if (says_more) return useless("goes on where the server has the word");
+    if (says_more) return useless("sent unexpected data after its answer to CONNECT");
     return judge(**answer);
   }
 }
 
 std::string Asking::why_unknown(const ProxyAnswer& answer) const {
   if (!answer.takes_basic) {
-    return "wants to know who asks in a way that muster does not speak (407): a user and a "
-           "password do not do; ask whoever runs it";
+    return "requires an authentication method that muster does not support (407); ask its "
+           "administrator to allow Basic authentication";
   }
   if (proxy_.credentials.empty()) {
-    return "wants a user and a password (407): give them as http://USER:PASSWORD@HOST:PORT in " +
+    return "requires a user name and password (407); give them as http://USER:PASSWORD@HOST:PORT "
+           "in " +
            proxy_.origin;
   }
-  return "refuses the user or the password (407): check what " + proxy_.origin + " says";
+  return "rejected the user name or password (407); check the value of " + proxy_.origin;
 }
 
 Status Asking::judge(const ProxyAnswer& answer) const {
@@ -123,9 +125,9 @@ Status Asking::judge(const ProxyAnswer& answer) const {
                            (answer.reason.empty() ? ")" : " '" + answer.reason + "')");
   if (answer.status == 403) {
     return no(Code::kPermission,
-              "does not let connections to " + server_ + " through" + said +
-                  "; ask whoever runs it to allow CONNECT there, or the operator of the pool for "
-                  "port 443, which most allow");
+              "does not allow connections to " + server_ + said +
+                  "; ask its administrator to allow CONNECT to that address, or ask the pool's "
+                  "operator to use port 443, which most proxies allow");
   }
   return no(Code::kUnavailable, "cannot connect to " + server_ + said +
                                     "; check --ip and --port, or start 'muster server'");

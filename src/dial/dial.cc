@@ -28,7 +28,7 @@ Result<Descriptor> connect_to(const addrinfo& address, const Patience& patience)
     case Patience::Waited::kReady:
       break;
     case Patience::Waited::kTooLong:
-      return nobody("nothing came back in time");
+      return nobody("the connection timed out");
     case Patience::Waited::kGivenUp:
       return fail(Code::kInterrupted, "");
   }
@@ -47,12 +47,12 @@ Result<Descriptor> connect_to(const Address& address, const Patience& patience) 
   addrinfo* found = nullptr;
   const std::string port = std::to_string(address.port);
   if (getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found) != 0) {
-    return nobody("no such host is known");
+    return nobody("unknown host");
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> held(found, freeaddrinfo);
   size_t left = 0;
   for (const addrinfo* at = found; at != nullptr; at = at->ai_next) ++left;
-  Error last{Code::kUnavailable, "it has no address"};
+  Error last{Code::kUnavailable, "the host has no IP address"};
   for (const addrinfo* at = found; at != nullptr; at = at->ai_next, --left) {
     auto socket = connect_to(*at, patience.part(left));
     if (socket || socket.error().code == Code::kInterrupted) return socket;
@@ -65,7 +65,7 @@ Result<Descriptor> connect_to(const Address& address, const Patience& patience) 
 Error told(Error why, const Route& route) {
   if (why.code != Code::kUnavailable) return why;
   why.message = route.proxy ? route.proxy->shown() + " does not answer (" + why.message +
-                                  "); check it, or go without by --proxy none"
+                                  "); check the proxy, or pass --proxy none to connect directly"
                             : "no muster server answers at " + route.address + " (" + why.message +
                                   "); check --ip and --port, or start 'muster server'";
   return why;

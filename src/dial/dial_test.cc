@@ -80,16 +80,16 @@ TEST_F(DialTest, AProxyThatWantsToKnowWhoAsks) {
               HasSubstr("give them as http://USER:PASSWORD@HOST:PORT in https_proxy"));
   error = refusal(basic, "ada:secret");
   EXPECT_EQ(error.code, Code::kPermission);
-  EXPECT_THAT(error.message, HasSubstr("refuses the user or the password"));
+  EXPECT_THAT(error.message, HasSubstr("rejected the user name or password"));
   error = refusal("HTTP/1.1 407 x\r\nProxy-Authenticate: NTLM\r\n\r\n", "ada:secret");
   EXPECT_EQ(error.code, Code::kPermission);
-  EXPECT_THAT(error.message, HasSubstr("muster does not speak"));
+  EXPECT_THAT(error.message, HasSubstr("muster does not support"));
 }
 
 TEST_F(DialTest, AProxyThatSaysNo) {
   Error error = refusal("HTTP/1.1 403 Forbidden\r\nServer: squid\r\n\r\n<html>");
   EXPECT_EQ(error.code, Code::kPermission);
-  EXPECT_THAT(error.message, HasSubstr("pool.example:30000 through (403 'Forbidden')"));
+  EXPECT_THAT(error.message, HasSubstr("pool.example:30000 (403 'Forbidden')"));
   error = refusal("HTTP/1.1 502 \x1b[2J\r\n\r\n");
   EXPECT_EQ(error.code, Code::kUnavailable);
   EXPECT_THAT(error.message, HasSubstr("cannot connect to pool.example:30000 (502 "));
@@ -102,7 +102,7 @@ TEST_F(DialTest, WhatIsNoProxy) {
         "HTTP/1.1 200 OK\r\nX: " + std::string(100'000, 'x'), kYes + std::string("and more")}) {
     const Error error = refusal(words);
     EXPECT_EQ(error.code, Code::kUnavailable);
-    EXPECT_THAT(error.message, HasSubstr("go without by --proxy none"));
+    EXPECT_THAT(error.message, HasSubstr("pass --proxy none"));
     EXPECT_LT(error.message.size(), 300u);
   }
 }
@@ -110,7 +110,7 @@ TEST_F(DialTest, WhatIsNoProxy) {
 TEST_F(DialTest, ASilentProxyIsWaitedForOnlySoLong) {
   const Error error = refusal("", "", milliseconds(50));
   EXPECT_EQ(error.code, Code::kUnavailable);
-  EXPECT_THAT(error.message, HasSubstr("said nothing in time"));
+  EXPECT_THAT(error.message, HasSubstr("did not answer in time"));
 }
 
 TEST_F(DialTest, WhoGivesUpIsNotKept) {

@@ -44,8 +44,8 @@ std::string Proxy::shown() const { return "the proxy at " + address.text() + " (
 Result<Proxy> parse_proxy(std::string_view text, std::string origin) {
   const Error refused{Code::kInvalidArgument,
                       origin +
-                          " names no proxy that can be used: give it as "
-                          "http://[USER:PASSWORD@]HOST:PORT, or take --proxy none"};
+                          " is not a valid proxy address; write http://[USER:PASSWORD@]HOST:PORT, "
+                          "or pass --proxy none"};
   std::string_view host = without_scheme(text);
   const bool has_other = host.size() == text.size() && text.find("://") != std::string_view::npos;
   if (text.size() > kMostBytes || has_other) return fail(refused);

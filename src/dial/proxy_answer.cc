@@ -49,15 +49,15 @@ bool read_status(std::string_view line, ProxyAnswer& answer) {
 
 Result<std::optional<ProxyAnswer>> read_proxy_answer(std::string_view bytes) {
   if (bytes.substr(0, kVersion.size()) != kVersion.substr(0, bytes.size())) {
-    return fail(Code::kDataLoss, "it is no HTTP");
+    return fail(Code::kDataLoss, "not an HTTP response");
   }
   ProxyAnswer answer{.bytes = head_bytes(bytes.substr(0, kMostAnswerBytes))};
   if (answer.bytes == 0) {
     if (bytes.size() < kMostAnswerBytes) return std::nullopt;
-    return fail(Code::kDataLoss, "its headers do not end");
+    return fail(Code::kDataLoss, "the headers are too long");
   }
   std::string_view head = bytes.substr(0, answer.bytes);
-  if (!read_status(take_line(head), answer)) return fail(Code::kDataLoss, "it is no HTTP");
+  if (!read_status(take_line(head), answer)) return fail(Code::kDataLoss, "not an HTTP response");
   while (!head.empty()) {
     const std::string line = lower(take_line(head));
     if (line.starts_with(kHeader) && line.find(kBasic) != std::string::npos) {

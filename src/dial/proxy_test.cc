@@ -46,7 +46,7 @@ TEST(Proxies, ThatAreNoneAreRefusedWithoutAWordOfThem) {
     const auto proxy = parse_proxy(text, "https_proxy");
     ASSERT_FALSE(proxy) << text;
     EXPECT_EQ(proxy.error().code, Code::kInvalidArgument);
-    EXPECT_TRUE(proxy.error().message.starts_with("https_proxy names no proxy"));
+    EXPECT_TRUE(proxy.error().message.starts_with("https_proxy is not a valid proxy address"));
     EXPECT_EQ(proxy.error().message.find("secret"), std::string::npos);
   }
   EXPECT_FALSE(parse_proxy(std::string(1001, 'a') + ":1", "--proxy"));

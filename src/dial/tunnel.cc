@@ -47,7 +47,8 @@ Result<std::unique_ptr<Tunnel>> Tunnel::open(Dialer& dialer) {
   if (!is_drawn || stop.fd < 0 ||
       ::bind(listener.fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
       ::listen(listener.fd, SOMAXCONN) != 0) {
-    return fail(Code::kFailed, std::string("no socket for a tunnel: ") + std::strerror(errno));
+    return fail(Code::kFailed, std::string("cannot create a socket for the proxy tunnel: ") +
+                                   std::strerror(errno));
   }
   return std::unique_ptr<Tunnel>(new Tunnel(dialer, name, std::move(listener), std::move(stop)));
 }

@@ -12,7 +12,7 @@ namespace {
 Status add_token(const std::string& word, const std::string& authority, pb::Join& join) {
   MUSTER_TRY(const Token token, Token::parse(word));
   MUSTER_TRY(const Digest own, fingerprint(authority));
-  if (token.authority != own) return fail(Code::kPermission, "the token is of another pool");
+  if (token.authority != own) return fail(Code::kPermission, "the token belongs to another pool");
   join.mutable_holder()->set_token(token.id);
   join.set_token_hash(std::string(token.hash().view()));
   return {};
@@ -24,7 +24,7 @@ Status add_certificate(const std::string& pem, const std::string& authority,
   MUSTER_TRY_STATUS(check_issuer(pem, authority));
   MUSTER_TRY(const Certificate certificate, read_certificate(pem));
   if (certificate.public_key != public_key) {
-    return fail(Code::kPermission, "the certificate is of another key");
+    return fail(Code::kPermission, "the certificate does not match the key");
   }
   *join.mutable_holder() = certificate.holder;
   join.set_renewal(true);

@@ -69,13 +69,13 @@ Result<openssl::Certificate> sign(const Wanted& wanted, X509* issuer, EVP_PKEY* 
       extend(certificate, issuer ? issuer : certificate, NID_ext_key_usage, wanted.purpose) &&
       extend(certificate, issuer ? issuer : certificate, NID_subject_alt_name, wanted.names) &&
       X509_sign(certificate, issuer_key, EVP_sha256()) > 0;
-  if (!done) return fail(openssl::error(Code::kFailed, "a certificate could not be made"));
+  if (!done) return fail(openssl::error(Code::kFailed, "cannot create a certificate"));
   return made;
 }
 
 Result<openssl::Key> new_key() {
   openssl::Key key(EVP_EC_gen("P-256"));
-  if (!key) return fail(openssl::error(Code::kFailed, "a key could not be made"));
+  if (!key) return fail(openssl::error(Code::kFailed, "cannot generate a key"));
   return key;
 }
 
@@ -105,7 +105,7 @@ Result<Authority> Authority::make(int64_t now) {
   MUSTER_TRY(held->key, new_key());
   unsigned char bytes[8];
   if (RAND_bytes(bytes, sizeof bytes) != 1) {
-    return fail(openssl::error(Code::kFailed, "no random bytes"));
+    return fail(openssl::error(Code::kFailed, "cannot generate random bytes"));
   }
   // Each pool's has another name, so that one is told from another.
   const std::string name =
@@ -125,10 +125,10 @@ Result<Authority> Authority::read(const Credentials& credentials) {
   MUSTER_TRY(held->certificate, openssl::read_certificate(credentials.certificate));
   MUSTER_TRY(held->key, openssl::read_key(credentials.key));
   if (X509_check_ca(held->certificate.get()) == 0) {
-    return fail(Code::kDataLoss, "the certificate is not an authority's");
+    return fail(Code::kDataLoss, "the certificate is not a CA certificate");
   }
   if (X509_check_private_key(held->certificate.get(), held->key.get()) != 1) {
-    return fail(openssl::error(Code::kDataLoss, "the key is not that of the certificate"));
+    return fail(openssl::error(Code::kDataLoss, "the key does not match the certificate"));
   }
   return Authority(std::move(held));
 }
@@ -144,7 +144,7 @@ Result<std::string> Authority::issue(std::string_view public_key, const pb::Hold
   const openssl::Key key(EVP_PKEY_new_raw_public_key(
       EVP_PKEY_ED25519, nullptr, reinterpret_cast<const unsigned char*>(public_key.data()),
       public_key.size()));
-  if (!key) return fail(openssl::error(Code::kDataLoss, "it is no Ed25519 key"));
+  if (!key) return fail(openssl::error(Code::kDataLoss, "the key is not an Ed25519 key"));
   const std::string machine = wire::machine_id(public_key);
   MUSTER_TRY(const auto made, sign({.key = key.get(),
                                     .name = machine,

@@ -65,12 +65,12 @@ Result<Certificate> read_certificate(const std::string& pem) {
   MUSTER_TRY(const auto found, openssl::read_certificate(pem));
   Certificate out;
   out.public_key = openssl::raw_public_key(X509_get0_pubkey(found.get()));
-  if (out.public_key.empty()) return fail(Code::kDataLoss, "a certificate without a machine key");
+  if (out.public_key.empty()) return fail(Code::kDataLoss, "the certificate has no machine key");
   out.machine = wire::machine_id(out.public_key);
   auto names = names_of(found.get());
   out.holder.set_role(wire::to_pool_role(names["role"]));
   if (names["machine"] != out.machine || out.holder.role() == pb::POOL_ROLE_UNSPECIFIED) {
-    return fail(Code::kDataLoss, "a certificate of something else");
+    return fail(Code::kDataLoss, "the certificate does not name a muster machine and role");
   }
   MUSTER_TRY(*out.holder.mutable_owner(), from_hex(names["owner"]));
   out.holder.set_token(names["token"]);
@@ -88,19 +88,19 @@ Status check_issuer(const std::string& pem, const std::string& authority_pem) {
   const bool is_signed = X509_verify(certificate.get(), X509_get0_pubkey(authority.get())) == 1;
   ERR_clear_error();
   if (is_named && is_signed) return {};
-  return fail(Code::kPermission, "the certificate is another pool's");
+  return fail(Code::kPermission, "the certificate belongs to another pool");
 }
 
 Status check_time(const Certificate& certificate, int64_t now) {
   if (now < certificate.not_before) {
     return fail(Code::kPermission,
-                "the certificate holds from " + time_text(certificate.not_before) +
-                    ", and the clock here says " + time_text(now) + ": set the clock");
+                "the certificate is not valid until " + time_text(certificate.not_before) +
+                    ", and this machine's clock shows " + time_text(now) + "; correct the clock");
   }
   if (now >= certificate.not_after) {
-    return fail(Code::kPermission, "the certificate held until " +
+    return fail(Code::kPermission, "the certificate expired at " +
                                        time_text(certificate.not_after) +
-                                       ", and the clock here says " + time_text(now));
+                                       ", and this machine's clock shows " + time_text(now));
   }
   return {};
 }
@@ -110,7 +110,7 @@ std::optional<std::string> clock_warning(const Certificate& fresh, int64_t now) 
   if (off < kLeastOff) return std::nullopt;
   return "the clock of this machine is " + std::to_string((off + kMinute / 2) / kMinute) +
          (now < there ? " minutes behind" : " minutes ahead of") + " the server's (" +
-         time_text(now) + " here, " + time_text(there) + " there): set the one that is wrong";
+         time_text(now) + " here, " + time_text(there) + " there); correct the clock that is wrong";
 }
 
 bool is_renewal_due(const Certificate& certificate, int64_t now) {
@@ -122,7 +122,7 @@ Result<Digest> fingerprint(const std::string& pem) {
   MUSTER_TRY(const auto certificate, openssl::read_certificate(pem));
   unsigned char* der = nullptr;
   const int count = i2d_X509(certificate.get(), &der);
-  if (count <= 0) return fail(openssl::error(Code::kDataLoss, "no certificate"));
+  if (count <= 0) return fail(openssl::error(Code::kDataLoss, "not a valid certificate"));
   const Digest digest = sha256({reinterpret_cast<const char*>(der), static_cast<size_t>(count)});
   OPENSSL_free(der);
   return digest;

@@ -86,18 +86,19 @@ TEST_F(CertificateTest, IsOfOnePool) {
   const Status foreign = check_issuer(certificate, new_authority().certificate());
   ASSERT_FALSE(foreign);
   EXPECT_EQ(foreign.error().code, Code::kPermission);
-  EXPECT_EQ(foreign.error().message, "the certificate is another pool's");
+  EXPECT_EQ(foreign.error().message, "the certificate belongs to another pool");
 }
 
 TEST_F(CertificateTest, HoldsForItsTimeAndSaysWhatTheClockSays) {
   const Certificate certificate = *read_certificate(issue(pb::POOL_ROLE_WORKER));
   EXPECT_TRUE(check_time(certificate, kNow - 2 * kDay));
   EXPECT_TRUE(check_time(certificate, kNow + kMonth - 1));
-  EXPECT_EQ(check_time(certificate, kNow - 2 * kDay - 1).error().message,
-            "the certificate holds from 2027-01-13 08:00:00 UTC, and the clock here says "
-            "2027-01-13 07:59:59 UTC: set the clock");
+  EXPECT_EQ(
+      check_time(certificate, kNow - 2 * kDay - 1).error().message,
+      "the certificate is not valid until 2027-01-13 08:00:00 UTC, and this machine's clock shows "
+      "2027-01-13 07:59:59 UTC; correct the clock");
   EXPECT_EQ(check_time(certificate, kNow + kMonth).error().message,
-            "the certificate held until 2027-02-14 08:00:00 UTC, and the clock here says "
+            "the certificate expired at 2027-02-14 08:00:00 UTC, and this machine's clock shows "
             "2027-02-14 08:00:00 UTC");
 }
 
@@ -107,10 +108,10 @@ TEST_F(CertificateTest, ThatIsFreshTellsWhetherTheClocksDiffer) {
   for (const int64_t off : {-300, 300}) EXPECT_TRUE(clock_warning(fresh, kNow + off)) << off;
   EXPECT_EQ(clock_warning(fresh, kNow - kHour + 1),
             "the clock of this machine is 60 minutes behind the server's (2027-01-15 07:00:01 UTC "
-            "here, 2027-01-15 08:00:00 UTC there): set the one that is wrong");
+            "here, 2027-01-15 08:00:00 UTC there); correct the clock that is wrong");
   EXPECT_EQ(clock_warning(fresh, kNow + kHour),
             "the clock of this machine is 60 minutes ahead of the server's (2027-01-15 09:00:00 "
-            "UTC here, 2027-01-15 08:00:00 UTC there): set the one that is wrong");
+            "UTC here, 2027-01-15 08:00:00 UTC there); correct the clock that is wrong");
 }
 
 TEST_F(CertificateTest, IsToBeRenewedWhenAThirdIsLeft) {

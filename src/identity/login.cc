@@ -34,11 +34,11 @@ Result<Login> parse_login(const std::string& text) {
   MUSTER_TRY(login.secret_key, from_hex(key));
   MUSTER_TRY(login.certificate, get_string(json, "certificate"));
   MUSTER_TRY(login.authority, get_string(json, "authority"));
-  if (!parse_address(login.server)) return fail(Code::kDataLoss, "its server is no address");
-  if (login.secret_key.size() != kKeyBytes) return fail(Code::kDataLoss, "its key is none");
+  if (!parse_address(login.server)) return fail(Code::kDataLoss, "the server address is not valid");
+  if (login.secret_key.size() != kKeyBytes) return fail(Code::kDataLoss, "the key is not valid");
   MUSTER_TRY(const Certificate certificate, read_certificate(login.certificate));
   if (certificate.public_key != login.secret_key.substr(kKeyBytes / 2)) {
-    return fail(Code::kDataLoss, "the certificate is of another key");
+    return fail(Code::kDataLoss, "the certificate does not match the key");
   }
   MUSTER_TRY_STATUS(check_issuer(login.certificate, login.authority));
   return login;
@@ -67,8 +67,8 @@ Result<std::optional<Login>> read_login(const Path& file) {
   if (!text && !std::filesystem::exists(file, error)) return std::nullopt;
   auto login = text ? parse_login(*text) : fail(text.error());
   if (login) return *login;
-  return fail(Code::kDataLoss,
-              file.string() + ": " + login.error().message + "; log in again, or 'muster logout'");
+  return fail(Code::kDataLoss, file.string() + ": " + login.error().message +
+                                   "; log in again, or run 'muster logout'");
 }
 
 Status write_login(const Path& file, const Login& login) {

@@ -31,18 +31,20 @@ Error error(Code code, std::string_view what) {
 }
 
 Result<Certificate> read_certificate(const std::string& pem) {
-  if (pem.size() > kMostPemBytes) return fail(Code::kDataLoss, "no certificate: it is too large");
+  if (pem.size() > kMostPemBytes)
+    return fail(Code::kDataLoss, "not a valid certificate: it is too large");
   Certificate certificate(PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr));
-  if (!certificate) return fail(error(Code::kDataLoss, "no certificate"));
+  if (!certificate) return fail(error(Code::kDataLoss, "not a valid certificate"));
   return certificate;
 }
 
 Result<Key> read_key(const std::string& pem) {
-  if (pem.size() > kMostPemBytes) return fail(Code::kDataLoss, "no private key: it is too large");
+  if (pem.size() > kMostPemBytes)
+    return fail(Code::kDataLoss, "not a valid private key: it is too large");
   // Nobody is there to be asked for a password.
   char none[] = "";
   Key key(PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, nullptr, none));
-  if (!key) return fail(error(Code::kDataLoss, "no private key"));
+  if (!key) return fail(error(Code::kDataLoss, "not a valid private key"));
   return key;
 }
 
@@ -59,12 +61,12 @@ std::string to_pem(EVP_PKEY* key) {
 }
 
 Result<Key> machine_key(std::string_view secret_key) {
-  if (secret_key.size() != kSecretBytes) return fail(Code::kDataLoss, "no machine key");
+  if (secret_key.size() != kSecretBytes) return fail(Code::kDataLoss, "not a valid machine key");
   // libsodium's first 32 secret bytes are the seed, which is what OpenSSL calls the private key.
   Key key(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr,
                                        reinterpret_cast<const unsigned char*>(secret_key.data()),
                                        kPublicBytes));
-  if (!key) return fail(error(Code::kDataLoss, "no machine key"));
+  if (!key) return fail(error(Code::kDataLoss, "not a valid machine key"));
   return key;
 }
 

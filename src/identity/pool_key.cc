@@ -23,7 +23,8 @@ Result<PoolKey> PoolKey::parse(std::string_view text) {
   text.remove_suffix(text.size() - std::min(text.find_last_not_of(kBlanks) + 1, text.size()));
   if (text.size() < kLeast || text.size() > kMost) {
     return fail(Code::kInvalidArgument,
-                "no key of a pool: 32 random characters at least, as 'openssl rand -hex 32' makes");
+                "not a valid pool key: it needs 32 to 4096 random characters; create one with "
+                "'openssl rand -hex 32'");
   }
   PoolKey key;
   crypto_generichash(key.key_.data(), key.key_.size(), bytes_of(text), text.size(),
@@ -52,7 +53,7 @@ Result<std::string> PoolKey::open(const std::string& sealed) const {
       return secret;
     }
   }
-  return fail(Code::kPermission, "sealed under another key");
+  return fail(Code::kPermission, "the data was encrypted with another key");
 }
 
 }  // namespace muster::identity

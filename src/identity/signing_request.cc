@@ -17,7 +17,7 @@ Result<std::string> make_signing_request(std::string_view secret_key) {
       X509_REQ_sign(request.get(), key.get(), nullptr) > 0) {
     count = i2d_X509_REQ(request.get(), &der);
   }
-  if (count <= 0) return fail(openssl::error(Code::kDataLoss, "no signing request"));
+  if (count <= 0) return fail(openssl::error(Code::kDataLoss, "cannot create a signing request"));
   std::string out(reinterpret_cast<const char*>(der), static_cast<size_t>(count));
   OPENSSL_free(der);
   return out;
@@ -29,12 +29,12 @@ Result<std::string> read_signing_request(std::string_view der) {
   const unsigned char* end = bytes;
   const openssl::Request request(d2i_X509_REQ(nullptr, &end, static_cast<long>(der.size())));
   if (!request || end != bytes + der.size()) {
-    return fail(openssl::error(Code::kDataLoss, "it is no signing request"));
+    return fail(openssl::error(Code::kDataLoss, "not a valid signing request"));
   }
   EVP_PKEY* key = X509_REQ_get0_pubkey(request.get());
   std::string public_key = openssl::raw_public_key(key);
   if (public_key.empty()) {
-    return fail(openssl::error(Code::kDataLoss, "the request is not of an Ed25519 key"));
+    return fail(openssl::error(Code::kDataLoss, "the request's key is not an Ed25519 key"));
   }
   if (X509_REQ_verify(request.get(), key) != 1) {
     return fail(openssl::error(Code::kDataLoss, "the request is not signed with its key"));

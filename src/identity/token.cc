@@ -33,7 +33,8 @@ Token Token::make(const Digest& authority) {
 Result<Token> Token::parse(std::string_view word) {
   const auto damaged = [] {
     return fail(Code::kInvalidArgument,
-                "that is no token: it begins with muster_ and has 87 letters; was it cut?");
+                "that is not a valid token: a token begins with muster_ and has 87 characters; "
+                "copy all of it");
   };
   if (!word.starts_with(kPrefix) || word.size() != kPrefix.size() + kLetters) return damaged();
   const std::string_view letters = word.substr(kPrefix.size());
@@ -46,7 +47,7 @@ Result<Token> Token::parse(std::string_view word) {
   }
   const std::string_view all = bytes, said = all.substr(0, kBytes - kCheckBytes);
   if (checksum(said) != all.substr(said.size())) {
-    return fail(Code::kInvalidArgument, "that token was mistyped: copy it whole");
+    return fail(Code::kInvalidArgument, "that token was mistyped; copy it again");
   }
   MUSTER_TRY(const Digest authority,
              Digest::from_bytes(said.substr(kIdBytes + kSecretBytes, kDigestBytes)));

@@ -19,7 +19,7 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
     if (!frozen) return post_failure(frozen.error());
     inbox_.post(owner, *std::move(frozen));
   });
-  if (!is_queued) post_failure({Code::kTryLater, "too many jobs wait for their requests"});
+  if (!is_queued) post_failure({Code::kTryLater, "too many jobs are waiting for their requests"});
 }
 
 void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
@@ -28,8 +28,9 @@ void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
     inbox_.post(owner, roles::Evaluated{evaluate.run, std::move(metrics)});
   });
   if (is_queued) return;
-  inbox_.post(owner, roles::Evaluated{evaluate.run, fail(Code::kTryLater,
-                                                         "too many jobs wait for their metrics")});
+  inbox_.post(owner,
+              roles::Evaluated{evaluate.run, fail(Code::kTryLater,
+                                                  "too many jobs are waiting for their metrics")});
 }
 
 }  // namespace muster::io

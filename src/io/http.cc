@@ -71,10 +71,11 @@ Error not_got(const HttpGet& request, CURLcode outcome, CURL* curl) {
   long connected = 0;  // What a proxy answered to CONNECT.
   curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &connected);
   const bool is_refused = connected != 0 && connected / 100 != 2;
-  return {Code::kTryLater, request.url + ": " +
-                               (is_refused ? "the proxy refuses it (" + std::to_string(connected) +
-                                                 "); check --proxy, or https_proxy"
-                                           : describe_curl_error(outcome))};
+  return {Code::kTryLater,
+          request.url + ": " +
+              (is_refused ? "the proxy refused the connection (" + std::to_string(connected) +
+                                "); check --proxy or https_proxy"
+                          : describe_curl_error(outcome))};
 }
 
 }  // namespace
@@ -83,7 +84,7 @@ Result<int> http_get(const HttpGet& request) {
   static const bool ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
   std::unique_ptr<CURL, void (*)(CURL*)> curl(ready ? curl_easy_init() : nullptr,
                                               curl_easy_cleanup);
-  if (!curl) return fail(Code::kFailed, "libcurl cannot be used");
+  if (!curl) return fail(Code::kFailed, "cannot initialize libcurl");
   curl_slist* list = nullptr;
   for (const std::string& header : request.headers) list = curl_slist_append(list, header.c_str());
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(list, curl_slist_free_all);
@@ -119,7 +120,7 @@ Result<int> http_get(const HttpGet& request) {
   curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &request.sink);
   const CURLcode outcome = curl_easy_perform(curl.get());
   if (outcome == CURLE_ABORTED_BY_CALLBACK) {
-    return fail(Code::kInterrupted, request.url + ": it is not wanted any more");
+    return fail(Code::kInterrupted, request.url + ": the request was cancelled");
   }
   if (outcome == CURLE_WRITE_ERROR)
     return fail(Code::kDisk, request.url + ": the transfer was stopped");

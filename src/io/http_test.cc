@@ -73,7 +73,8 @@ TEST_F(HttpTest, AProxyThatRefusesIsNamed) {
   ASSERT_FALSE(got);
   EXPECT_EQ(got.error().code, Code::kTryLater);
   EXPECT_EQ(got.error().message,
-            "https://hub.invalid/x: the proxy refuses it (407); check --proxy, or https_proxy");
+            "https://hub.invalid/x: the proxy refused the connection (407); check --proxy or "
+            "https_proxy");
 }
 
 }  // namespace

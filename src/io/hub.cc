@@ -67,7 +67,7 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   const HubCommit& at = wanted.at;
   if (!eval::is_model_name(at.name) || !eval::is_commit(at.commit)) {
     return fail(Code::kUnsupported,
-                printable(at.name + "@" + at.commit, 200) + ": no name and commit of the Hub");
+                printable(at.name + "@" + at.commit, 200) + ": not a valid Hub name and commit");
   }
   if (offline_) {
     MUSTER_TRY_STATUS(check_offline(wanted, fetch));
@@ -139,9 +139,9 @@ Status Hub::check_offline(const Wanted& wanted, const Fetch& fetch) {
     const bool is_sha256 = is_hex(hash, 64);
     if (!is_sha256 && !is_hex(hash, 40)) continue;
     if (cache_.has_content(folder / name, {name, bytes, hash, is_sha256}, fetch)) continue;
-    return fail(Code::kNotFound, "model not here: the bytes of " + in_cache(folder / name) +
-                                     " are not those of its hash; fetch it again without "
-                                     "HF_HUB_OFFLINE");
+    return fail(Code::kNotFound,
+                "model not here: the bytes of " + in_cache(folder / name) +
+                    " do not match its hash; download it again without HF_HUB_OFFLINE");
   }
   return {};
 }

@@ -76,7 +76,9 @@ Status read_token(const Path& home, HubSettings& settings) {
     settings.token = token_in(settings.token_file);
   }
   if (is_plain_token(settings.token)) return {};
-  return fail(Code::kInvalidArgument, "HF_TOKEN: a token has letters and digits only, no blanks");
+  return fail(Code::kInvalidArgument,
+              "HF_TOKEN contains spaces or other characters that a token cannot have; copy the "
+              "token again");
 }
 
 Authorities read_authorities() {

@@ -50,7 +50,7 @@ Result<int> open_listening_socket(const Address& address, const std::string& fla
     }
   }
   const std::string what = "cannot listen on " + address.text() + ": ";
-  if (!is_known) return fail(Code::kUnavailable, what + "no such host is known");
+  if (!is_known) return fail(Code::kUnavailable, what + "unknown host");
   return fail(Code::kUnavailable, what +
                                       "the port is in use or the address is not this machine's; "
                                       "choose another with " +

@@ -61,7 +61,8 @@ Result<std::string> LocalModels::digest_of(const Path& directory, const host::Fi
 Result<Path> LocalModels::find(const pb::ModelPart& pin, const host::FileChoice& choice,
                                const Fetch& fetch) {
   if (!eval::is_directory_digest(pin.commit())) {
-    return fail(Code::kUnsupported, "the pin of " + printable(pin.name(), 200) + " is no digest");
+    return fail(Code::kUnsupported,
+                "the pin of " + printable(pin.name(), 200) + " is not a valid digest");
   }
   // As they are called where it fails: that becomes the run's reason, which everybody may read.
   std::vector<std::pair<Path, const char*>> places = {{Path(pin.path()), "its own path"}};

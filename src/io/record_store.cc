@@ -34,9 +34,9 @@ constexpr char kSchema[] =
     "CREATE INDEX IF NOT EXISTS record_by_job ON record (job, run, sequence);";
 
 constexpr char kDamaged[] =
-    "records.db is damaged; start the worker again, it sets the file aside and begins another";
+    "records.db is damaged; restart the worker, which moves the file aside and starts a new one";
 
-constexpr char kTooSlow[] = "the disk does not keep up";
+constexpr char kTooSlow[] = "the disk is too slow";
 constexpr int kMostPicked = 1024;  // Of one request; the reader asks for the others again.
 
 size_t bytes_of(const roles::RecordWrite& write) {

@@ -220,7 +220,7 @@ TEST_F(RecordStoreTest, WhatADiskThatHangsCannotTakeIsRefusedAtOnce) {
   const auto refused = answers.wait<roles::Stored>();
   EXPECT_EQ(refused.id, 3u);
   EXPECT_EQ(refused.outcome, roles::Outcome::kFailed);
-  EXPECT_EQ(refused.why, "the disk does not keep up");
+  EXPECT_EQ(refused.why, "the disk is too slow");
   ASSERT_TRUE(execute(hang, "COMMIT"));
   sqlite3_close(hang);
   for (const roles::WriteId id : {1, 2}) {
@@ -230,7 +230,7 @@ TEST_F(RecordStoreTest, WhatADiskThatHangsCannotTakeIsRefusedAtOnce) {
   }
   // What was refused is not counted on, neither are its bytes.
   store->write(pb::ROLE_STORAGE, {4, roles::PutRecords{{record(std::string(1001, 'x'))}}});
-  EXPECT_EQ(answers.wait<roles::Stored>().why, "the disk does not keep up");
+  EXPECT_EQ(answers.wait<roles::Stored>().why, "the disk is too slow");
   store->write(pb::ROLE_STORAGE, {5, roles::PutRecords{{record(std::string(500, 'x'))}}});
   EXPECT_EQ(answers.wait<roles::Stored>().outcome, roles::Outcome::kDone);
 }

@@ -18,8 +18,8 @@ Result<StateDir> StateDir::open(const Path& path, const std::string& role) {
   const bool existed = std::filesystem::exists(path, error);
   std::filesystem::create_directories(path, error);
   if (error) {
-    return fail(Code::kDisk,
-                path.string() + ": " + error.message() + "; --state_dir names another folder");
+    return fail(Code::kDisk, path.string() + ": " + error.message() +
+                                 "; choose another directory with --state_dir");
   }
   if (!existed) ::chmod(path.c_str(), 0700);
   const Path lock_path = path / "lock";
@@ -30,10 +30,11 @@ Result<StateDir> StateDir::open(const Path& path, const std::string& role) {
     ::close(fd);
     if (why != EWOULDBLOCK) {  // Some file systems of clusters lock nothing.
       return fail(Code::kDisk, lock_path.string() + ": " + std::strerror(why) +
-                                   "; give it a --state_dir on another file system");
+                                   "; pass a --state_dir on another file system");
     }
-    return fail(Code::kUnavailable, "a " + role + " already runs here (" + path.string() +
-                                        "); give it a --state_dir of its own");
+    return fail(Code::kUnavailable, "a " + role + " is already running in this state directory (" +
+                                        path.string() +
+                                        "); stop it first, or pass another --state_dir");
   }
   return StateDir(path, fd);
 }

@@ -97,8 +97,8 @@ void StopSignal::run() {
 // Past the log, whose lock a thread that hangs may hold, and only if stderr takes it at once.
 void StopSignal::give_up() {
   const std::unique_lock lock(mutex_);
-  const std::string line = line_(std::string("told to stop and still waiting for ") +
-                                 waited_for_.load() + "; ended without it");
+  const std::string line = line_(std::string("the shutdown timed out while still waiting for ") +
+                                 waited_for_.load() + "; exiting now");
   pollfd stderr_takes{STDERR_FILENO, POLLOUT, 0};
   if (poll(&stderr_takes, 1, 0) == 1) {
     [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, line.data(), line.size());

@@ -20,7 +20,8 @@ TEST(StopSignalDeathTest, AProcessThatHangsIsEndedAndSaysWhatItWaitedFor) {
     kill(getpid(), SIGTERM);
     hang();
   };
-  EXPECT_EXIT(told_while_it_hangs(), testing::ExitedWithCode(0), "still waiting for a disk; ended");
+  EXPECT_EXIT(told_while_it_hangs(), testing::ExitedWithCode(0),
+              "still waiting for a disk; exiting now");
 }
 
 TEST(StopSignalDeathTest, ASignalThatCameBeforeItWasReadyIsNotLost) {

@@ -25,7 +25,7 @@ MAX_GROWTH_BYTES = 200_000_000
 HIDDEN, INNER, VOCABULARY = 1024, 4096, 50304
 BLOCK_BYTES = 1 << 22
 # What the server, a node or the client logs when a connection ends or a message is dropped.
-DROPPED = r"is gone: |is lost|are closed|left out|were dropped"
+DROPPED = r"is gone: |is lost|are closed|was dropped|were dropped"
 
 Tensor = tuple[str, tuple[int, ...]]
 

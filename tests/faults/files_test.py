@@ -103,7 +103,7 @@ class Files(PoolTest):
     def test_20_what_is_no_address_is_refused_in_words(self):
         for address in NO_ADDRESSES:
             for command in (("server", "--ip", address), ("worker", "--ip", address), ("status", "--ip", address)):
-                self.assert_fails(self.muster(*command), 2, f"'{address}' is no address")
+                self.assert_fails(self.muster(*command), 2, f"'{address}' is not a valid address")
             self.assert_fails(self.muster("status", env={"MUSTER_SERVER": address}), 2, "MUSTER_SERVER", address)
         self.assert_fails(self.muster("server", "--insecure", "--ip", "127.evil.example"), 77, "127.evil.example")
 
@@ -119,7 +119,7 @@ class Files(PoolTest):
         folder = os.path.join(os.fsencode(self.folder), b"model-\xff")
         shutil.copytree(os.fsencode(NEOX), folder)
         os.symlink(folder, self.path("link"))
-        self.assert_fails(self.muster("run", "--tasks", "tinyMMLU", "--llm_name", self.path("link")), 78, "paths in UTF-8")
+        self.assert_fails(self.muster("run", "--tasks", "tinyMMLU", "--llm_name", self.path("link")), 78, "must be UTF-8")
 
     def test_22_words_that_a_terminal_would_act_on(self):
         for words in (("run", "--llm_name", "a\nb"), ("run", "--llm_name", NEOX, "--username", "\x1b[31m"),

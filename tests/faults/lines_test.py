@@ -37,7 +37,7 @@ class Twins(PoolTest):
         state, copy = self.folder_and_copy("storage")
         os.remove(os.path.join(copy, "machine.key"))
         stores = [self.start("worker", "--role", "storage", state=folder) for folder in (state, copy)]
-        stores[1].wait_for("copied here; beginning another store")
+        stores[1].wait_for("copied from another location; starting a new store")
         self.server.wait_for("copies 2 of 2")
 
 
@@ -46,7 +46,7 @@ class Descriptors(PoolTest):
         self.start_pool([], coordinator=False)
         resource.prlimit(self.server.process.pid, resource.RLIMIT_NOFILE, (64, 64))
         strangers = [socket.create_connection(("127.0.0.1", self.port)) for _ in range(100)]
-        self.server.wait_for("nobody can connect now .*ulimit -n")
+        self.server.wait_for("cannot accept connections .*ulimit -n")
         for stranger in strangers:
             stranger.close()
         self.start("worker", "--role", "compute")

@@ -57,7 +57,7 @@ class Certified(PoolTest):
         self.assert_refused(self.node(self.of_machine("worker"), flag=COORDINATOR_FLAG), "is that of a worker")
 
     def test_a_certificate_is_worth_nothing_with_another_key(self):
-        self.assert_refused(self.node(self.of_machine("worker"), identity=Identity()), "not that of its certificate")
+        self.assert_refused(self.node(self.of_machine("worker"), identity=Identity()), "does not match its certificate")
 
     def test_a_machine_asks_for_nothing(self):
         for role in ("worker", "coordinator"):

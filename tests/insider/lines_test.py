@@ -75,7 +75,7 @@ class HalfSaid(InsiderTest):
         for path in ("/muster.v1.Pool/Submit", "/muster.v1.Mesh/Connect"):
             self.assertTrue(HalfSayer(self.port, path).go_on(512 * MIB), path)
             self.assertEqual(self.muster("status").returncode, 0)
-        self.server.wait_for("begin messages and do not end them")
+        self.server.wait_for("leave messages incomplete")
         self.assertLess(resident_bytes(self.server), 256 * MIB)
 
     def test_a_small_message_that_unpacked_is_large(self):

@@ -106,7 +106,7 @@ class Backup(PostgresTest):
                           "not a muster backup, or truncated")
         server = self.start("server")
         server.wait_for("serving on")
-        self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", server.state), 69, "already runs")
+        self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", server.state), 69, "is already running", "stop it first")
 
 
 del PostgresTest  # It is no test itself.

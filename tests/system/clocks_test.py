@@ -57,7 +57,7 @@ class Clocks(ClocksTest, PagesTest):
         self.start_pool([], coordinator=False)
         self.set_clock("-10d", "late")
         late = self.start("worker", "--role", "storage", env=self.clock("late"))
-        late.wait_for("is the clock of this machine right")
+        late.wait_for("check this machine's clock")
         self.set_clock("+0d", "late")
         late.wait_for("connected to", seconds=BY_ITSELF_S)
 
@@ -65,7 +65,7 @@ class Clocks(ClocksTest, PagesTest):
         self.start_pool([], coordinator=False)
         self.set_clock("-10d", "right")
         store = self.start("worker", "--role", "storage", env=self.clock("right"))
-        store.wait_for("is the clock of this machine right")
+        store.wait_for("check this machine's clock")
         self.set_clock("-10d")
         store.wait_for("connected to", seconds=BY_ITSELF_S)
 

@@ -32,7 +32,7 @@ class Elsewhere(PostgresTest):
         first = self.serve()
         self.serve(port=free_port())
         self.assertEqual(first.wait(60), 0)
-        self.assertIn("another server has this pool now", "\n".join(first.lines))
+        self.assertIn("another server has taken over this pool: it opened", "\n".join(first.lines))
 
     def test_one_that_cannot_listen_takes_it_from_nobody(self):
         self.serve()
@@ -66,7 +66,7 @@ class ComesAndGoes(PostgresTest):
         server = self.serve(serves=False)
         server.wait_for("waiting for the database")
         self.assertEqual(server.stop(), 0)
-        self.assertEqual(server.count("ended without it"), 0)
+        self.assertEqual(server.count("exiting now"), 0)
 
     def test_restarted_under_load_it_loses_nothing(self):
         server = self.serve()

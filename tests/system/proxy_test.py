@@ -63,7 +63,7 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
         self.assertIn("acc_norm", done.stdout)
         self.server.stop()
         for worker in workers:
-            worker.wait_for("the line to the server is lost")
+            worker.wait_for("the connection to the server is lost")
         self.start_server()
         for worker in workers:
             worker.wait_for("connected to the server", 2)
@@ -103,9 +103,9 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
     def test_a_wrong_password(self):
         self.proxy.password = RIGHT
         worker = self.lend(env={"https_proxy": self.proxy.url_for(WRONG)})
-        worker.wait_for(r"refuses the user or the password \(407\): check what https_proxy says; trying on")
+        worker.wait_for(r"rejected the user name or password \(407\); check the value of https_proxy; retrying")
         done = self.run_inside(self.join_command("--role", "researcher"), "--proxy", self.proxy.url_for(WRONG))
-        self.assert_fails(done, 77, f"the proxy at {self.proxy.address} (--proxy) refuses the user or the password (407)")
+        self.assert_fails(done, 77, f"the proxy at {self.proxy.address} (--proxy) rejected the user name or password (407)")
         self.assert_silent_of_passwords(done.stderr, *worker.lines)
         done = self.run_inside("muster status --ip", self.beyond, "--proxy", f"http://{WRONG}")
         self.assert_fails(done, 2, "--proxy: must be http://[USER:PASSWORD@]HOST:PORT")
@@ -117,15 +117,15 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
         self.proxy.password = RIGHT
         self.log_in()
         done = self.run_inside("muster status --proxy", self.proxy.url)
-        self.assert_fails(done, 77, "wants a user and a password (407)")
+        self.assert_fails(done, 77, "requires a user name and password (407)")
         self.assertEqual(len(self.proxy.asked), 2, "it is asked once at the door, and once for the call")
 
     def test_what_is_no_proxy(self):
         self.log_in()
         self.proxy.answer = b"HTTP/1.1 403 Forbidden\r\n\r\n"
         self.assert_fails(self.run_inside("muster status --proxy", self.proxy.url), 77, "port 443")
-        cases = (("silent", "said nothing in time"), ("endless", "its headers do not end"),
-                 (b"SSH-2.0-OpenSSH\x1b[2J\r\n", "is no HTTP proxy"), (b"HTTP/1.1 502 Bad\x07\r\n\r\n", "(502 'Bad"))
+        cases = (("silent", "did not answer in time"), ("endless", "the headers are too long"),
+                 (b"SSH-2.0-OpenSSH\x1b[2J\r\n", "is not an HTTP proxy"), (b"HTTP/1.1 502 Bad\x07\r\n\r\n", "(502 'Bad"))
         for answer, words in cases:
             self.proxy.answer = answer
             done = self.run_inside("muster status --proxy", self.proxy.url)
@@ -133,7 +133,7 @@ class BehindAProxy(ClocksTest, WireTest, PoolTest):
             self.assertNotRegex(done.stderr, r"[\x00-\x09\x0b-\x1f]")
         self.proxy.answer = "endless"
         worker = self.lend(env={"https_proxy": self.proxy.url})
-        worker.wait_for("its headers do not end.*; trying on")
+        worker.wait_for("the headers are too long.*; retrying")
         asked = len(self.proxy.asked)
         worker.wait_until(lambda: len(self.proxy.asked) > asked, "it does not try on")
         self.assertEqual(worker.count("headers"), 1)

@@ -58,7 +58,7 @@ class Strangers(PoolTest):
         stranger = self.connect()
         stranger.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + b"\0\0\0\4\0\0\0\0\0")
         self.assert_closed(stranger)
-        self.server.wait_for("1 came without TLS lately .* from 127.0.0.1: .*--insecure")
+        self.server.wait_for("1 recent connections without TLS .* from 127.0.0.1; .*--insecure")
         self.assert_lives()
 
     def test_nothing_below_tls_1_3(self):
@@ -75,7 +75,7 @@ class Strangers(PoolTest):
             except (ssl.SSLError, ConnectionError):
                 pass
         self.assert_lives()
-        self.assertEqual(self.server.count("came without TLS"), 0)
+        self.assertEqual(self.server.count("connections without TLS"), 0)
 
     def test_the_door_hears_one_small_request(self):
         for words in (b"", b"\0\0\0\4junk", struct.pack(">I", 1 << 31), struct.pack(">I", 16384) + b"x" * 16384):
@@ -158,7 +158,7 @@ class Tokens(PoolTest):
         self.start("server", "--insecure", port=port).wait_for("serving on")
         self.assertEqual(self.muster("status", "--port", str(port), "--insecure").returncode, 0)
         self.assert_fails(self.muster("status", "--port", str(port), "--token_file", self.token_file()), 69, "TLS")
-        self.start("worker", "--token_file", self.token_file(), port=port).wait_for("does not speak TLS")
+        self.start("worker", "--token_file", self.token_file(), port=port).wait_for("the TLS handshake failed")
 
 
 class TokensOfAnOperator(PoolTest):
@@ -209,7 +209,7 @@ class TokensOfAnOperator(PoolTest):
         token = self.make("worker", "--ttl", "1s")
         eventually(lambda: self.rows()[token["token"]]["state"] == "expired", "it does not expire")
         self.assert_sent_away(self.lend(token), 77, "expired")
-        self.server.wait_for("refused a certificate .*expired")
+        self.server.wait_for("certificate requests were refused.*expired")
 
     def test_a_machine_is_not_of_the_owner_that_it_says(self):
         self.lend(self.make("worker", "--owner", "lab"), "worker", "--owner", "other").wait_for("connected to")
@@ -401,8 +401,8 @@ class AnotherPool(PoolTest):
         os.rename(self.server.state, kept)
         fresh = self.start("server", state=self.server.state)
         fresh.wait_for("serving on")
-        worker.wait_for("the server is of another pool")
-        self.assert_fails(self.muster("status", env=elsewhere), 77, "the server is of another pool")
+        worker.wait_for("the server belongs to another pool")
+        self.assert_fails(self.muster("status", env=elsewhere), 77, "the server belongs to another pool")
         fresh.stop()
         shutil.rmtree(fresh.state)
         os.rename(kept, fresh.state)  # A machine waits for that.

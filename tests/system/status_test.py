@@ -92,7 +92,7 @@ class Health(StatusTest):
         server = self.start_server()
         self.change(server, "ALTER TABLE pool RENAME TO away")
         eventually(lambda: status.health(server.shown, "/readyz")[0] == 503, "it is ready without a database")
-        self.assertEqual(status.health(server.shown)[1]["why"], ["its database does not answer"])
+        self.assertEqual(status.health(server.shown)[1]["why"], ["the database is unavailable"])
         self.assertEqual(status.health(server.shown, "/livez")[0], 200)
         self.change(server, "ALTER TABLE away RENAME TO pool")
         eventually(lambda: status.health(server.shown, "/readyz")[0] == 200, "it is not ready again")
@@ -133,7 +133,7 @@ class Port(StatusTest):
             self.assertEqual(first.count("no status port"), 0)
         second = self.start("server", shown=True, port=free_port())
         second.wait_for("serving on")
-        self.assertEqual(second.count("no status port: .*8787.*in use.*--status_port, or 0 for none"), 1, second.lines)
+        self.assertEqual(second.count("no status port: .*8787.*in use.*--status_port, or pass 0 to disable it"), 1, second.lines)
 
     def test_a_worker_has_none_by_itself(self):
         self.start_server()

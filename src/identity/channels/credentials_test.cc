@@ -122,7 +122,7 @@ TEST_F(CredentialsTest, WhoKnocksTellsAnotherPoolFromWhatIsNoServer) {
   server_credentials->replace(holder.of(authority));
   const Error nobody = knocked();
   EXPECT_EQ(nobody.code, Code::kUnavailable);
-  EXPECT_NE(nobody.message.find("is no muster server"), std::string::npos) << nobody.message;
+  EXPECT_NE(nobody.message.find("is not a muster server"), std::string::npos) << nobody.message;
 }
 
 TEST_F(CredentialsTest, AreReplacedWhileConnectionsStay) {

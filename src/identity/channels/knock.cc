@@ -46,7 +46,7 @@ Status Knock::wait(short events) {
     case dial::Patience::Waited::kReady:
       return {};
     case dial::Patience::Waited::kTooLong:
-      return nobody("it said nothing in time");
+      return nobody("it did not answer in time");
     case dial::Patience::Waited::kGivenUp:
       break;
   }
@@ -80,8 +80,8 @@ Status Knock::greet(const Digest& fingerprint, std::string& authority) {
   session_.reset(SSL_new(context_.get()));
   SSL_set_fd(session_.get(), socket_.fd);
   SSL_set_tlsext_host_name(session_.get(), kDoorName);
-  MUSTER_TRY_STATUS(carry_on([&] { return SSL_connect(session_.get()); },
-                             "it does not speak TLS as muster does"));
+  MUSTER_TRY_STATUS(
+      carry_on([&] { return SSL_connect(session_.get()); }, "the TLS handshake failed"));
   return tls::check_server(session_.get(), fingerprint, authority);
 }
 
@@ -129,7 +129,9 @@ Result<Pass> knock_on(Descriptor socket, const std::string& address, const pb::J
   MUSTER_TRY(const std::string bytes, visit.hear());
   pb::JoinAnswer answer;
   if (!answer.ParseFromString(bytes) || !wire::check_bounds(answer)) {
-    return fail(Code::kDataLoss, "the server's answer cannot be read: is it a newer one?");
+    return fail(
+        Code::kDataLoss,
+        "the server's answer cannot be read; if the server runs a newer release, upgrade muster");
   }
   if (answer.has_failure()) return fail(wire::to_error(answer.failure()));
   pass.certificate = answer.certificate();

@@ -48,9 +48,9 @@ Status check_chain(SSL* session, X509* authority) {
   const int why = X509_STORE_CTX_get_error(check.get());
   const bool by_time = why == X509_V_ERR_CERT_NOT_YET_VALID || why == X509_V_ERR_CERT_HAS_EXPIRED;
   return fail(by_time ? Code::kUnavailable : Code::kPermission,  // Clocks are set.
-              std::string("the server's certificate does not hold: ") +
+              std::string("the server's certificate is not valid: ") +
                   X509_verify_cert_error_string(why) +
-                  (by_time ? "; is the clock of this machine right?" : ""));
+                  (by_time ? "; check this machine's clock" : ""));
 }
 
 // Who it is that does not show the authority. A portal, or a firewall that opens TLS, may be gone
@@ -61,12 +61,12 @@ Error stranger(SSL* session) {
   ERR_clear_error();
   if (is_muster) {
     return {Code::kPermission,
-            "the server is of another pool than the token, or what was got for one: check --ip and "
-            "--port, or ask the operator there for a token"};
+            "the server belongs to another pool than your token or saved certificate; check --ip "
+            "and --port, or ask that pool's operator for a token"};
   }
   return {Code::kUnavailable,
-          "what answers there is no muster server: does this network want a sign-in first, or does "
-          "something on the way open TLS?"};
+          "the program at that address is not a muster server; check whether this network requires "
+          "a sign-in or a firewall intercepts TLS"};
 }
 
 }  // namespace

@@ -91,8 +91,8 @@ void Doorway::look(int fd) {
 void Doorway::note_plain(int fd) {
   if (const auto count = plain_.count()) {
     doors_.on_news(std::to_string(count) +
-                   " came without TLS lately and were refused, the last from " + host_of_peer(fd) +
-                   ": if that is a muster, start it without --insecure");
+                   " recent connections without TLS were refused, the last from " +
+                   host_of_peer(fd) + "; if that is a muster process, start it without --insecure");
   }
 }
 

@@ -137,8 +137,8 @@ void JoinDoor::let_in() {
 bool JoinDoor::make_room() {
   if (visitors_.size() < kMost) return true;
   if (const auto count = full_.count()) {
-    lines_.on_news(std::to_string(count) + " were sent away lately where certificates are given: " +
-                   std::to_string(kMost) + " were there already");
+    lines_.on_news(std::to_string(count) + " recent certificate requests were dropped, because " +
+                   std::to_string(kMost) + " were already in progress");
   }
   std::map<std::string, size_t> count_of;
   for (const auto& visitor : visitors_) ++count_of[visitor->network];
@@ -194,7 +194,7 @@ void JoinDoor::go_on(Instant now) {
 void JoinDoor::hear(const std::shared_ptr<Visitor>& visitor, const std::string& bytes) {
   pb::JoinRequest request;
   if (!request.ParseFromString(bytes)) {
-    return refuse(*visitor, {Code::kInvalidArgument, "that is no request"});
+    return refuse(*visitor, {Code::kInvalidArgument, "not a valid certificate request"});
   }
   auto application = identity::examine(request, authority_pem_);
   if (!application) return refuse(*visitor, application.error());
@@ -210,8 +210,9 @@ void JoinDoor::hear(const std::shared_ptr<Visitor>& visitor, const std::string& 
 
 void JoinDoor::refuse(Visitor& visitor, const Error& why) {
   if (const auto count = refused_.count()) {
-    lines_.on_news(std::to_string(count) + " were refused a certificate lately, the last from " +
-                   visitor.address + ": " + printable(why.message));
+    lines_.on_news(std::to_string(count) +
+                   " recent certificate requests were refused, the last from " + visitor.address +
+                   ": " + printable(why.message));
   }
   visitor.visit.answer(refusal(why));
 }

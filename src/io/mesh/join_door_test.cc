@@ -115,8 +115,9 @@ TEST_F(DoorTest, NothingIsSaidToTheServerOfAnotherPool) {
 TEST_F(DoorTest, ARefusalLeavesAWordInTheLog) {
   EXPECT_FALSE(knock({}).get());
   std::lock_guard lock(desk_.mutex);
-  EXPECT_THAT(news_, testing::StartsWith("1 were refused a certificate lately, the last from "
-                                         "127.0.0.1: it is no signing request"));
+  EXPECT_THAT(news_,
+              testing::StartsWith("1 recent certificate requests were refused, the last from "
+                                  "127.0.0.1: not a valid signing request"));
 }
 
 sockaddr_in address_of(in_addr_t host, int port) {
@@ -141,7 +142,7 @@ TEST_F(DoorTest, ManyWhoSayNothingKeepNobodyOut) {
   std::vector<Descriptor> silent;
   for (size_t i = 0; i < JoinDoor::kMost; ++i) silent.push_back(greeted(port_));
   const auto answer = knock({}).get();  // The door itself says what is wrong with it.
-  EXPECT_THAT(answer.error().message, testing::HasSubstr("it is no signing request"));
+  EXPECT_THAT(answer.error().message, testing::HasSubstr("not a valid signing request"));
 }
 
 // Whether the other end has closed it, once what it said is read.

@@ -10,7 +10,8 @@ constexpr const char* kTwins =
     "two machines share an identity: delete machine.key in the --state_dir of one of them and "
     "start it again";
 
-constexpr const char* kTooOften = "it has connected 60 times in a minute; it has to wait";
+constexpr const char* kTooOften =
+    "it has connected 60 times in a minute and must wait before it connects again";
 
 }  // namespace
 
@@ -84,7 +85,8 @@ void Lines::relay(pb::Envelope envelope) {
 bool Lines::ask_server(pb::Envelope envelope, std::function<void()> taken) {
   if (intake.offer(std::move(envelope), std::move(taken))) return true;
   if (const auto count = behind_.count()) {
-    on_news("this server is behind: " + std::to_string(count) + " messages to it were dropped");
+    on_news("this server is overloaded: " + std::to_string(count) +
+            " incoming messages were dropped");
   }
   return false;
 }
@@ -106,15 +108,15 @@ void Lines::tell(pb::Envelope envelope) {
 void Lines::refused(const std::string& machine, const std::string& why) {
   on_refusal(machine, why);
   if (const auto count = refused_.count()) {
-    on_news("something of machine " + wire::short_id(machine) + " was not passed on: " + why +
-            " (" + std::to_string(count) + " lately, of all machines)");
+    on_news("a message from machine " + wire::short_id(machine) + " was not forwarded: " + why +
+            " (" + std::to_string(count) + " recently, from all machines)");
   }
 }
 
 void Lines::left_out(const std::string& machine, const std::string& why) {
   if (const auto count = left_out_.count()) {
-    on_news("something to machine " + wire::short_id(machine) + " was left out: " + why + " (" +
-            std::to_string(count) + " lately, to all machines)");
+    on_news("a message to machine " + wire::short_id(machine) + " was dropped: " + why + " (" +
+            std::to_string(count) + " recently, to all machines)");
   }
 }
 
@@ -144,8 +146,8 @@ void Lines::tick(Instant now) {
 void Lines::end_half_said() {
   for (const std::string& peer : half_said.look()) {
     if (const auto count = half_said_.count()) {
-      on_news("connections that begin messages and do not end them are closed: " +
-              std::to_string(count) + " lately, the last from " + peer);
+      on_news("connections that leave messages incomplete are closed: " + std::to_string(count) +
+              " recently, the last from " + peer);
     }
   }
 }

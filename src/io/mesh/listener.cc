@@ -89,7 +89,7 @@ bool Listener::accept_all() {
     if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM) continue;
     const std::string why = std::strerror(errno);
     if (starved_.count() > 0) {
-      hooks_.on_news("nobody can connect now (" + why +
+      hooks_.on_news("cannot accept connections (" + why +
                      "); raise the limit of open files ('ulimit -n', LimitNOFILE=)");
     }
     return false;
@@ -103,7 +103,8 @@ void Listener::take(int fd, const std::string& address) {
     ::close(fd);
     ++refused_count_;
     if (const auto refusals = refused_.count()) {
-      hooks_.on_news(std::to_string(refusals) + " connections were refused lately, the last from " +
+      hooks_.on_news(std::to_string(refusals) +
+                     " recent connections were refused at the connection limit, the last from " +
                      address + ", which has " + std::to_string(of_address.size()) + " of " +
                      std::to_string(count_));
     }

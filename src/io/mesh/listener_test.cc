@@ -93,7 +93,8 @@ TEST_F(ListenerTest, GoesOnAfterAShortageOfDescriptors) {
   caller.connect_to(port_);  // The kernel connects it; nobody can accept it.
   {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [this] { return news_.find("nobody can connect") != std::string::npos; });
+    changed_.wait(lock,
+                  [this] { return news_.find("cannot accept connections") != std::string::npos; });
   }
   setrlimit(RLIMIT_NOFILE, &before);
   EXPECT_TRUE(caller.is_let_in());
@@ -112,7 +113,8 @@ TEST_F(ListenerTest, OneAddressLeavesRoomForOthers) {
   EXPECT_TRUE(other.is_let_in());
   EXPECT_EQ(listener_.refused(), 1u);
   EXPECT_THAT(news_,
-              testing::HasSubstr("refused lately, the last from 127.0.0.1, which has 2 of 2"));
+              testing::HasSubstr(
+                  "refused at the connection limit, the last from 127.0.0.1, which has 2 of 2"));
 }
 
 TEST_F(ListenerTest, AConnectionThatHasEndedCountsNoMore) {

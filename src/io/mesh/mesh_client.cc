@@ -257,9 +257,9 @@ void MeshClient::on_left_out(SendQueue::Pushed pushed) {
   const auto count = left_out_.count();
   if (count == 0) return;
   const bool large = pushed == SendQueue::Pushed::kTooLarge;
-  on_trouble("left out on the line: " + std::to_string(count) +
-             " messages lately, the last because " +
-             (large ? "it was larger than 1 MiB" : "too much waits to be sent"));
+  on_trouble(std::to_string(count) +
+             " recent messages to the server were dropped, the last because " +
+             (large ? "it was larger than 1 MiB" : "the send queue was full"));
 }
 
 void MeshClient::tell_roles(const roles::Event& event) {
@@ -338,7 +338,7 @@ std::shared_ptr<MeshClient::Line> MeshClient::open_line() {
     on_denied(error);
   } else if (std::exchange(trouble_, error.message) != error.message) {
     lock.unlock();
-    on_trouble(error.message + "; trying on");
+    on_trouble(error.message + "; retrying");
   }
   return nullptr;
 }
@@ -364,13 +364,13 @@ void MeshClient::run() {
     if (!line || is_foreign) {
       // It has been told, or will be by the server's door.
     } else if (line->was_admitted()) {
-      on_trouble("the line to the server is lost (" + why + "); connecting again");
+      on_trouble("the connection to the server is lost (" + why + "); connecting again");
       tell_roles(roles::LineDown{});
       retry = kFirstRetry;
     } else if (retry == kFirstRetry && refusal_.empty()) {
       const std::string nobody = "no server answers at " + membership_.address() +
                                  (membership_.is_insecure() ? " without TLS (" : " (") + why + ")";
-      on_trouble((line->trouble() ? line->trouble()->message : nobody) + "; trying on");
+      on_trouble((line->trouble() ? line->trouble()->message : nobody) + "; retrying");
     }
     const auto pause = retry / 2 + std::chrono::milliseconds(jitter() % (retry.count() / 2 + 1));
     wake_.wait_for(lock, pause, [this] { return stopped_; });

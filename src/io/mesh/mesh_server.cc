@@ -140,7 +140,7 @@ Status MeshServer::listen(const std::string& host, int port, const identity::Aut
   builder.RegisterService(running_->mesh.get());
   builder.RegisterService(running_->pool.get());
   running_->server = builder.BuildAndStart();
-  if (!running_->server) return fail(Code::kUnavailable, "gRPC does not start; see its log above");
+  if (!running_->server) return fail(Code::kUnavailable, "gRPC failed to start; see its log above");
   for (const char* service : {pb::Mesh::service_full_name(), pb::Pool::service_full_name()}) {
     running_->server->GetHealthCheckService()->SetServingStatus(service, true);
   }

@@ -190,7 +190,7 @@ TEST_F(MeshTest, ALineThatDoesNotBeginWithAHelloIsToldSo) {
   Stranger stranger(address_);
   EXPECT_TRUE(stranger.read().has_challenge());
   stranger.say(to_server("let me in"));
-  EXPECT_THAT(stranger.read().refused().reason(), testing::HasSubstr("begins with a Hello"));
+  EXPECT_THAT(stranger.read().refused().reason(), testing::HasSubstr("must be a Hello"));
   EXPECT_EQ(stranger.read().body_case(), pb::Envelope::BODY_NOT_SET);
 }
 

@@ -44,7 +44,7 @@ void NodeLine::send(pb::Envelope envelope, const std::string& sender) {
     write_next();
   }
   if (pushed == SendQueue::Pushed::kTooLarge) lines_.left_out(to, "it is larger than 1 MiB");
-  if (pushed == SendQueue::Pushed::kFull) lines_.left_out(to, "too much waits for its line");
+  if (pushed == SendQueue::Pushed::kFull) lines_.left_out(to, "its send queue is full");
 }
 
 void NodeLine::dismiss(const std::string& why, bool for_good) {
@@ -98,7 +98,7 @@ void NodeLine::OnDone() { const auto self = lines_.forget(*this, speaker_.machin
 void NodeLine::take_hello() {
   pb::Hello hello = incoming_.hello();
   if (!incoming_.has_hello()) {
-    return dismiss("a line begins with a Hello that answers the challenge");
+    return dismiss("the first message must be a Hello that answers the challenge");
   }
   if (const auto fits = wire::check_bounds(incoming_); !fits) {
     return dismiss(fits.error().message);

@@ -14,10 +14,11 @@ Result<Peer> Peer::of(const grpc::CallbackServerContext& context, bool secure) {
   }
   const auto authentication = context.auth_context();
   if (!authentication || !authentication->IsPeerAuthenticated()) {
-    return fail(Code::kPermission, "this server wants a certificate");
+    return fail(Code::kPermission, "this server requires a certificate");
   }
   const auto shown = authentication->FindPropertyValues("x509_pem_cert");
-  if (shown.size() != 1) return fail(Code::kPermission, "this server wants one certificate");
+  if (shown.size() != 1)
+    return fail(Code::kPermission, "this server requires exactly one certificate");
   const auto certificate =
       identity::read_certificate(std::string(shown.front().data(), shown.front().size()));
   if (!certificate) return fail(Code::kPermission, certificate.error().message);
@@ -27,14 +28,14 @@ Result<Peer> Peer::of(const grpc::CallbackServerContext& context, bool secure) {
 Status Peer::check_node(const std::string& hello_key, pb::RoleFlag flag) const {
   if (!is_known) return {};
   if (hello_key != public_key) {
-    return fail(Code::kPermission, "the machine's key is not that of its certificate");
+    return fail(Code::kPermission, "the machine's key does not match its certificate");
   }
   if (wire::may_connect(holder.role(), flag)) return {};
   return fail(Code::kPermission,
-              "its certificate is that of a " + std::string(wire::to_word(holder.role())) +
-                  ", and it is a " +
+              "its certificate has the role " + std::string(wire::to_word(holder.role())) +
+                  ", but it runs as a " +
                   (flag == pb::ROLE_FLAG_COORDINATOR ? "coordinator" : "worker") +
-                  ": it needs a token for that");
+                  "; join with a token for that role");
 }
 
 }  // namespace muster::io

@@ -70,7 +70,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
   }
   void tick(Instant now) override {
     if (now - begun_ < kAnswerWait) return;
-    end({grpc::StatusCode::DEADLINE_EXCEEDED, "the server had no answer"});
+    end({grpc::StatusCode::DEADLINE_EXCEEDED, "the request timed out on the server"});
   }
   void OnCancel() override { end(grpc::Status::CANCELLED); }
   void OnDone() override {

@@ -14,7 +14,7 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-Error download_interrupted() { return {Code::kInterrupted, "the model is no longer wanted"}; }
+Error download_interrupted() { return {Code::kInterrupted, "the model is no longer needed"}; }
 
 // The message goes to the researcher, so it has no path of this machine.
 Error worker_disk_error(const std::string& what) {
@@ -169,7 +169,7 @@ Status SharedModels::download_file(const pb::SharedFile& file, Meter& meter, con
   }
   server_.report_damage(file, fetch);
   return fail(Code::kDataLoss, "the server's copy of " + file.name() +
-                                   " is damaged; run the same command again to upload it anew");
+                                   " is damaged; run the same command to upload it again");
 }
 
 Result<std::string> SharedModels::read_patiently(const pb::SharedFile& file, uint64_t offset,
