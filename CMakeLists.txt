@@ -6,13 +6,16 @@ option(MUSTER_SANITIZE "Build the unit and interaction tests with address and UB
 option(MUSTER_FUZZ "With MUSTER_SANITIZE and clang: the fuzz targets find their way by coverage" OFF)
 option(MUSTER_TESTS "Build the tests, too" ON)
 option(MUSTER_ALL_TESTS "Build the unit and interaction tests without sanitizers, too" OFF)
-option(MUSTER_SIM_ONLY "Only what the simulator needs: no gRPC, no LibTorch" OFF)
-# The sanitizers and the simulator do without gRPC and LibTorch.
+option(MUSTER_SIM_ONLY "Only what the simulator needs: no gRPC" OFF)
+option(MUSTER_ENGINE_ONLY "Only muster-engine: no gRPC, protobuf or Arrow" OFF)
+# The sanitizers and the simulator do without gRPC.
 set(MUSTER_WHOLE ON)
+if(MUSTER_ENGINE_ONLY)
+  set(MUSTER_TESTS OFF)
+endif()
 if(MUSTER_SANITIZE OR MUSTER_SIM_ONLY)
   set(MUSTER_WHOLE OFF)
 endif()
-set(MUSTER_TORCH "${CMAKE_SOURCE_DIR}/build/deps/torch/torch" CACHE PATH "The unpacked torch wheel")
 set(MUSTER_ARROW "${CMAKE_SOURCE_DIR}/build/deps/arrow/pyarrow" CACHE PATH "The unpacked pyarrow wheel")
 
 set(CMAKE_CXX_STANDARD 20)
@@ -46,6 +49,14 @@ endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 include(muster)
+
+if(MUSTER_ENGINE_ONLY)
+  add_subdirectory(src/base)
+  add_subdirectory(src/engine)
+  add_executable(muster-engine src/apps/muster_engine.cc)
+  target_link_libraries(muster-engine PRIVATE muster_engine_program CLI11::CLI11)
+  return()
+endif()
 
 enable_testing()
 add_subdirectory(proto)

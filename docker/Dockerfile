@@ -24,16 +24,13 @@ RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip python3-venv \
       libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev \
       libpq-dev libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev \
-      libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev > /dev/null \
+      libhwy-dev libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev > /dev/null \
  && rm -rf /var/lib/apt/lists/*
 # Where what goes out is read along, the certificates of whoever does that: *.crt in docker/ca, for the build alone.
 COPY docker/ca /usr/local/share/ca-certificates/muster
 RUN update-ca-certificates > /dev/null
 ENV PIP_CERT=/etc/ssl/certs/ca-certificates.crt
 WORKDIR /src
-# As in ./dev; PyPI's wheel for Linux wants the two libraries of CUDA on a machine without a GPU, too.
-RUN pip install -q --no-deps --no-compile --target build/deps/torch \
-      torch==2.11.0 nvidia-cuda-runtime==13.0.96 nvidia-cuda-cupti==13.0.85
 RUN pip install -q --no-deps --no-compile --target build/deps/arrow pyarrow==27.0.0
 
 FROM tools AS build
@@ -52,8 +49,7 @@ RUN cmake --preset release -DMUSTER_TESTS=OFF > /dev/null \
  && cmake --build --preset release --target muster muster-engine -- --quiet \
  && cmake --install build/release --prefix /out/muster --component muster --strip > /dev/null \
  && cmake --install build/release --prefix /out/worker --component worker --strip > /dev/null \
- && cmake --install build/release --prefix /out/parquet --component parquet --strip > /dev/null \
- && strip --strip-unneeded /out/worker/lib/muster/torch/lib/libtorch_cpu.so
+ && cmake --install build/release --prefix /out/parquet --component parquet --strip > /dev/null
 
 FROM ${BASE} AS runtime
 RUN apt-get update -qq \
@@ -107,7 +103,7 @@ FROM worker-cuda-${CUDA} AS muster-worker
 FROM ${BASE} AS muster-sql
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends postgresql-15 > /dev/null \
  && pg_dropcluster --stop 15 main; \
-    rm -rf /usr/lib/x86_64-linux-gnu/libLLVM-14.so.1 /usr/lib/postgresql/15/lib/llvmjit.so /usr/lib/postgresql/15/lib/bitcode \
+    rm -rf /usr/lib/*/libLLVM-14.so.1 /usr/lib/postgresql/15/lib/llvmjit.so /usr/lib/postgresql/15/lib/bitcode \
       /var/lib/apt/lists/* /var/cache/* /var/log/* /usr/share/doc/* /usr/share/man/* \
  && groupmod -g 10002 postgres && usermod -u 10002 -d /var/lib/muster-sql postgres \
  && useradd --system --uid 10001 --user-group muster \

@@ -22,9 +22,14 @@ endif()
 
 if(MUSTER_WHOLE)
   find_package(gRPC REQUIRED)
+  set(grpc_plugin $<TARGET_FILE:gRPC::grpc_cpp_plugin>)
+  if(CMAKE_CROSSCOMPILING)  # That target is a program for the other architecture.
+    find_program(MUSTER_GRPC_PLUGIN grpc_cpp_plugin REQUIRED)
+    set(grpc_plugin "${MUSTER_GRPC_PLUGIN}")
+  endif()
   set(generated "${out}/muster/v1/pool.grpc.pb.cc" "${out}/muster/v1/pool.grpc.pb.h")
   add_custom_command(OUTPUT ${generated}
-    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
+    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=${grpc_plugin}
       -I ${proto_dir} muster/v1/pool.proto
     DEPENDS ${proto_dir}/muster/v1/pool.proto)
   # Only the services use the messages of weights.proto, so they are not part of muster_proto.
@@ -32,12 +37,12 @@ if(MUSTER_WHOLE)
   list(TRANSFORM weights PREPEND "${out}/muster/v1/")
   add_custom_command(OUTPUT ${weights}
     COMMAND protobuf::protoc --cpp_out=${out} --grpc_out=${out}
-      --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin> -I ${proto_dir} muster/v1/weights.proto
+      --plugin=protoc-gen-grpc=${grpc_plugin} -I ${proto_dir} muster/v1/weights.proto
     DEPENDS ${proto_dir}/muster/v1/weights.proto)
   list(APPEND generated ${weights})
   set(pages "${out}/muster/v1/pages.grpc.pb.cc" "${out}/muster/v1/pages.grpc.pb.h")
   add_custom_command(OUTPUT ${pages}
-    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>
+    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=${grpc_plugin}
       -I ${proto_dir} muster/v1/pages.proto
     DEPENDS ${proto_dir}/muster/v1/pages.proto)
   list(APPEND generated ${pages})

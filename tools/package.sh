@@ -8,8 +8,6 @@ for component in "${@:3}"; do
   cmake --install "$build" --prefix "$folder" --component "$component" --strip > /dev/null
 done
 mkdir -p "$folder/lib/muster"
-torch=$folder/lib/muster/torch/lib/libtorch_cpu.so
-[ ! -f "$torch" ] || strip --strip-unneeded "$torch"
 # glibc's own go with the machine's loader.
 ldd "$folder"/bin/* | awk '$3 ~ "^/(usr/)?lib" {print $3}' | sort -u |
   grep -vE '/lib(c|m|mvec|dl|pthread|rt|resolv|util|anl)\.so' | xargs cp -L -t "$folder/lib/muster"

@@ -1,8 +1,9 @@
 """Clocks that are wrong: what runs with them sees the date that a file says (libfaketime)."""
 import glob
 import os
+import platform
 
-FAKER = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
+FAKER = f"/usr/lib/{platform.machine()}-linux-gnu/faketime/libfaketimeMT.so.1"
 LASTS_DAYS, DUE_DAYS = 90, 60  # A certificate, and when a new one is asked for.
 
 
