@@ -1,94 +1,130 @@
-// muster-engine: the one command for both engines. It describes and tokenizes the native engine's
-// models itself. To compute, it becomes either muster-engine-transformers or muster-engine-torch,
-// after setting the variables that LibTorch reads before main(). Variables that the user set stay.
+// muster-engine: the one command for both engines. It contains the native engine, and becomes
+// muster-engine-transformers for what the native engine cannot do.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <climits>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <span>
 #include <string>
+#include <utility>
 
 #include "base/guarded.h"
+#include "engine/model/self_check.h"
 #include "engine/program/command_line.h"
 #include "engine/program/engine_choice.h"
 #include "engine/program/model_info.h"
+#include "engine/program/requests_file.h"
+#include "engine/program/serve.h"
 #include "engine/program/texts_file.h"
 
 namespace muster::engine {
 namespace {
 
-constexpr int kNotThere = 74;
+using What = CommandLine::What;
 
-struct Variable {
-  const char *name, *value;
-};
-
-constexpr Variable kVariables[] = {
-    // MKL picks its code path by the shape of a product unless told to stay on one.
-    {"MKL_CBWR", "AVX2"},
-    // A thread that waits at a barrier gives its core away: the one it waits for may have none,
-    // where others work on this machine too.
-    {"OMP_WAIT_POLICY", "passive"},
-    {"GOMP_SPINCOUNT", "0"},
-};
-
-Status print_info(const CommandLine& command) {
-  const Result<Json> info = describe_model(command.model);
-  // `muster run` must tell a damaged model from an unsupported one, which share an exit code.
-  if (!info && std::getenv("MUSTER_ENGINE_REPORT_CODE") != nullptr) {
-    std::printf("%s\n", std::string(to_string(info.error().code)).c_str());
-  }
-  if (!info) return fail(info.error());
-  std::printf("%s\n", info->dump(2).c_str());
+Status print_json(const Json& value) {
+  std::printf("%s\n", value.dump(2).c_str());
   if (std::fflush(stdout) == 0) return {};
   return fail(Code::kDisk, "what was printed could not be written");
 }
 
-int become(const std::string& program, char** argv) {
-  execv(program.c_str(), argv);
-  std::fprintf(stderr, "muster-engine: %s: %s\n", program.c_str(), std::strerror(errno));
-  return kNotThere;
-}
+class Program {
+ public:
+  Program(CommandLine command, std::span<char*> arguments)
+      : command_(std::move(command)), arguments_(arguments) {}
 
-int become_torch(char** argv) {
-  for (const Variable& variable : kVariables) setenv(variable.name, variable.value, 0);
-  char self[PATH_MAX] = {};
-  if (readlink("/proc/self/exe", self, sizeof self - 1) < 0) {
-    std::fprintf(stderr, "muster-engine: /proc/self/exe: %s\n", std::strerror(errno));
-    return kNotThere;
+  Status run() const {
+    if (command_.what == What::kSelfCheck) return print_self_check();
+    // The engine dies with its worker. This survives exec.
+    if (command_.what == What::kServe) prctl(PR_SET_PDEATHSIG, SIGKILL);
+    MUSTER_TRY(const Path other, choose_engine(command_));
+    if (!other.empty()) return become(other);
+    switch (command_.what) {
+      case What::kServe:
+        return serve(command_.fd);
+      case What::kInfo:
+        return print_info();
+      case What::kEncode:
+        return encode();
+      default:
+        return answer();
+    }
   }
-  return become(std::string(self) + "-torch", argv);
-}
 
-int run(int argc, char** argv) {
-  const CommandLine command = parse_command_line(argc, argv);
-  if (command.what == CommandLine::What::kNothing) return command.exit_code;
-  // The engine dies with its worker. This is set early, since either engine is slow to start, and
-  // it survives exec.
-  if (command.what == CommandLine::What::kServe) prctl(PR_SET_PDEATHSIG, SIGKILL);
-  const auto other = guarded([&] { return choose_engine(command); });
-  if (!other) {
-    std::fprintf(stderr, "muster-engine: %s\n", other.error().message.c_str());
-    return exit_code(other.error().code);
+ private:
+  // Returns only if it fails.
+  Status become(const Path& program) const {
+    execv(program.c_str(), transformers_arguments(arguments_).data());
+    return fail(Code::kDisk, program.string() + ": " + std::strerror(errno));
   }
-  if (!other->empty()) return become(other->string(), argv);
-  switch (command.what) {
-    case CommandLine::What::kInfo:
-      return finish(print_info, command);
-    case CommandLine::What::kEncode:
-      return finish(
-          [](const CommandLine& its) { return encode_file(its.model, its.texts, its.output); },
-          command);
-    default:
-      return become_torch(argv);
+
+  // No input may have been read yet, since a pipe cannot be read twice.
+  Status fall_back(const Error& refusal) const {
+    const Path other = fallback_engine(command_, refusal);
+    return other.empty() ? fail(refusal) : become(other);
   }
-}
+
+  static Status print_self_check() {
+    MUSTER_TRY(const SelfCheck check, run_self_check());
+    return print_json(
+        {{"instruction_set", check.instruction_set}, {"numeric_class", check.numeric_class}});
+  }
+
+  Status print_info() const {
+    const Result<Json> info = describe_model(command_.model, command_.kv_cache);
+    if (info) return print_json(*info);
+    Status failure = fall_back(info.error());
+    // `muster run` must tell a damaged model from an unsupported one, which share an exit code.
+    if (std::getenv("MUSTER_ENGINE_REPORT_CODE") != nullptr) {
+      std::printf("%s\n", std::string(to_string(info.error().code)).c_str());
+    }
+    return failure;
+  }
+
+  // The tokens come from the engine that would score the model.
+  Status encode() const {
+    const Error any_refusal{Code::kUnsupported, ""};
+    if (!fallback_engine(command_, any_refusal).empty()) {
+      const Result<Json> info = describe_model(command_.model, 0);
+      const Path other = info ? Path() : fallback_engine(command_, info.error());
+      if (!other.empty()) return become(other);
+    }
+    return encode_file(command_.model, command_.texts, command_.output);
+  }
+
+  Status answer() const {
+    const bool generates = command_.what == What::kGenerate;
+    Result<LoadedModel> model = load_model(command_.model, command_.kv_cache);
+    if (!model) return fall_back(model.error());
+    const auto config = generates ? generation_config(*model) : GenerationConfig();
+    if (!config) return fall_back(config.error());
+    MUSTER_TRY(auto items, generates ? read_generate_requests(command_.requests, *config)
+                                     : read_score_requests(command_.requests));
+    MUSTER_TRY_STATUS(answer_requests(*model, std::move(items), command_));
+    std::_Exit(0);  // Freeing the tokenizer and the cache takes longer than a small job.
+  }
+
+  Result<GenerationConfig> generation_config(const LoadedModel& model) const {
+    const Status decodes = model.tokenizer.can_decode();
+    if (!decodes) return fail(decodes.error().in(command_.model));
+    return read_generation_config(command_.model);
+  }
+
+  CommandLine command_;
+  std::span<char*> arguments_;
+};
 
 }  // namespace
 }  // namespace muster::engine
 
-int main(int argc, char** argv) { return muster::engine::run(argc, argv); }
+int main(int argc, char** argv) {
+  using namespace muster::engine;
+  const CommandLine command = parse_command_line(argc, argv);
+  if (command.what == CommandLine::What::kNothing) return command.exit_code;
+  const Program program(command, {argv, static_cast<size_t>(argc)});
+  return report(muster::guarded([&] { return program.run(); }), command);
+}

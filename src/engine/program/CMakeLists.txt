@@ -1,1 +1,1 @@
-muster_library(engine_program DEPS muster_base muster_engine_cores muster_engine_scoring LIBS spdlog::spdlog CLI11::CLI11)
+muster_library(engine_program DEPS muster_base muster_engine_cores muster_engine_generation LIBS spdlog::spdlog CLI11::CLI11)

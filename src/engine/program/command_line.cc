@@ -9,16 +9,6 @@
 namespace muster::engine {
 namespace {
 
-Status guarded(Status (*work)(const CommandLine&), const CommandLine& command) {
-  try {
-    return work(command);
-  } catch (const std::bad_alloc&) {
-    return fail(Code::kFailed, "out of memory");
-  } catch (const std::exception& error) {  // LibTorch throws; this is where it is caught.
-    return fail(Code::kFailed, error.what());
-  }
-}
-
 // The transformers engine parses their values itself.
 void add_transformers_flags(CLI::App& app, CommandLine& command) {
   constexpr std::pair<const char*, const char*> kFlags[] = {
@@ -35,6 +25,15 @@ void add_transformers_flags(CLI::App& app, CommandLine& command) {
     };
     app.add_option_function<std::string>(flag, note_flag, help)->group("Transformers engine only");
   }
+}
+
+void add_kv_cache_flag(CLI::App& app, CommandLine& command) {
+  app.add_option("--kv_cache", command.kv_cache,
+                 "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it keeps "
+                 "1GiB, and one long input may use more)")
+      ->transform(CLI::AsSizeValue(true).description(""))
+      ->check(CLI::Range(int64_t{1}, int64_t{1} << 60).description(""))
+      ->type_name("SIZE");
 }
 
 // The native engine's refusal of a model says how to get the other engine, where that is missing.
@@ -65,7 +64,7 @@ CommandLine parse_command_line(int argc, char** argv) {
       ->add_option("--requests", command.requests,
                    R"(JSON lines of {"context", "continuation"}, or {"text"} for a whole text)")
       ->required();
-  auto* generate = app.add_subcommand("generate", "Generate text greedily (transformers engine)");
+  auto* generate = app.add_subcommand("generate", "Generate text greedily");
   generate
       ->add_option("--requests", command.requests,
                    R"(JSON lines of {"context", "until", "max_gen_toks"})")
@@ -76,6 +75,9 @@ CommandLine parse_command_line(int argc, char** argv) {
   auto* serve = app.add_subcommand("serve", "Serve a worker over an inherited socket");
   serve->group("");
   serve->add_option("--fd", command.fd)->required();
+  auto* self_check = app.add_subcommand("self-check", "Print this machine's numeric class as JSON");
+  self_check->group("");
+  for (CLI::App* one : {score, generate, info}) add_kv_cache_flag(*one, command);
   for (CLI::App* one : {score, generate, encode}) {
     one->add_option("--output", command.output, "File for the results, as JSON lines")->required();
   }
@@ -97,6 +99,8 @@ CommandLine parse_command_line(int argc, char** argv) {
     one->add_option("--threads", command.threads, "Threads (default: a fair share of the cores)")
         ->check(CLI::Range(1, 1024));
     one->add_flag("--safetensors_only")->description("Refuse weights in pickle format");
+    one->add_flag("--stats", command.prints_stats,
+                  "Print on stderr how many tokens the native engine computed, as JSON");
   }
   try {
     app.parse(argc, argv);
@@ -105,16 +109,16 @@ CommandLine parse_command_line(int argc, char** argv) {
     return command;
   }
   command.device = *to_device(device);
-  command.what = *score      ? What::kScore
-                 : *generate ? What::kGenerate
-                 : *info     ? What::kInfo
-                 : *encode   ? What::kEncode
-                             : What::kServe;
+  command.what = *score        ? What::kScore
+                 : *generate   ? What::kGenerate
+                 : *info       ? What::kInfo
+                 : *encode     ? What::kEncode
+                 : *self_check ? What::kSelfCheck
+                               : What::kServe;
   return command;
 }
 
-int finish(Status (*work)(const CommandLine&), const CommandLine& command) {
-  const Status status = guarded(work, command);
+int report(const Status& status, const CommandLine& command) {
   if (status) return 0;
   std::fprintf(stderr, "muster-engine: %s%s\n", printable(status.error().message, 4000).c_str(),
                advice(status.error(), command).c_str());

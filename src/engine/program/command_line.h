@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/file.h"
@@ -8,11 +9,9 @@
 
 namespace muster::engine {
 
-// What muster-engine was told to do. muster_engine.cc does what needs no LibTorch, which takes half
-// a second to load, and passes anything else with the same arguments to the chosen engine's
-// program.
+// The parsed arguments of muster-engine.
 struct CommandLine {
-  enum class What { kNothing, kScore, kGenerate, kInfo, kEncode, kServe };
+  enum class What { kNothing, kScore, kGenerate, kInfo, kEncode, kServe, kSelfCheck };
   What what = What::kNothing;  // kNothing: help or a usage error was printed.
   int exit_code = 0;           // For kNothing.
   std::string model, requests, texts, output;
@@ -20,12 +19,13 @@ struct CommandLine {
   std::string transformers_flag;  // A flag that was given and that only that engine has; or empty.
   Device device = Device::kAuto;
   int threads = 0, fd = -1;
+  int64_t kv_cache = 0;  // In bytes. 0: the default.
+  bool prints_stats = false;
 };
 
 CommandLine parse_command_line(int argc, char** argv);
 
-// The program's exit code; what failed is said on stderr. A model with a file that memory cannot
-// hold does not take the error's words with it.
-int finish(Status (*work)(const CommandLine&), const CommandLine& command);
+// Prints a failure on stderr. Returns the program's exit code.
+int report(const Status& status, const CommandLine& command);
 
 }  // namespace muster::engine

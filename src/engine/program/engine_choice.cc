@@ -1,13 +1,11 @@
 #include "engine/program/engine_choice.h"
 
 #include <cstdio>
-#include <fstream>
+#include <string_view>
 
-#include "base/json.h"
 #include "base/printable.h"
 #include "base/transformers_engine.h"
 #include "engine/cores/gpus.h"
-#include "engine/program/model_info.h"
 
 namespace muster::engine {
 namespace {
@@ -18,29 +16,12 @@ void print_note(const std::string& text) {
   std::fprintf(stderr, "muster-engine: %s\n", printable(text, 1000).c_str());
 }
 
-// A pipe cannot be read twice, so it is not examined.
-bool has_rolling_requests(const Path& requests) {
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(requests, error)) return false;
-  std::ifstream file(requests);
-  for (std::string line; std::getline(file, line);) {
-    if (line.find("\"text\"") == std::string::npos) continue;
-    const auto request = parse_json(line, line.size());
-    if (request && request->contains("text") && !request->contains("context")) return true;
-  }
-  return false;
-}
-
 // The part of the command that only the transformers engine supports; empty if there is none.
 std::string transformers_feature(const CommandLine& command) {
   if (command.engine == "transformers") return "--engine transformers";
-  if (command.what == What::kGenerate) return "generate";
   if (!command.transformers_flag.empty()) return command.transformers_flag;
   if (command.device == Device::kCuda) return "--device cuda";
   if (command.dtype != "auto" && command.dtype != "float32") return "--dtype " + command.dtype;
-  if (command.what == What::kScore && has_rolling_requests(command.requests)) {
-    return "a {\"text\": ...} request";
-  }
   return "";
 }
 
@@ -62,23 +43,14 @@ Result<bool> uses_gpu(const CommandLine& command, bool has_transformers) {
   return gpus.has_value();
 }
 
-// Damaged files and missing folders are errors for either engine, so they are left to the native
-// engine to report.
-bool is_beyond_native(const Path& model) {
-  std::error_code error;
-  if (!std::filesystem::exists(model / "config.json", error)) return false;
-  const auto info = describe_model(model);
-  if (info) return false;
-  // Python writes Infinity and NaN into some configurations, which is not valid JSON.
-  const bool is_config = info.error().message.starts_with((model / "config.json").string());
-  return is_config || info.error().code == Code::kUnsupported ||
-         info.error().code == Code::kNotFound;
+Path allowed_transformers_engine(const CommandLine& command) {
+  return command.engine == "native" ? Path() : find_transformers_engine();
 }
 
 }  // namespace
 
 Result<Path> choose_engine(const CommandLine& command) {
-  Path program = command.engine == "native" ? Path() : find_transformers_engine();
+  Path program = allowed_transformers_engine(command);
   MUSTER_TRY(const bool on_gpu, uses_gpu(command, !program.empty()));
   if (const std::string feature = transformers_feature(command); !feature.empty()) {
     if (!program.empty()) return program;
@@ -87,8 +59,33 @@ Result<Path> choose_engine(const CommandLine& command) {
                           (command.engine == "native" ? "remove --engine native"
                                                       : kInstallTransformersEngine));
   }
-  if (program.empty() || command.what == What::kServe) return Path();
-  return on_gpu || is_beyond_native(command.model) ? program : Path();
+  return on_gpu ? program : Path();
+}
+
+// Damaged files and missing folders are errors for either engine.
+Path fallback_engine(const CommandLine& command, const Error& refusal) {
+  const Path config = Path(command.model) / "config.json";
+  if (std::error_code error; !std::filesystem::exists(config, error)) return {};
+  // Python writes Infinity and NaN into some configurations, which is not valid JSON.
+  const bool may_help = refusal.message.starts_with(config.string()) ||
+                        refusal.code == Code::kUnsupported || refusal.code == Code::kNotFound;
+  return may_help ? allowed_transformers_engine(command) : Path();
+}
+
+std::vector<char*> transformers_arguments(std::span<char*> arguments) {
+  std::vector<char*> kept;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const std::string_view argument = arguments[i];
+    const std::string flag(argument.substr(0, argument.find('=')));
+    if (flag != "--kv_cache" && flag != "--stats") {
+      kept.push_back(arguments[i]);
+      continue;
+    }
+    print_note(flag + " has no effect on the transformers engine");
+    if (argument == "--kv_cache") ++i;
+  }
+  kept.push_back(nullptr);
+  return kept;
 }
 
 }  // namespace muster::engine

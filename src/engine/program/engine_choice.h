@@ -1,5 +1,8 @@
 #pragma once
 
+#include <span>
+#include <vector>
+
 #include "base/file.h"
 #include "base/result.h"
 #include "engine/program/command_line.h"
@@ -7,10 +10,16 @@
 namespace muster::engine {
 
 // The program that runs the command instead of the native engine, or an empty path if the native
-// engine runs it. With --engine auto, the transformers engine is chosen for a GPU, a 16-bit dtype,
-// a flag or request kind that the native engine lacks, or a model that it cannot read.
+// engine runs it. With --engine auto, the transformers engine is chosen for a GPU, a 16-bit dtype
+// or a flag that the native engine lacks. This does not read the model.
 //
 // Fails when the command needs the transformers engine and that is excluded or not installed.
 Result<Path> choose_engine(const CommandLine& command);
+
+// The program to try after the native engine has refused the model, or an empty path.
+Path fallback_engine(const CommandLine& command, const Error& refusal);
+
+// The arguments for execv, without the native engine's own flags. Prints a note for each of those.
+std::vector<char*> transformers_arguments(std::span<char*> arguments);
 
 }  // namespace muster::engine

@@ -1,29 +1,26 @@
 #include "engine/program/model_info.h"
 
 #include "engine/cores/core_share.h"
+#include "engine/cores/usable_memory.h"
 #include "engine/families/decoder_spec.h"
 #include "engine/families/stored_names.h"
-#include "engine/program/numeric_class.h"
-#include "engine/tokenizer/tokenizer.h"
+#include "engine/model/self_check.h"
+#include "engine/program/memory_plan.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {
-namespace {
 
-constexpr int64_t kWorkingBytes = int64_t{512} << 20;
-
-}  // namespace
-
-int64_t memory_bytes(const DecoderSpec& spec) { return spec.parameters() * 4 + kWorkingBytes; }
-
-Result<Json> describe_model(const Path& model) {
+Result<Json> describe_model(const Path& model, int64_t kv_cache) {
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(model));
   MUSTER_TRY(const auto weights, Checkpoint::open(model));
   MUSTER_TRY(const auto tokenizer, Tokenizer::load(model));  // What cannot be scored has no info.
+  MUSTER_TRY(const SelfCheck check, run_self_check());
+  const MemoryPlan plan = plan_memory(fixed_memory_bytes(model), usable_memory(), kv_cache);
   return Json{{"engine", "native"},
+              {"kinds", request_kinds(tokenizer)},
               {"architecture", spec.family},
               {"parameters", spec.parameters()},
-              {"layers", spec.layers},
+              {"layers", spec.layers.size()},
               {"hidden", spec.hidden},
               {"heads", spec.heads},
               {"kv_heads", spec.kv_heads},
@@ -32,10 +29,17 @@ Result<Json> describe_model(const Path& model) {
               {"tensors", weights.tensors().size()},
               {"dtype", "float32"},
               {"threads", CoreShare(0).begin()},
-              {"numeric_class", numeric_class()},
-              {"approximate", true},
-              {"memory_bytes", memory_bytes(spec)},
+              {"instruction_set", check.instruction_set},
+              {"numeric_class", check.numeric_class},
+              {"approximate", check.numeric_class.starts_with("approximate")},
+              {"memory_bytes", plan.fixed + plan.cache},
               {"note", note_on_head(spec, weights)}};
+}
+
+Json request_kinds(const Tokenizer& tokenizer) {
+  Json kinds = Json::array({"loglikelihood", "rolling"});
+  if (tokenizer.can_decode()) kinds.push_back("generate");
+  return kinds;
 }
 
 }  // namespace muster::engine

@@ -1,18 +1,20 @@
 #pragma once
 
+#include <cstdint>
+
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
-#include "engine/families/decoder_spec.h"
+#include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 
-// What `muster-engine info` prints: architecture, sizes, numeric class, memory needed, and a note
-// on an odd head. Reads all that scoring would, but of the weights themselves only what that note
-// is about, and needs no LibTorch.
-Result<Json> describe_model(const Path& model);
+// What `muster-engine info` prints. Reads the configuration, the tokenizer and the headers of the
+// weight files. It also describes a model that is too large for this machine. `kv_cache` is as in
+// load_model().
+Result<Json> describe_model(const Path& model, int64_t kv_cache);
 
-// An estimate of the memory that scoring with the model takes.
-int64_t memory_bytes(const DecoderSpec& spec);
+// The kinds of request that the engine answers with this tokenizer, as a JSON list.
+Json request_kinds(const Tokenizer& tokenizer);
 
 }  // namespace muster::engine

@@ -1,41 +1,42 @@
 #include "engine/program/requests_file.h"
 
-#include <ATen/Parallel.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
 
 #include "base/json.h"
 #include "engine/cores/core_share.h"
-#include "engine/program/load_scorer.h"
 
 namespace muster::engine {
 namespace {
 
 constexpr size_t kMaxRequestsBytes = size_t{4} << 30;
 constexpr size_t kMaxRequestLineBytes = 16u << 20;
-constexpr int kBatch = 32;  // Requests a thread between two lines of progress.
 
-Result<std::vector<ScoreRequest>> read_requests(const Path& path) {
-  MUSTER_TRY(const auto input, read_input(path, kMaxRequestsBytes));
-  std::vector<ScoreRequest> requests;
-  std::string_view rest = input;
-  for (size_t number = 1; !rest.empty(); ++number) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
-    if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;  // Blank.
-    auto request = parse_request(line);
-    if (!request) return fail(request.error().in(path.string() + ":" + std::to_string(number)));
-    requests.push_back(*std::move(request));
-  }
-  return requests;
+Error at_line(const Error& error, const Path& path, int64_t number) {
+  return error.in(path.string() + ":" + std::to_string(number));
 }
 
-Json to_json(const Score& score) {
-  return {{"loglikelihood", score.loglikelihood},
-          {"is_greedy", score.is_greedy},
-          {"tokens", score.tokens},
-          {"margin", score.margin}};
+Result<std::vector<Item>> read_requests(const Path& path,
+                                        const std::function<Result<Request>(const Json&)>& parse) {
+  MUSTER_TRY(const auto input, read_input(path, kMaxRequestsBytes));
+  std::vector<Item> items;
+  std::string_view rest = input;
+  for (int64_t number = 1; !rest.empty(); ++number) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+    auto request = parse_json(line, kMaxRequestLineBytes).and_then(parse);
+    if (!request) return fail(at_line(request.error(), path, number));
+    items.emplace_back().id = number;
+    items.back().requests.push_back(*std::move(request));
+  }
+  return items;
 }
 
 void show_progress(size_t done, size_t total) {
@@ -43,43 +44,43 @@ void show_progress(size_t done, size_t total) {
   std::fprintf(stderr, "\r%zu of %zu requests%s", done, total, done == total ? "\n" : "");
 }
 
-// The end of the batch that begins at `begin`: never between two requests of one context. No bits
-// depend on it.
-size_t batch_end(const std::vector<ScoreRequest>& requests, size_t begin, int threads) {
-  size_t end = std::min(requests.size(), begin + static_cast<size_t>(kBatch * threads));
-  while (end < requests.size() && requests[end].context == requests[end - 1].context) ++end;
-  return end;
-}
-
 }  // namespace
 
-Result<ScoreRequest> parse_request(std::string_view line) {
-  MUSTER_TRY(const Json object, parse_json(line, kMaxRequestLineBytes));
-  if (object.contains("text") && !object.contains("context")) {
-    return fail(Code::kUnsupported, R"(a {"text": ...} request needs --engine transformers)");
-  }
-  ScoreRequest request;
-  MUSTER_TRY(request.context, get_string(object, "context"));
-  MUSTER_TRY(request.continuation, get_string(object, "continuation"));
-  return request;
+Result<std::vector<Item>> read_score_requests(const Path& path) {
+  return read_requests(path, parse_score_request);
 }
 
-Status score_file(const Path& model, const Path& requests_path, const Path& output, int threads) {
-  MUSTER_TRY(const auto requests, read_requests(requests_path));
-  MUSTER_TRY(auto loaded, load_scorer(model));
-  std::string lines;
-  CoreShare share(threads);
-  for (size_t begin = 0; begin < requests.size();) {
-    const int now = share.begin();
-    at::set_num_threads(now);
-    const size_t end = batch_end(requests, begin, now);
-    auto scores = loaded.scorer.score(std::span(requests).subspan(begin, end - begin), [] {});
-    if (!scores) return fail(scores.error().in("from line " + std::to_string(begin + 1)));
-    for (const Score& score : *scores) lines += to_json(score).dump() + "\n";
-    begin = end;
-    show_progress(begin, requests.size());
+Result<std::vector<Item>> read_generate_requests(const Path& path, const GenerationConfig& config) {
+  return read_requests(path, [&](const Json& line) -> Result<Request> {
+    MUSTER_TRY(GenerateRequest request, parse_generate_request(line));
+    request.end_tokens = config.end_tokens;
+    request.decoding.repetition_penalty = config.repetition_penalty;
+    return request;
+  });
+}
+
+Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command) {
+  const size_t total = items.size();
+  Scheduler scheduler(model, 0);
+  scheduler.add(std::move(items));
+  CoreShare share(command.threads);
+  std::map<int64_t, std::string> lines;
+  while (scheduler.has_work()) {
+    model.decoder.set_threads(share.begin());
+    for (const Answer& answer : scheduler.step([](int64_t) {})) {
+      const auto& responses = answer.responses;
+      if (!responses) return fail(at_line(responses.error(), command.requests, answer.item));
+      lines[answer.item] = to_line(responses->front()).dump();
+    }
+    show_progress(lines.size(), total);
   }
-  return write_output(output, lines);
+  if (command.prints_stats) {
+    const Json stats = {{"requests", total}, {"computed_tokens", model.decoder.computed_tokens()}};
+    std::fprintf(stderr, "%s\n", stats.dump().c_str());
+  }
+  std::string output;
+  for (const auto& line : lines) output.append(line.second).push_back('\n');
+  return write_output(command.output, output);
 }
 
 }  // namespace muster::engine

@@ -1,21 +1,23 @@
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "base/file.h"
 #include "base/result.h"
-#include "engine/scoring/scorer.h"
+#include "engine/program/command_line.h"
+#include "engine/program/generation_config.h"
+#include "engine/program/loaded_model.h"
+#include "engine/program/scheduler.h"
 
 namespace muster::engine {
 
-// Scores the JSON lines of one file into another: {"context", "continuation"} in,
-// {"loglikelihood", "is_greedy", "tokens", "margin"} out, in the same order. A plain file appears
-// whole or not at all; pipes and devices are read and written. `threads`: as CoreShare takes it.
-// Shows progress on stderr when that is a terminal.
-Status score_file(const Path& model, const Path& requests, const Path& output, int threads);
+// These read a file of JSON lines, and return one item per request with its line number as the id.
+// An error names the file and the line.
+Result<std::vector<Item>> read_score_requests(const Path& path);
+Result<std::vector<Item>> read_generate_requests(const Path& path, const GenerationConfig& config);
 
-// One request line. kDataLoss names the field that is missing.
-Result<ScoreRequest> parse_request(std::string_view line);
+// Writes one JSON line per item to the command's output, in the same order. A regular file appears
+// whole or not at all. Shows progress on stderr if that is a terminal.
+Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command);
 
 }  // namespace muster::engine

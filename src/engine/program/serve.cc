@@ -1,19 +1,21 @@
 #include "engine/program/serve.h"
 
-#include <ATen/Parallel.h>
 #include <poll.h>
 
 #include <chrono>
-#include <deque>
-#include <optional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "base/frame.h"
 #include "base/printable.h"
 #include "base/transformers_engine.h"
 #include "engine/cores/core_share.h"
-#include "engine/program/load_scorer.h"
+#include "engine/model/self_check.h"
+#include "engine/program/loaded_model.h"
 #include "engine/program/model_info.h"
-#include "engine/program/numeric_class.h"
+#include "engine/program/scheduler.h"
 
 namespace muster::engine {
 namespace {
@@ -28,16 +30,21 @@ Json failure_message(int64_t id, const Error& error) {
               {"message", printable(error.message, kMostWords)}};
 }
 
-Result<std::vector<ScoreRequest>> requests_in(const Json& item) {
-  std::vector<ScoreRequest> requests;
-  for (const Json& pair : get_or_null(item, "requests")) {
-    const bool two =
-        pair.is_array() && pair.size() == 2 && pair[0].is_string() && pair[1].is_string();
-    if (!two)
-      return fail(Code::kUnsupported, "the native engine serves only loglikelihood requests");
-    requests.push_back({pair[0].get<std::string>(), pair[1].get<std::string>()});
+Result<std::vector<Request>> requests_in(const Json& item) {
+  std::vector<Request> requests;
+  for (const Json& value : get_or_null(item, "requests")) {
+    MUSTER_TRY(Request request, parse_protocol_request(value));
+    requests.push_back(std::move(request));
   }
   return requests;
+}
+
+// 0 if the message sets no bound.
+Result<int64_t> kv_cache_in(const Json& message) {
+  if (get_or_null(message, "kv_cache_bytes").is_null()) return 0;
+  const auto bytes = get_int(message, "kv_cache_bytes");
+  if (bytes && *bytes >= 0) return bytes;
+  return fail(Code::kInvalidArgument, "load: kv_cache_bytes must be a whole number of at least 0");
 }
 
 // Refuses what only the transformers engine can load, so that no option is silently ignored.
@@ -63,105 +70,93 @@ class Session {
     if (type == "load") return load(message);
     if (type == "score") return enqueue(message);
     if (type != "withdraw") return fail(Code::kDataLoss, "unknown message '" + type + "'");
+    if (!scheduler_) return {};
     for (const Json& id : get_or_null(message, "ids")) {
-      std::erase_if(queue_, [&](const Item& item) { return id == item.id; });
+      if (id.is_number_integer()) scheduler_->withdraw(id.get<int64_t>());
     }
-    if (share_ && queue_.empty()) share_->end();
+    if (!has_work()) share_->end();
     return {};
   }
 
-  [[nodiscard]] bool has_work() const { return !queue_.empty(); }
+  [[nodiscard]] bool has_work() const { return scheduler_ && scheduler_->has_work(); }
 
-  // Scores the next items, one per thread, and answers each.
-  Status score_batch() {
-    const int threads = share_->begin();
-    at::set_num_threads(threads);
-    std::vector<Item> batch;
-    for (; !queue_.empty() && static_cast<int>(batch.size()) < threads; queue_.pop_front()) {
-      batch.push_back(std::move(queue_.front()));
-    }
-    Status sent = score(batch);
-    if (queue_.empty()) share_->end();
-    return sent;
+  // Computes one batch, and answers the items that it finishes.
+  Status step() {
+    model_->decoder.set_threads(share_->begin());
+    const auto answers = scheduler_->step([&](int64_t item) { report_progress(item); });
+    if (!has_work()) share_->end();
+    for (const Answer& answer : answers) MUSTER_TRY_STATUS(write_frame(fd_, to_message(answer)));
+    return {};
   }
 
  private:
-  struct Item {
-    int64_t id = 0;
-    std::vector<ScoreRequest> requests;
-  };
-
   Status load(const Json& message) {
     MUSTER_TRY(const auto id, get_int(message, "id"));
-    MUSTER_TRY(const auto model, get_string(message, "model"));
+    MUSTER_TRY(const auto directory, get_string(message, "model"));
     MUSTER_TRY(const auto threads, get_int(message, "threads"));
-    share_.emplace(static_cast<int>(threads));
-    queue_.clear();
-    scorer_.reset();  // Before the next one is loaded: two may not fit.
-    auto loaded = check_load(message).and_then([&] { return load_scorer(model); });
-    if (!loaded) return write_frame(fd_, failure_message(id, loaded.error()));
-    scorer_ = std::move(loaded->scorer);
-    at::set_num_threads(share_->begin());
-    digest_ = scorer_->digest().hex();
-    const double tolerance = scorer_->tolerance(get_string(message, "dtype").value_or("float32"));
+    share_ = std::make_unique<CoreShare>(static_cast<int>(threads));
+    scheduler_.reset();
+    model_.reset();  // Two models may not fit.
+    const Result<Json> ready = prepare(id, directory, message);
     share_->end();
-    const DecoderSpec& spec = scorer_->decoder().spec();
-    return write_frame(fd_, Json{{"type", "ready"},
-                                 {"id", id},
-                                 {"engine", "native"},
-                                 {"device", "cpu"},
-                                 {"dtype", "float32"},
-                                 {"numeric_class", numeric_class()},
-                                 {"kinds", Json::array({"loglikelihood"})},
-                                 {"parameters", spec.parameters()},
-                                 {"memory_bytes", memory_bytes(spec)},
-                                 {"tolerance", tolerance},
-                                 {"note", loaded->note}});
+    return write_frame(fd_, ready ? *ready : failure_message(id, ready.error()));
+  }
+
+  // Loads the model, and returns the `ready` message.
+  Result<Json> prepare(int64_t id, const Path& directory, const Json& message) {
+    MUSTER_TRY_STATUS(check_load(message));
+    MUSTER_TRY(const int64_t kv_cache, kv_cache_in(message));
+    MUSTER_TRY(const SelfCheck check, run_self_check());
+    MUSTER_TRY(LoadedModel loaded, load_model(directory, kv_cache));
+    model_ = std::make_unique<LoadedModel>(std::move(loaded));
+    model_->decoder.set_threads(share_->begin());
+    digest_ = model_digest(*model_).hex();
+    const double tolerance =
+        model_tolerance(*model_, get_string(message, "dtype").value_or("float32"));
+    tokens_at_load_ = model_->decoder.computed_tokens();
+    scheduler_ = std::make_unique<Scheduler>(*model_, tolerance);
+    return Json{{"type", "ready"},
+                {"id", id},
+                {"engine", "native"},
+                {"device", "cpu"},
+                {"dtype", "float32"},
+                {"numeric_class", check.numeric_class},
+                {"instruction_set", check.instruction_set},
+                {"kinds", request_kinds(model_->tokenizer)},
+                {"parameters", model_->decoder.spec().parameters()},
+                {"memory_bytes", model_->memory_bytes},
+                {"tolerance", tolerance},
+                {"note", model_->note}};
   }
 
   Status enqueue(const Json& message) {
-    if (!scorer_) return fail(Code::kDataLoss, "score before load");
+    if (!scheduler_) return fail(Code::kDataLoss, "score before load");
+    std::vector<Item> items;
     for (const Json& item : get_or_null(message, "items")) {
       MUSTER_TRY(const auto id, get_int(item, "id"));
       auto requests = requests_in(item);
       if (requests) {
-        queue_.push_back({id, *std::move(requests)});
+        items.push_back({id, *std::move(requests)});
       } else {
         MUSTER_TRY_STATUS(write_frame(fd_, failure_message(id, requests.error())));
       }
     }
+    scheduler_->add(std::move(items));
     return {};
   }
 
-  // If the batch fails, its items are scored one by one to find out which is at fault.
-  Status score(std::span<const Item> batch) {
-    std::vector<ScoreRequest> requests;
-    for (const Item& item : batch) {
-      requests.insert(requests.end(), item.requests.begin(), item.requests.end());
+  [[nodiscard]] Json to_message(const Answer& answer) const {
+    if (!answer.responses) {
+      const std::string request = "request " + std::to_string(answer.failed_request);
+      return failure_message(answer.item, answer.responses.error().in(request));
     }
-    const auto scores = scorer_->score(requests, [&] { report_progress(batch.front().id); });
-    if (!scores && batch.size() == 1) {
-      return write_frame(fd_, failure_message(batch.front().id, scores.error()));
-    }
-    size_t next = 0;
-    for (const Item& item : batch) {
-      MUSTER_TRY_STATUS(
-          scores ? answer(item.id, std::span(*scores).subspan(next, item.requests.size()))
-                 : score({&item, 1}));
-      next += item.requests.size();
-    }
-    return {};
-  }
-
-  Status answer(int64_t id, std::span<const Score> scores) const {
     Json results = Json::array();
-    for (const Score& s : scores) {
-      results.push_back(Json::array({s.loglikelihood, s.is_greedy, s.tokens, s.margin}));
-    }
-    return write_frame(fd_, Json{{"type", "scores"},
-                                 {"id", id},
-                                 {"model_digest", digest_},
-                                 {"results", std::move(results)}});
+    for (const Response& response : *answer.responses) results.push_back(to_protocol(response));
+    return Json{{"type", "scores"},
+                {"id", answer.item},
+                {"model_digest", digest_},
+                {"results", std::move(results)},
+                {"computed_tokens", model_->decoder.computed_tokens() - tokens_at_load_}};
   }
 
   void report_progress(int64_t id) {
@@ -173,10 +168,11 @@ class Session {
   }
 
   int fd_;
-  std::optional<CoreShare> share_;
-  std::optional<Scorer> scorer_;
-  std::string digest_;  // The scorer's, in hex.
-  std::deque<Item> queue_;
+  std::unique_ptr<CoreShare> share_;
+  std::unique_ptr<LoadedModel> model_;
+  std::unique_ptr<Scheduler> scheduler_;  // Null unless a model is loaded.
+  std::string digest_;                    // The model's, in hex.
+  int64_t tokens_at_load_ = 0;            // Computed for the tolerance.
   std::chrono::steady_clock::time_point reported_{};
 };
 
@@ -192,7 +188,7 @@ Status serve(int fd) {
   Session session(fd);
   while (true) {
     if (session.has_work() && events_of(fd) == 0) {
-      MUSTER_TRY_STATUS(session.score_batch());
+      MUSTER_TRY_STATUS(session.step());
       continue;
     }
     MUSTER_TRY(const auto message, read_frame(fd));

@@ -4,8 +4,7 @@
 
 namespace muster::engine {
 
-// Serves one worker over a socket (docs/internals/engine-protocol.md) until it closes: loads a
-// model when told to, scores what it is sent, one message at a time, in order.
+// Serves one worker over a socket until that closes (docs/internals/engine-protocol.md).
 Status serve(int fd);
 
 }  // namespace muster::engine

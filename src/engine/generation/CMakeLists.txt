@@ -1,0 +1,1 @@
+muster_library(engine_generation DEPS muster_base muster_engine_math muster_engine_scoring)

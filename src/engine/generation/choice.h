@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "engine/generation/request.h"
+
+namespace muster::engine {
+
+// A standard Gumbel value that is a hash of its arguments. Both engines compute the same values.
+double gumbel_noise(uint64_t seed, uint64_t position, TokenId token);
+
+// Chooses one token, and decides whether another machine could have chosen a given one. Sampling
+// takes the arg-max of the scores plus temperature x Gumbel noise, so a sample can be checked like
+// a greedy choice. docs/internals/transformers-engine.md defines the rules.
+class Choice {
+ public:
+  // `position` counts generated tokens from 0. `earlier` are the prompt's and the generated tokens.
+  // No logit may be NaN.
+  Choice(const Decoding& decoding, std::span<const float> logits, size_t position,
+         std::span<const TokenId> earlier);
+
+  // Of equally good tokens, the one with the lowest id.
+  [[nodiscard]] TokenId best() const;
+  // Whether `token` can be the best one if differences between logits are off by `tolerance`.
+  [[nodiscard]] bool allows(TokenId token, double tolerance) const;
+
+ private:
+  struct Border {
+    double lowest_inside, highest_outside;
+  };
+  struct Winner {
+    TokenId token;
+    double score;
+  };
+  void apply_filters();
+  // Of the top-k and top-p set, if the tokens outside it gained `shift` logits.
+  [[nodiscard]] Border border(double shift) const;
+  // The highest noisy score among the tokens whose score is at least `minimum`.
+  [[nodiscard]] Winner noisy_best(double minimum) const;
+  [[nodiscard]] double noisy_score(TokenId token) const;
+
+  Decoding decoding_;
+  size_t position_;
+  std::vector<double> scores_;  // The logits after the repetition penalty.
+  TokenId top_ = 0;             // The arg-max of scores_.
+  // The top-k scores in descending order, and then the next one. Empty if nothing is filtered.
+  std::vector<double> leaders_;
+  std::vector<double> masses_;  // With top-p: running sums of the top-k's relative probabilities.
+};
+
+}  // namespace muster::engine

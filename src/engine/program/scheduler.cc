@@ -1,0 +1,154 @@
+#include "engine/program/scheduler.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "engine/generation/stop_rule.h"
+#include "engine/scoring/scorer.h"
+
+namespace muster::engine {
+namespace {
+
+// A batch grows to this many efficient batches to keep windows with common outputs together.
+constexpr size_t kMaxBatchFactor = 8;
+// Bounds the time between two answers if few of the tokens are new.
+constexpr size_t kMaxBatchWindows = 4096;
+
+using SortKey = std::pair<std::string_view, std::string_view>;
+
+SortKey sort_key(const Item& item) {
+  if (item.requests.empty()) return {};
+  const Request& first = item.requests.front();
+  if (const auto* pair = std::get_if<LoglikelihoodRequest>(&first)) {
+    return {pair->context, pair->continuation};
+  }
+  if (const auto* rolling = std::get_if<RollingRequest>(&first)) return {"", rolling->text};
+  return {std::get<GenerateRequest>(first).context, ""};
+}
+
+}  // namespace
+
+Scheduler::Scheduler(LoadedModel& model, double tolerance)
+    : model_(&model),
+      tolerance_(tolerance),
+      encoder_(model.tokenizer, model.decoder.spec().max_positions,
+               model.decoder.spec().vocabulary),
+      generator_(model.decoder) {}
+
+void Scheduler::add(std::vector<Item> items) {
+  std::stable_sort(items.begin(), items.end(),
+                   [](const Item& a, const Item& b) { return sort_key(a) < sort_key(b); });
+  std::move(items.begin(), items.end(), std::back_inserter(waiting_));
+}
+
+void Scheduler::withdraw(int64_t item) {
+  std::erase_if(waiting_, [&](const Item& one) { return one.id == item; });
+  drop_work(item);
+}
+
+std::vector<Answer> Scheduler::step(const Progress& progress) {
+  score_batch(progress);
+  if (generator_.has_work()) {
+    for (Generator::Finished& one : generator_.step(progress)) {
+      record(one.id, std::move(one.outcome));
+    }
+  }
+  return std::exchange(answers_, {});
+}
+
+void Scheduler::open(const Item& item) {
+  OpenItem opened{.responses = std::vector<Response>(item.requests.size())};
+  for (size_t index = 0; index < item.requests.size(); ++index) {
+    const auto enqueue_one = [&](const auto& one) { return enqueue({item.id, index}, one); };
+    const Result<size_t> parts = std::visit(enqueue_one, item.requests[index]);
+    if (!parts) return close({item.id, fail(parts.error()), index});
+    opened.missing += *parts;
+  }
+  if (opened.missing == 0) return close({item.id, std::move(opened.responses)});
+  open_.emplace(item.id, std::move(opened));
+}
+
+Result<size_t> Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request) {
+  MUSTER_TRY(Window window, encoder_.loglikelihood(request.context, request.continuation));
+  tasks_.push_back({id, std::move(window)});
+  return 1;
+}
+
+Result<size_t> Scheduler::enqueue(RequestId id, const RollingRequest& request) {
+  MUSTER_TRY(std::vector<Window> windows, encoder_.rolling(request.text));
+  for (Window& window : windows) tasks_.push_back({id, std::move(window)});
+  return windows.size();
+}
+
+Result<size_t> Scheduler::enqueue(RequestId id, const GenerateRequest& request) {
+  MUSTER_TRY(auto prompt, encoder_.prompt(request.context, request.max_new_tokens));
+  MUSTER_TRY(auto stop_rule, StopRule::create(model_->tokenizer, request));
+  generator_.add(id, Continuation(request, std::move(prompt), std::move(stop_rule),
+                                  model_->decoder.spec(), tolerance_));
+  return 1;
+}
+
+// The decoder computes a cached token again if it is an output, so windows that share an output,
+// such as the choices of one question, stay in one batch.
+std::vector<Scheduler::Task> Scheduler::next_batch(const Progress& progress) {
+  const auto efficient = static_cast<size_t>(model_->decoder.efficient_batch_tokens());
+  std::vector<Task> batch;
+  size_t new_tokens = 0;
+  while (new_tokens < kMaxBatchFactor * efficient && batch.size() < kMaxBatchWindows) {
+    for (; tasks_.empty() && !waiting_.empty(); waiting_.pop_front()) {
+      progress(waiting_.front().id);
+      open(waiting_.front());
+    }
+    if (tasks_.empty()) break;
+    const Window& next = tasks_.front().window;
+    const size_t shared =
+        common_prefix(batch.empty() ? last_scored_ : batch.back().window.tokens, next.tokens);
+    if (new_tokens >= efficient && shared <= next.first_output()) break;
+    new_tokens += next.tokens.size() - shared;
+    batch.push_back(std::move(tasks_.front()));
+    tasks_.pop_front();
+  }
+  return batch;
+}
+
+void Scheduler::score_batch(const Progress& progress) {
+  std::vector<Task> batch = next_batch(progress);
+  if (batch.empty()) return;
+  std::vector<Window> windows;
+  windows.reserve(batch.size());
+  for (Task& task : batch) windows.push_back(std::move(task.window));
+  auto scores = score_windows(model_->decoder, windows, [&] { progress(batch.front().id.item); });
+  for (size_t i = 0; i < batch.size(); ++i) record(batch[i].id, std::move(scores[i]));
+  last_scored_ = std::move(windows.back().tokens);
+}
+
+// The windows of a request arrive in order, so their sum does not depend on the batches.
+void Scheduler::record(RequestId id, Result<Response> part) {
+  const auto found = open_.find(id.item);
+  if (found == open_.end()) return;  // Another of its requests has failed.
+  if (!part) return close({id.item, fail(part.error()), id.request});
+  OpenItem& item = found->second;
+  Response& response = item.responses[id.request];
+  if (const auto* score = std::get_if<Score>(&*part)) {
+    response = combine(std::get<Score>(response), *score);
+  } else {
+    response = *std::move(part);
+  }
+  if (--item.missing == 0) close({id.item, std::move(item.responses)});
+}
+
+void Scheduler::close(Answer answer) {
+  if (!answer.responses) drop_work(answer.item);
+  open_.erase(answer.item);
+  answers_.push_back(std::move(answer));
+}
+
+void Scheduler::drop_work(int64_t item) {
+  open_.erase(item);
+  std::erase_if(tasks_, [&](const Task& task) { return task.id.item == item; });
+  generator_.withdraw(item);
+}
+
+}  // namespace muster::engine

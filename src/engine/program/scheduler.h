@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "base/result.h"
+#include "engine/generation/generator.h"
+#include "engine/program/loaded_model.h"
+#include "engine/program/requests.h"
+#include "engine/scoring/encoder.h"
+
+namespace muster::engine {
+
+struct Item {
+  int64_t id = 0;
+  std::vector<Request> requests;
+};
+
+struct Answer {
+  int64_t item = 0;
+  Result<std::vector<Response>> responses;  // One per request.
+  size_t failed_request = 0;                // The index of the request at fault, after a failure.
+};
+
+// Answers items of all kinds, one batch at a time. An answer depends only on its own item, and a
+// failing item does not affect the others.
+class Scheduler {
+ public:
+  using Progress = std::function<void(int64_t item)>;
+
+  // `tolerance` is in logits, and applies to drafts. The model must outlive the scheduler.
+  Scheduler(LoadedModel& model, double tolerance);
+
+  // The items go behind earlier ones, in an order that makes common prefixes adjacent. Their ids
+  // must differ from each other and from those of unanswered items.
+  void add(std::vector<Item> items);
+  void withdraw(int64_t item);
+  [[nodiscard]] bool has_work() const { return !waiting_.empty() || !open_.empty(); }
+
+  // Scores one batch and advances the generations by one step. Returns the items that finished.
+  // `progress` is called at least once per layer, by one thread at a time.
+  std::vector<Answer> step(const Progress& progress);
+
+ private:
+  struct OpenItem {
+    std::vector<Response> responses;
+    size_t missing = 0;  // Unfinished windows and generations.
+  };
+  struct Task {
+    RequestId id;
+    Window window;
+  };
+  void open(const Item& item);
+  // Queues the work for a request. Returns the number of its windows or generations.
+  Result<size_t> enqueue(RequestId id, const LoglikelihoodRequest& request);
+  Result<size_t> enqueue(RequestId id, const RollingRequest& request);
+  Result<size_t> enqueue(RequestId id, const GenerateRequest& request);
+  std::vector<Task> next_batch(const Progress& progress);
+  void score_batch(const Progress& progress);
+  void record(RequestId id, Result<Response> part);
+  void close(Answer answer);
+  void drop_work(int64_t item);
+
+  LoadedModel* model_;
+  double tolerance_;
+  Encoder encoder_;
+  Generator generator_;
+  std::deque<Item> waiting_;  // Not encoded yet.
+  std::map<int64_t, OpenItem> open_;
+  std::deque<Task> tasks_;
+  std::vector<TokenId> last_scored_;  // Its prefixes are probably in the cache.
+  std::vector<Answer> answers_;       // Of the current step.
+};
+
+}  // namespace muster::engine
