@@ -49,7 +49,7 @@ Status back_up(const BackupOptions& options) {
                                                    expanded(options.file), io::unix_ms_now()));
   const bool is_plain = contents.key == io::BackupContents::Key::kPlain;
   say(options, "backed up to", contents,
-      " of " + address.text() +
+      " from " + address.text() +
           "\nThe backup contains the key of the pool's certificate authority" +
           (is_plain ? ". Keep it secret: anyone who reads it can admit machines and users."
                     : ", encrypted with --pool_key. Keep that key too; the server needs it."));
@@ -63,7 +63,7 @@ Status restore(const BackupOptions& options) {
   MUSTER_TRY(const auto contents, io::restore_backup(expanded(options.file), address,
                                                      state_dir.path(), {key, options.replace}));
   say(options, "restored", contents,
-      " are in " + address.text() + "\nThe pool is as it was on " +
+      " into " + address.text() + "\nThe pool is as it was on " +
           cli::local_time(contents.taken_ms) +
           ". Later jobs and tokens are lost. Tokens revoked and machines removed since then have "
           "access again; revoke or remove them again.");

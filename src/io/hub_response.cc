@@ -12,8 +12,8 @@ namespace {
 constexpr uint64_t kDefaultDelaySeconds = 10, kMaxDelaySeconds = 3600;
 
 constexpr char kAccessAdvice[] =
-    "set HF_TOKEN on the coordinator and on every worker, or use your own token with "
-    "'muster run --share_weights'";
+    "set HF_TOKEN for 'muster run --share_weights', or, without that flag, on the coordinator and "
+    "on every worker";
 
 // The whole number that follows the first `prefix` in `text`.
 std::optional<uint64_t> number_after(std::string_view text, std::string_view prefix) {
