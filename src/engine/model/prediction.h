@@ -23,6 +23,9 @@ struct Prediction {
   float top = 0, second = 0;
   TokenId top_token = 0;  // The lowest id among equal logits.
   float target = 0;       // The logit of the output's target, if the sequence has targets.
+  // The model's own logits are larger than these by `offset`. Softmax ignores that, but a
+  // repetition penalty does not.
+  double offset = 0;
 };
 
 // Both functions may be empty. They are called from any thread.

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <hwy/highway.h>
+
+#include <cmath>
+#include <cstdint>
+
+#include "engine/kernels/kernels.h"
+
+// Unrolls a short loop fully, so that the arrays which it indexes stay in registers.
+#define MUSTER_UNROLL _Pragma("GCC unroll 16")
+
+HWY_BEFORE_NAMESPACE();
+namespace muster::engine::HWY_NAMESPACE {
+
+namespace hn = hwy::HWY_NAMESPACE;
+
+template <typename Number>
+using Tag = hn::ScalableTag<Number>;
+template <typename Number>
+using Vector = hn::Vec<Tag<Number>>;
+template <typename Number>
+inline constexpr int64_t kWidth = hn::MaxLanes(Tag<Number>());
+
+using Floats = Vector<float>;
+
+template <typename Number>
+HWY_INLINE Vector<Number> splat(Number value) {
+  return hn::Set(Tag<Number>(), value);
+}
+template <typename Number>
+HWY_INLINE Vector<Number> load(const Number* from) {
+  return hn::Load(Tag<Number>(), from);
+}
+template <typename Number>
+HWY_INLINE void store(Vector<Number> value, Number* to) {
+  hn::Store(value, Tag<Number>(), to);
+}
+
+// a x b + c, rounded once. Only SSE4 rounds twice.
+template <typename V>
+HWY_INLINE V fused(V a, V b, V c) {
+#if HWY_TARGET == HWY_SCALAR
+  return V(std::fma(a.raw, b.raw, c.raw));
+#else
+  return hn::MulAdd(a, b, c);
+#endif
+}
+
+}  // namespace muster::engine::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();

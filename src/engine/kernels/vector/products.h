@@ -1,0 +1,178 @@
+#pragma once
+
+// Matrix products. Each result is one chain of fused multiply-adds, however the work is tiled.
+#include <algorithm>
+
+#include "engine/kernels/vector/lanes.h"
+#include "engine/weights/matrix.h"
+
+HWY_BEFORE_NAMESPACE();
+namespace muster::engine::HWY_NAMESPACE {
+
+// A tile keeps kTileSums sums in registers, for up to kTileVectors vectors of lanes.
+inline constexpr int kTileVectors = HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_NEON ? 4 : 2;
+inline constexpr int kTileSums = 6 * kTileVectors;
+
+// Some vectors of lanes, with their inputs and results.
+template <typename Number>
+struct Strip {
+  const Number* in;
+  Number* out;
+  int64_t in_step, out_step;  // From one vector to the next.
+  int64_t depth;
+  bool accumulate;
+};
+
+// Three sources of the numbers that multiply all lanes. at(first, i, k) is factor k of output
+// first + i.
+struct WidenedWeights {
+  const float* data;
+  [[nodiscard]] HWY_INLINE float at(int64_t first, int i, int64_t k) const {
+    return (data + first * kWeightStride + k)[i * kWeightStride];
+  }
+};
+template <typename Number>
+struct Keys {
+  CachedVectors cached;
+  [[nodiscard]] HWY_INLINE Number at(int64_t first, int i, int64_t k) const {
+    return reinterpret_cast<const Number*>(cached.tokens[first + i] + cached.offset)[k];
+  }
+};
+struct Values {
+  CachedVectors cached;
+  [[nodiscard]] HWY_INLINE float at(int64_t first, int i, int64_t k) const {
+    return (reinterpret_cast<const float*>(cached.tokens[k] + cached.offset) + first)[i];
+  }
+};
+
+template <int kVectors, int kOutputs, typename Number, typename Factors>
+HWY_INLINE void multiply_tile(const Strip<Number> strip, const Factors factors, int64_t first) {
+  Number* const out = strip.out + first * kLanes;
+  Vector<Number> sums[kOutputs][kVectors];
+  MUSTER_UNROLL for (int i = 0; i < kOutputs; ++i) {
+    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
+      sums[i][v] =
+          strip.accumulate ? load(out + i * kLanes + v * strip.out_step) : splat<Number>(0);
+    }
+  }
+  for (int64_t k = 0; k < strip.depth; ++k) {
+    Vector<Number> in[kVectors];
+    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
+      in[v] = load(strip.in + k * kLanes + v * strip.in_step);
+    }
+    MUSTER_UNROLL for (int i = 0; i < kOutputs; ++i) {
+      const Vector<Number> factor = splat(factors.at(first, i, k));
+      MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
+        sums[i][v] = fused(factor, in[v], sums[i][v]);
+      }
+    }
+  }
+  MUSTER_UNROLL for (int i = 0; i < kOutputs; ++i) {
+    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
+      store(sums[i][v], out + i * kLanes + v * strip.out_step);
+    }
+  }
+}
+
+template <int kVectors, typename Number, typename Factors>
+HWY_NOINLINE void multiply_strip(const Strip<Number>& strip, const Factors& factors,
+                                 int64_t outputs) {
+  constexpr int kOutputs = std::min(8, kTileSums / kVectors);
+  int64_t done = 0;
+  for (; done + kOutputs <= outputs; done += kOutputs) {
+    multiply_tile<kVectors, kOutputs>(strip, factors, done);
+  }
+  if (done + 4 <= outputs) {
+    multiply_tile<kVectors, 4>(strip, factors, done);
+    done += 4;
+  }
+  if (done + 2 <= outputs) {
+    multiply_tile<kVectors, 2>(strip, factors, done);
+    done += 2;
+  }
+  if (done < outputs) multiply_tile<kVectors, 1>(strip, factors, done);
+}
+
+// `strip` describes the first of `vectors` vectors.
+template <int kVectors, typename Number, typename Factors>
+HWY_INLINE void multiply_vectors(Strip<Number> strip, int64_t vectors, const Factors& factors,
+                                 int64_t outputs) {
+  for (; vectors >= kVectors; vectors -= kVectors) {
+    multiply_strip<kVectors>(strip, factors, outputs);
+    if (vectors == kVectors) return;
+    strip.in += kVectors * strip.in_step;
+    strip.out += kVectors * strip.out_step;
+  }
+  if constexpr (kVectors > 1) multiply_vectors<kVectors / 2>(strip, vectors, factors, outputs);
+}
+
+template <typename Number, typename Factors>
+HWY_INLINE void multiply_panel(const Number* in, int64_t lanes, int64_t depth,
+                               const Factors& factors, int64_t outputs, bool accumulate,
+                               Number* out) {
+  constexpr int64_t kStep = kWidth<Number>;
+  multiply_vectors<std::min<int>(kTileVectors, kLanes / kStep)>(
+      Strip<Number>{in, out, kStep, kStep, depth, accumulate}, divide_up(lanes, kStep), factors,
+      outputs);
+}
+
+inline void multiply(const Product& p) {
+  const WidenedWeights weights{p.weights};
+  if constexpr (kWidth<float> == kLanes) {  // A vector is a panel, so a tile spans several.
+    multiply_vectors<kTileVectors>(
+        Strip<float>{p.in, p.out, p.in_stride, p.out_stride, p.depth, p.accumulate},
+        divide_up(p.rows, kLanes), weights, p.outputs);
+  } else {
+    for (int64_t panel = 0; panel * kLanes < p.rows; ++panel) {
+      multiply_panel(p.in + panel * p.in_stride, std::min(kLanes, p.rows - panel * kLanes), p.depth,
+                     weights, p.outputs, p.accumulate, p.out + panel * p.out_stride);
+    }
+  }
+}
+
+template <typename Number>
+void score(const Number* queries, int64_t lanes, const CachedVectors& keys, Number* scores) {
+  multiply_panel(queries, lanes, keys.size, Keys<Number>{keys}, keys.count, false, scores);
+}
+
+inline void mix(const float* weights, int64_t lanes, const CachedVectors& values, float* out) {
+  constexpr int64_t kBlock = 64;  // Tokens whose values stay in the first-level cache.
+  for (int64_t done = 0; done < values.count; done += kBlock) {
+    const CachedVectors block{values.tokens + done, std::min(kBlock, values.count - done),
+                              values.offset, values.size};
+    multiply_panel(weights + done * kLanes, lanes, block.count, Values{block}, values.size,
+                   done > 0, out);
+  }
+}
+
+template <typename Narrow>
+HWY_INLINE int64_t widen_vectors(const char* in, int64_t count, float* out) {
+  const hn::Rebind<Narrow, Tag<float>> narrow;
+  int64_t done = 0;
+  for (; done + kWidth<float> <= count; done += kWidth<float>) {
+    const auto* from = reinterpret_cast<const Narrow*>(in) + done;
+    hn::StoreU(hn::PromoteTo(Tag<float>(), hn::LoadU(narrow, from)), Tag<float>(), out + done);
+  }
+  return done;
+}
+
+inline void widen_row(const char* in, Dtype dtype, int64_t count, float* out) {
+  if (dtype == Dtype::kFloat32) {
+    __builtin_memcpy(out, in, static_cast<size_t>(count) * sizeof(float));
+    return;
+  }
+  int64_t done = 0;
+  // Highway's emulation of float16 turns infinities and NaN into finite numbers.
+  constexpr bool kHasFloat16 =
+      HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_AVX2 || HWY_TARGET == HWY_NEON;
+  if (reinterpret_cast<uintptr_t>(in) % 2 == 0) {
+    if (dtype == Dtype::kBFloat16) done = widen_vectors<hwy::bfloat16_t>(in, count, out);
+    if (dtype == Dtype::kFloat16 && kHasFloat16) {
+      done = widen_vectors<hwy::float16_t>(in, count, out);
+    }
+  }
+  for (; done < count; ++done) out[done] = widen(in + 2 * done, dtype);
+}
+
+}  // namespace muster::engine::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();

@@ -1,0 +1,30 @@
+// The kernels of the instruction set that MUSTER_INSTRUCTION_SET names; see ../CMakeLists.txt.
+#include "engine/kernels/vector/delta_rule.h"
+#include "engine/kernels/vector/exponentials.h"
+#include "engine/kernels/vector/products.h"
+
+#define MUSTER_QUOTE_INNER(name) #name
+#define MUSTER_QUOTE(name) MUSTER_QUOTE_INNER(name)
+
+namespace muster::engine {
+
+namespace target = HWY_NAMESPACE;
+
+extern const Kernels MUSTER_CONCAT(kKernels_, MUSTER_INSTRUCTION_SET) = {
+    .name = MUSTER_QUOTE(MUSTER_INSTRUCTION_SET),
+    .widen = target::widen_row,
+    .multiply = target::multiply,
+    .score = target::score<float>,
+    .score64 = target::score<double>,
+    .soften = target::soften,
+    .soften64 = target::soften64,
+    .mix = target::mix,
+    .silu = target::apply<target::silu_of>,
+    .gelu = target::apply<target::gelu_of>,
+    .gelu_tanh = target::apply<target::gelu_tanh_of>,
+    .sigmoid = target::apply<target::sigmoid_of>,
+    .soft_cap = target::soft_cap,
+    .summarize = target::summarize,
+    .delta_step = target::delta_step};
+
+}  // namespace muster::engine

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <span>
+
+#include "engine/cores/thread_pool.h"
+#include "engine/families/decoder_spec.h"
+#include "engine/families/decoder_weights.h"
+#include "engine/kernels/kernels.h"
+#include "engine/kernels/panels.h"
+#include "engine/model/rounding_noise.h"
+
+namespace muster::engine {
+
+// The outputs of a product that one task computes.
+inline constexpr int64_t kOutputBlock = 96;
+
+// The operations on activations that all layers share, with what they run on.
+struct Compute {
+  const DecoderSpec& spec;
+  const Kernels& kernels;
+  ThreadPool& pool;
+  RoundingNoise noise;
+
+  // Resizes `out`.
+  void multiply(const Matrix& weight, const Panels& in, Panels& out) const;
+  void project(const Linear& linear, const Panels& in, Panels& out) const;
+  // Outputs `first` to `first + count`, at most kOutputBlock, on the calling thread. `out` is the
+  // place of the first of them in panel 0. `center`, unless empty, is taken from each weight row.
+  void multiply_block(const Matrix& weight, std::span<const float> center, int64_t first,
+                      int64_t count, const Panels& in, float* out, int64_t out_stride) const;
+
+  // Normalizes each group of scales.weight.size() columns; copies if there is no norm. `out` may be
+  // `in`.
+  void normalize(const Scales& scales, const Panels& in, Panels& out) const;
+  void activate(Activation activation, Panels& x) const;
+  void add(const Panels& addend, Panels& x) const;
+  static void scale(const Panels& factor, Panels& x);
+  void add_noise(Panels& x) const;
+};
+
+// Sets `out` to the given rows of `in`.
+void gather_rows(const Panels& in, std::span<const int64_t> rows, Panels& out);
+
+}  // namespace muster::engine

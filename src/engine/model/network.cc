@@ -1,0 +1,116 @@
+#include "engine/model/network.h"
+
+#include <algorithm>
+#include <mutex>
+#include <numeric>
+
+#include "base/check.h"
+
+namespace muster::engine {
+namespace {
+
+// Each block widens all weights once, which costs about as much as computing a few rows.
+constexpr int64_t kBlockRows = 256;
+// With fewer rows per thread, the threads share a block's products instead.
+constexpr int64_t kMinBlockRows = 96;
+constexpr int64_t kRunnerBytes = int64_t{160} << 20;  // For all runners.
+
+// Each expert gets only a part of a block's rows.
+int64_t efficient_block_rows(const DecoderSpec& spec) {
+  const ExpertsSpec& experts = spec.experts;
+  const int64_t factor = experts.count == 0 ? 1 : divide_up(experts.count, 4 * experts.active);
+  const int64_t affordable = kRunnerBytes / BlockRunner::bytes_for(spec, kLanes) * kLanes;
+  return std::max(kLanes, std::min(kBlockRows * factor, affordable));
+}
+
+void check_sequence(const DecoderSpec& spec, const Sequence& sequence) {
+  const auto is_known = [&](TokenId id) { return id >= 0 && id < spec.vocabulary; };
+  const int64_t outputs = std::ssize(sequence.tokens) - sequence.first_output;
+  MUSTER_CHECK(sequence.first_output >= 0 && outputs > 0);
+  MUSTER_CHECK(std::ssize(sequence.tokens) <= spec.max_positions);
+  MUSTER_CHECK(sequence.targets.empty() || std::ssize(sequence.targets) == outputs);
+  MUSTER_CHECK(std::all_of(sequence.tokens.begin(), sequence.tokens.end(), is_known));
+  MUSTER_CHECK(std::all_of(sequence.targets.begin(), sequence.targets.end(), is_known));
+}
+
+std::vector<size_t> lexicographic_order(std::span<const Sequence> sequences) {
+  std::vector<size_t> order(sequences.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::sort(order.begin(), order.end(), [&](size_t a, size_t b) {
+    const std::span<const TokenId> x = sequences[a].tokens, y = sequences[b].tokens;
+    return std::lexicographical_compare(x.begin(), x.end(), y.begin(), y.end());
+  });
+  return order;
+}
+
+}  // namespace
+
+Network::Network(const DecoderSpec& spec, const DecoderWeights& weights, const Kernels& kernels,
+                 ThreadPool& pool, const Options& options)
+    : weights_(weights),
+      compute_{spec, kernels, pool, options.noise},
+      layout_(spec),
+      head_center_(head_center(spec, weights.head)),
+      max_block_rows_(options.block_rows > 0 ? options.block_rows : efficient_block_rows(spec)),
+      cache_(layout_, options.cache_bytes),
+      rotations_(spec) {}
+
+std::vector<std::vector<Prediction>> Network::predict(std::span<const Sequence> sequences,
+                                                      const Observer& observer) {
+  std::vector<std::vector<Prediction>> predictions;
+  for (const Sequence& sequence : sequences) {
+    check_sequence(compute_.spec, sequence);
+    predictions.emplace_back(sequence.tokens.size() - sequence.first_output);
+  }
+  const std::vector<size_t> order = lexicographic_order(sequences);
+  try {
+    for (auto next = order.begin(); next != order.end();) {
+      Batch batch(compute_.spec, layout_, cache_);
+      while (next != order.end() && batch.add(sequences[*next], *next)) ++next;
+      run(batch, {sequences, observer, predictions});
+    }
+  } catch (...) {  // Out of memory. The cache has nodes that were not computed.
+    cache_.clear();
+    runners_.clear();
+    throw;
+  }
+  return predictions;
+}
+
+int64_t Network::efficient_batch_tokens() const {
+  // A small model gets more blocks, since a call's last block keeps only one thread fully busy.
+  const int64_t blocks = compute_.spec.parameters() < 100'000'000 ? 8 : 2;
+  return blocks * usable_runners() * max_block_rows_;
+}
+
+// Threads without a runner help with the products of the others.
+int64_t Network::usable_runners() const {
+  const int64_t affordable = kRunnerBytes / BlockRunner::bytes_for(compute_.spec, max_block_rows_);
+  return std::clamp<int64_t>(affordable, 1, compute_.pool.threads());
+}
+
+void Network::run(Batch& batch, const OutputHead::Call& call) {
+  for (const Row& row : batch.rows()) rotations_.extend(row.position + 1, row.is_long);
+  const int64_t rows = std::ssize(batch.rows());
+  const int64_t runners =
+      std::clamp<int64_t>(rows / std::min(kMinBlockRows, max_block_rows_), 1, usable_runners());
+  while (std::ssize(runners_) < runners) {
+    runners_.push_back(
+        std::make_unique<BlockRunner>(compute_, weights_, layout_, rotations_, head_center_));
+  }
+  // Blocks of equal size, and equally many for each runner.
+  const int64_t blocks = divide_up(rows, runners * max_block_rows_) * runners;
+  const int64_t block_rows = std::min(max_block_rows_, divide_up(rows, blocks * kLanes) * kLanes);
+  std::mutex one_at_a_time;
+  const auto progress = [&] {
+    const std::lock_guard lock(one_at_a_time);
+    if (call.observer.progress) call.observer.progress();
+  };
+  Pipeline pipeline{batch, block_rows, call, progress,
+                    std::vector<std::atomic<int64_t>>(divide_up(rows, block_rows))};
+  compute_.pool.for_each(runners, [&](int64_t index) { runners_[index]->run(pipeline); });
+  batch.finish();
+  computed_tokens_ += rows;
+}
+
+}  // namespace muster::engine

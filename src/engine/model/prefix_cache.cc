@@ -1,0 +1,157 @@
+#include "engine/model/prefix_cache.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::engine {
+namespace {
+
+constexpr int64_t kNodeBytes = 160;  // The tree and a batch's rows, per token.
+// A sequence in a batch starts from one snapshot, works on another and may branch off at a third.
+constexpr int64_t kSnapshotsPerSequence = 3;
+constexpr int64_t kMaxNodes = int64_t{1} << 30;
+
+uint64_t child_key(NodeId parent, TokenId token) {
+  return uint64_t{static_cast<uint32_t>(parent)} << 32 | static_cast<uint32_t>(token);
+}
+
+int64_t snapshot_bytes(const CacheLayout& layout) { return layout.state_size() * 4; }
+
+}  // namespace
+
+PrefixCache::PrefixCache(const CacheLayout& layout, int64_t bytes) : layout_(layout) {
+  const bool is_recurrent = layout.state_size() > 0;
+  const int64_t share = is_recurrent ? bytes / 2 : bytes;
+  max_tokens_ = std::min(kMaxNodes, share / (layout.token_bytes() + kNodeBytes));
+  max_snapshots_ = is_recurrent ? share / snapshot_bytes(layout) : INT64_MAX;
+}
+
+int64_t PrefixCache::bytes_for(const CacheLayout& layout, int64_t tokens) {
+  int64_t bytes = 0;
+  if (__builtin_mul_overflow(tokens, 2 * (layout.token_bytes() + kNodeBytes), &bytes)) {
+    return INT64_MAX;
+  }
+  if (layout.state_size() == 0) return bytes / 2;
+  return std::max(bytes, 2 * kSnapshotsPerSequence * snapshot_bytes(layout));
+}
+
+bool PrefixCache::holds(int64_t sequences, int64_t tokens) const {
+  return tokens <= max_tokens_ && sequences * kSnapshotsPerSequence <= max_snapshots_;
+}
+
+void PrefixCache::begin_batch() {
+  ++batch_;
+  batch_tokens_ = batch_sequences_ = 0;
+}
+
+int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
+                         std::vector<NodeId>& nodes) {
+  nodes.clear();
+  NodeId last = is_long ? -2 : -1;  // LongRoPE's two kinds of sequences share nothing.
+  auto in_batch = batch_tokens_ + static_cast<int64_t>(tokens.size());
+  for (const TokenId token : tokens) {
+    const auto found = children_.find(child_key(last, token));
+    if (found == children_.end()) break;
+    nodes.push_back(last = found->second);
+    if (nodes_[last].batch == batch_) --in_batch;
+  }
+  if (batch_sequences_ > 0 && !holds(batch_sequences_ + 1, in_batch)) return -1;
+  batch_tokens_ = in_batch;
+  ++batch_sequences_;
+
+  const size_t existing = nodes.size();
+  mark_used(nodes);
+  const auto missing = static_cast<int64_t>(tokens.size() - existing);
+  while (static_cast<int64_t>(children_.size()) + missing > std::max(max_tokens_, in_batch)) {
+    evict_oldest();
+  }
+  make_room_for_snapshots();
+  for (const TokenId token : tokens.subspan(existing)) nodes.push_back(last = create(last, token));
+  if (missing > 0) mark_used(nodes);
+  return static_cast<int64_t>(existing);
+}
+
+char* PrefixCache::address(NodeId node) const {
+  return chunks_[node / CacheLayout::kChunkTokens].get() +
+         node % CacheLayout::kChunkTokens * layout_.entry_bytes();
+}
+
+std::shared_ptr<Snapshot> PrefixCache::snapshot(NodeId node) const {
+  const auto found = snapshots_.find(node);
+  return found == snapshots_.end() ? nullptr : found->second;
+}
+
+void PrefixCache::keep_snapshot(NodeId node, std::shared_ptr<Snapshot> snapshot) {
+  snapshots_[node] = std::move(snapshot);
+}
+
+void PrefixCache::clear() {
+  nodes_.clear();
+  free_.clear();
+  chunks_.clear();
+  children_.clear();
+  snapshots_.clear();
+  newest_ = oldest_ = kNoNode;
+}
+
+NodeId PrefixCache::create(NodeId parent, TokenId token) {
+  if (free_.empty()) {
+    const auto first = static_cast<NodeId>(nodes_.size());
+    // The pages of a chunk take memory only when they are written.
+    const auto bytes = static_cast<size_t>(CacheLayout::kChunkTokens * layout_.token_bytes());
+    chunks_.push_back(std::make_unique_for_overwrite<char[]>(bytes));
+    nodes_.resize(nodes_.size() + CacheLayout::kChunkTokens);
+    for (auto id = static_cast<NodeId>(nodes_.size()); id > first; --id) free_.push_back(id - 1);
+  }
+  const NodeId id = free_.back();
+  free_.pop_back();
+  nodes_[id] = {.parent = parent, .token = token};
+  if (parent >= 0) ++nodes_[parent].children;
+  children_.emplace(child_key(parent, token), id);
+  return id;
+}
+
+void PrefixCache::mark_used(std::span<const NodeId> path) {
+  for (auto id = path.rbegin(); id != path.rend(); ++id) {
+    Node& node = nodes_[*id];
+    if (node.batch != 0) unlink(*id);
+    node.batch = batch_;
+    node.newer = kNoNode;
+    node.older = newest_;
+    (newest_ == kNoNode ? oldest_ : nodes_[newest_].newer) = *id;
+    newest_ = *id;
+  }
+}
+
+void PrefixCache::unlink(NodeId id) {
+  const Node& node = nodes_[id];
+  (node.newer == kNoNode ? newest_ : nodes_[node.newer].older) = node.older;
+  (node.older == kNoNode ? oldest_ : nodes_[node.older].newer) = node.newer;
+}
+
+void PrefixCache::evict_oldest() {
+  const NodeId id = oldest_;
+  const Node& node = nodes_[id];
+  unlink(id);
+  children_.erase(child_key(node.parent, node.token));
+  snapshots_.erase(id);
+  if (node.parent >= 0) --nodes_[node.parent].children;
+  free_.push_back(id);
+}
+
+// Leaves room for what the batch's sequences may add, or drops all that the batch does not use.
+void PrefixCache::make_room_for_snapshots() {
+  const auto age = [&](const auto& entry) {
+    return std::pair(nodes_[entry.first].batch, entry.first);
+  };
+  const int64_t room = max_snapshots_ - (kSnapshotsPerSequence - 1) * batch_sequences_;
+  while (!snapshots_.empty() && static_cast<int64_t>(snapshots_.size()) > room) {
+    const auto oldest =
+        std::min_element(snapshots_.begin(), snapshots_.end(),
+                         [&](const auto& a, const auto& b) { return age(a) < age(b); });
+    if (nodes_[oldest->first].batch == batch_) return;
+    snapshots_.erase(oldest);
+  }
+}
+
+}  // namespace muster::engine

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <unordered_map>
+#include <vector>
+
+#include "engine/kernels/panels.h"
+#include "engine/model/cache_layout.h"
+#include "engine/model/prediction.h"
+
+namespace muster::engine {
+
+using NodeId = int32_t;
+
+// The recurrent layers' state after one token.
+struct Snapshot {
+  LaneBuffer<float> buffer;
+  float* data = nullptr;
+};
+
+// A tree with one node per token, which holds that token's keys and values. When it is full, the
+// least recently used leaves go. Nodes that the current batch uses stay.
+class PrefixCache {
+ public:
+  // Of a model with recurrent layers, half of `bytes` is for snapshots.
+  PrefixCache(const CacheLayout& layout, int64_t bytes);
+
+  // The size at which a cache holds one sequence of so many tokens.
+  static int64_t bytes_for(const CacheLayout& layout, int64_t tokens);
+  [[nodiscard]] bool holds(int64_t sequences, int64_t tokens) const;
+
+  void begin_batch();
+  // Adds a sequence to the batch, and sets `nodes` to the node of each token. Returns how many of
+  // them existed, or -1 if the batch has no room. Its first sequence always has room.
+  int64_t add(std::span<const TokenId> tokens, bool is_long, std::vector<NodeId>& nodes);
+
+  // Negative for a first token.
+  [[nodiscard]] NodeId parent(NodeId node) const { return nodes_[node].parent; }
+  [[nodiscard]] bool is_branch(NodeId node) const { return nodes_[node].children > 1; }
+  [[nodiscard]] char* address(NodeId node) const;
+
+  // Null if the node has none.
+  [[nodiscard]] std::shared_ptr<Snapshot> snapshot(NodeId node) const;
+  void keep_snapshot(NodeId node, std::shared_ptr<Snapshot> snapshot);
+  void drop_snapshot(NodeId node) { snapshots_.erase(node); }
+
+  void clear();
+
+ private:
+  static constexpr NodeId kNoNode = -1;
+  struct Node {
+    NodeId parent = kNoNode;
+    TokenId token = 0;
+    int32_t children = 0;
+    NodeId newer = kNoNode, older = kNoNode;
+    uint64_t batch = 0;  // The last one that used it.
+  };
+
+  NodeId create(NodeId parent, TokenId token);
+  void mark_used(std::span<const NodeId> path);
+  void unlink(NodeId id);
+  void evict_oldest();
+  void make_room_for_snapshots();
+
+  const CacheLayout& layout_;
+  int64_t max_tokens_, max_snapshots_;
+  std::vector<Node> nodes_;
+  std::vector<NodeId> free_;
+  std::vector<std::unique_ptr<char[]>> chunks_;
+  std::unordered_map<uint64_t, NodeId> children_;  // By parent and token.
+  std::unordered_map<NodeId, std::shared_ptr<Snapshot>> snapshots_;
+  // A parent is always newer than its children, so the oldest node is a leaf.
+  NodeId newest_ = kNoNode, oldest_ = kNoNode;
+  uint64_t batch_ = 0;
+  int64_t batch_tokens_ = 0, batch_sequences_ = 0;
+};
+
+}  // namespace muster::engine
