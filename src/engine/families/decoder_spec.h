@@ -70,7 +70,11 @@ struct DecoderSpec {
 
   bool tied_head = false;  // Unless the checkpoint has a head of its own.
 
-  // Of a spec that was read: fields are bounded so that this stays below 2^63.
+  // For the families' own use: whether the checkpoint must have these biases.
+  bool attention_bias = false, mlp_bias = false;
+
+  // Of a spec that was read: fields are bounded so that this stays below 2^58. A tied head and the
+  // vision part of a multimodal model do not count.
   [[nodiscard]] int64_t parameters() const;
 };
 
