@@ -117,6 +117,13 @@ if(MUSTER_WHOLE)
   add_models_test(lm_eval lm_eval plugin)
   add_models_test(lm_eval_pool pool)
   add_models_test(process machine serve)
+  # The native tokenizer against transformers.
+  add_executable(engine_tokenizer_probe tokenizer/probe.cc)
+  target_link_libraries(engine_tokenizer_probe PRIVATE muster_engine_tokenizer)
+  add_test(NAME engine.tokenizers COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python"
+    "${CMAKE_CURRENT_SOURCE_DIR}/tokenizer/transformers_test.py" --verbose)
+  set_tests_properties(engine.tokenizers PROPERTIES ENVIRONMENT
+    "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>;MUSTER_MODELS=${models}" TIMEOUT 900)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
     add_test(NAME parity.${model}

@@ -76,7 +76,7 @@ PATTERNS = [
 # What the reference reads and muster refuses by name.
 REFUSED = {r"\X", r"\y", r"[[:alpha:]]+", r"[[:space:]]+", r"\b", r"\B", r"(?i:THE)", r"(?i)the|fox", r"\p{Han}+|\p{Hiragana}", r"\p{Greek}+",
            r"\p{Alphabetic}+", r"\p{Emoji}+", r"\p{Any}", r"\p{In_Greek_and_Coptic}+",
-           PATTERNS[-1], PATTERNS[-2]}
+           PATTERNS[-2]}
 for _pattern in PATTERNS:
     pre_tokenizers(5, (_pattern, steps(split(_pattern), byte_level())), may_refuse=_pattern in REFUSED)
 for _behavior in ("Isolated", "Removed", "MergedWithPrevious", "MergedWithNext", "Contiguous"):
@@ -105,10 +105,10 @@ pre_tokenizers(
     ("a split behind byte level", steps(byte_level(), split("Ġ"))), ("letters behind byte level", steps(byte_level(), split(r"\p{L}+"))),
     ("a space before and behind", steps(byte_level(True), split("Ġ", "MergedWithNext"))),
     ("two sequences", steps(steps(split("a")), steps(split("b"), byte_level()))))
-pre_tokenizers(7, ("byte level twice", steps(byte_level(), byte_level())), ("none", None), ("white space", {"type": "Whitespace"}),
-               ("punctuation", steps({"type": "Punctuation", "behavior": "Isolated"}, byte_level())),
-               ("metaspace", {"type": "Metaspace", "replacement": "▁", "prepend_scheme": "always", "split": True}),
-               ("a sequence of nothing", steps()), may_refuse=True)
+pre_tokenizers(7, ("none", None), ("a sequence of nothing", steps()),
+               ("metaspace", {"type": "Metaspace", "replacement": "▁", "prepend_scheme": "always", "split": True}))
+pre_tokenizers(7, ("byte level twice", steps(byte_level(), byte_level())), ("white space", {"type": "Whitespace"}),
+               ("punctuation", steps({"type": "Punctuation", "behavior": "Isolated"}, byte_level())), may_refuse=True)
 
 
 def added(content, **flags):
@@ -189,7 +189,7 @@ def a_byte_is_missing_and_unknown_has_a_token(model):
     model.tokenizer["model"]["unk_token"] = "<|endoftext|>"
 
 
-@case(7, may_refuse=True)
+@case(7)
 def unknown_ones_are_fused(model):
     a_byte_is_missing_and_unknown_has_a_token(model)
     model.tokenizer["model"]["fuse_unk"] = True
@@ -318,13 +318,14 @@ for _family, _classes in (("llama", ("PreTrainedTokenizerFast", "TokenizersBacke
                           ("gpt_neox", ("PreTrainedTokenizerFast", "TokenizersBackend", "GPTNeoXTokenizer", "GPTNeoXTokenizerFast",
                                         "GPT2Tokenizer", "LlamaTokenizer", "NoSuchTokenizer", "absent", None))):
     for _class in _classes:
-        with_config(f"class {_class}", _family, True, tokenizer_class=_class)
-        with_config(f"class {_class}, normalised", _family, True, model=neox_s_own, tokenizer_class=_class)
-        with_config(f"class {_class}, add_prefix_space", _family, True, tokenizer_class=_class, add_prefix_space=True)
-        with_config(f"class {_class}, no add_prefix_space, the file has it", _family, True, model=with_space,
+        _unknown = _class in ("CodeLlamaTokenizer", "NoSuchTokenizer")
+        with_config(f"class {_class}", _family, _unknown, tokenizer_class=_class)
+        with_config(f"class {_class}, normalised", _family, _unknown, model=neox_s_own, tokenizer_class=_class)
+        with_config(f"class {_class}, add_prefix_space", _family, _unknown, tokenizer_class=_class, add_prefix_space=True)
+        with_config(f"class {_class}, no add_prefix_space, the file has it", _family, _unknown, model=with_space,
                     tokenizer_class=_class, add_prefix_space=False)
-        with_config(f"class {_class}, add_bos_token", _family, True, tokenizer_class=_class, add_bos_token=True)
-        with_config(f"class {_class}, an added token", _family, True, model=with_x, tokenizer_class=_class)
+        with_config(f"class {_class}, add_bos_token", _family, _unknown, tokenizer_class=_class, add_bos_token=True)
+        with_config(f"class {_class}, an added token", _family, _unknown, model=with_x, tokenizer_class=_class)
 for _family in ("llama", "gpt_neox"):
     with_config("no tokenizer_config.json", _family, files={"tokenizer_config.json": None})
     with_config("an empty tokenizer_config.json", _family, files={"tokenizer_config.json": {}})
@@ -368,7 +369,7 @@ with_config("added_tokens.json has what the file has", may_refuse=True, model=wi
 with_config("special_tokens_map.json says the same",
             files={"special_tokens_map.json": {"bos_token": "<|endoftext|>", "eos_token": "<|endoftext|>"}})
 with_config("special_tokens_map.json has one more", may_refuse=True, files={"special_tokens_map.json": {"pad_token": "<|x|>"}})
-with_config("special_tokens_map.json has others", may_refuse=True, files={"special_tokens_map.json": {"bos_token": "the"}})
+with_config("special_tokens_map.json has others", files={"special_tokens_map.json": {"bos_token": "the"}})
 with_config("a pad_token that the file has not", may_refuse=True, pad_token="<|x|>")
 with_config("a pad_token that the vocabulary has", may_refuse=True, pad_token="the")
 with_config("an unk_token that the file has not", may_refuse=True, unk_token="<|x|>")
@@ -424,7 +425,7 @@ for _class in ("GPTNeoXTokenizer", "PreTrainedTokenizerFast"):
     with_config(f"{_class}, the same in special_tokens_map.json, as objects", "gpt_neox", True, model=with_x_and_fox,
                 tokenizer_class=_class, files={"special_tokens_map.json": {
                     "bos_token": {**X, "content": "<|endoftext|>"}, "pad_token": X, "additional_special_tokens": ["<|x|>"]}})
-    with_config(f"{_class}, a template", "gpt_neox", True, tokenizer_class=_class, model=lambda model: (
+    with_config(f"{_class}, a template", "gpt_neox", tokenizer_class=_class, model=lambda model: (
         neox_s_own(model), model.tokenizer.update(post_processor={
             "type": "TemplateProcessing", "single": [token("x"), A], "pair": [token("x"), A],
             "special_tokens": {"x": {"id": "x", "ids": [5], "tokens": ["x"]}}})))

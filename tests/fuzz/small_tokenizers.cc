@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "base/check.h"
-#include "engine/tokenizer/bpe.h"
+#include "engine/tokenizer/byte_alphabet.h"
 
 namespace muster::fuzz {
 namespace {
@@ -76,6 +76,39 @@ Json newer(const Json& steps) {
           {"model", model(true)}};
 }
 
+// Some merges cross the start of a word. Only the bytes of "é" and a newline have tokens.
+Json sentencepiece_model() {
+  constexpr const char* kPairs[][2] = {{"a", "b"}, {"▁", "ab"}, {"▁", "▁"},  {"b", "b"},
+                                       {"c", "▁"}, {"▁", "a"},  {"▁a", "b"}, {"ab", "c▁"}};
+  Json vocabulary = Json::object(), merges = Json::array();
+  for (const char* text : {"a", "b", "c", "▁", "<unk>", "<0x0A>", "<0xC3>", "<0xA9>"}) {
+    vocabulary.emplace(text, vocabulary.size());
+  }
+  for (const auto& [left, right] : kPairs) {
+    vocabulary.emplace(std::string(left) + right, vocabulary.size());
+    merges.push_back(Json::array({left, right}));
+  }
+  return {{"type", "BPE"},    {"unk_token", "<unk>"}, {"byte_fallback", true},
+          {"fuse_unk", true}, {"vocab", vocabulary},  {"merges", merges}};
+}
+
+// `pipeline` is the text of a tokenizer.json without a model.
+std::string sentencepiece(std::string_view pipeline) {
+  Json settings = Json::parse(pipeline);
+  settings["model"] = sentencepiece_model();
+  return settings.dump();
+}
+
+constexpr char kLlamaPipeline[] =
+    R"({"normalizer":{"type":"Sequence","normalizers":[{"type":"Prepend","prepend":"▁"},)"
+    R"({"type":"Replace","pattern":{"String":" "},"content":"▁"}]},)"
+    R"("decoder":{"type":"Sequence","decoders":[)"
+    R"({"type":"Replace","pattern":{"String":"▁"},"content":" "},{"type":"ByteFallback"},)"
+    R"({"type":"Fuse"},{"type":"Strip","content":" ","start":1,"stop":0}]}})";
+constexpr char kMetaspacePipeline[] =
+    R"({"pre_tokenizer":{"type":"Metaspace","replacement":"▁","prepend_scheme":"first",)"
+    R"("split":true},"decoder":{"type":"Metaspace","replacement":"▁"}})";
+
 constexpr char kTokenizerConfig[] =
     R"({"tokenizer_class":"PreTrainedTokenizerFast","bos_token":"<s>","eos_token":"<s>",)"
     R"("pad_token":{"content":"<s>","__type":"AddedToken","lstrip":false},"model_max_length":512,)"
@@ -85,7 +118,8 @@ constexpr char kTokenizerConfig[] =
 }  // namespace
 
 std::vector<TokenizerTexts> small_tokenizers() {
-  const Json older = {{"pre_tokenizer", kByteLevel}, {"model", model(false)}};
+  const Json older = {
+      {"pre_tokenizer", kByteLevel}, {"decoder", kByteLevel}, {"model", model(false)}};
   const Json split_words =
       sequence("pretokenizers", {split(R"(\p{L}+|\s+(?!\S))", "Isolated", false), kPlainByteLevel});
   Json other_ways = Json::array();
@@ -99,14 +133,21 @@ std::vector<TokenizerTexts> small_tokenizers() {
                         {"pattern", {{"String", "Ġ"}}},
                         {"behavior", "MergedWithNext"},
                         {"invert", false}});
-  return {{older.dump(), "", "", "", ""},
-          {newer(split_words).dump(), kTokenizerConfig, "", "", R"({"model_type":"llama"})"},
-          {newer(sequence("pretokenizers", other_ways)).dump(), "{}",
-           R"({"bos_token":"<s>","additional_special_tokens":["<mask>","<new>"]})",
-           R"({"<s>":)" + std::to_string(model(true)["vocab"].size()) + "}", "{}"},
-          {older.dump(), R"({"tokenizer_class":"GPT2Tokenizer","add_prefix_space":true})", "", "",
-           R"({"model_type":"gpt_neox"})"},
-          {older.dump(), "", "", "", R"({"model_type":"gpt_neox"})"}};
+  return {
+      {older.dump(), "", "", "", ""},
+      {newer(split_words).dump(), kTokenizerConfig, "", "", R"({"model_type":"llama"})"},
+      {newer(sequence("pretokenizers", other_ways)).dump(), "{}",
+       R"({"bos_token":"<s>","additional_special_tokens":["<mask>","<new>"]})",
+       R"({"<s>":)" + std::to_string(model(true)["vocab"].size()) + "}", "{}"},
+      {older.dump(), R"({"tokenizer_class":"GPT2Tokenizer","add_prefix_space":true})", "", "",
+       R"({"model_type":"gpt_neox"})"},
+      {older.dump(), "", "", "", R"({"model_type":"gpt_neox"})"},
+      {newer(split_words).dump(), R"({"model_specific_special_tokens":{"a_token":"<s>"}})", "", "",
+       R"({"model_type":"qwen2"})"},
+      {sentencepiece(kLlamaPipeline), R"({"bos_token":"<s>"})", "", "", R"({"model_type":"phi3"})"},
+      {sentencepiece(kMetaspacePipeline), "", "", "", R"({"model_type":"mistral"})"},
+      {sentencepiece("{}"), R"({"tokenizer_class":"LlamaTokenizer","legacy":true})", "", "", ""},
+      {sentencepiece("{}"), "", "", "", R"({"model_type":"gemma3"})"}};
 }
 
 TokenizerFolder::TokenizerFolder() {

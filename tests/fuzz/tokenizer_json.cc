@@ -1,6 +1,7 @@
 // The files of a tokenizer (engine/tokenizer/tokenizer_files.h, tokenizer.h): tokenizer.json and
 // the four that change it, in this order, with a zero byte between them. A tokenizer that is let in
-// gives texts ids that its files name, and the same ones each time and when it is loaded again;
+// gives texts ids that its files name, and the same ones each time and when it is loaded again,
+// and decodes them to valid UTF-8;
 // what is refused is refused with one of three codes and names a file. Loading takes at most 8 MiB
 // and 200 bytes a byte of the files, besides 16 KiB a byte of patterns.
 #include "engine/tokenizer/tokenizer.h"
@@ -8,6 +9,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/printable.h"
 #include "engine/tokenizer/tokenizer_files.h"
 #include "input.h"
 #include "memory.h"
@@ -28,14 +30,16 @@ constexpr const char* kTexts[] = {"",
                                   "a <mask> b",
                                   "\x01\x7f\xf0\x9f\x98\x80"};
 
-// Every id that some file names.
-std::set<TokenId> ids_of(const Json& settings) {
+// Every id that some file names, and those that added tokens can get.
+std::set<TokenId> ids_of(const engine::TokenizerFiles& files) {
+  const Json& settings = files.settings;
   std::set<TokenId> ids;
   const auto add = [&](const Json& id) {
     if (id.is_number_integer()) ids.insert(id.get<TokenId>());
   };
-  for (const Json& id : get_or_null(get_or_null(settings, "model"), "vocab")) add(id);
-  for (const Json& token : get_or_null(settings, "added_tokens")) add(get_or_null(token, "id"));
+  const Json& vocabulary = get_or_null(get_or_null(settings, "model"), "vocab");
+  for (const Json& id : vocabulary) add(id);
+  for (size_t i = 0; i < files.added_tokens.size(); ++i) add(vocabulary.size() + i);
   const auto add_specials = [&](const Json& processor, const auto& self) -> void {
     for (const Json& token : get_or_null(processor, "special_tokens")) {
       for (const Json& id : get_or_null(token, "ids")) add(id);
@@ -49,8 +53,11 @@ std::set<TokenId> ids_of(const Json& settings) {
 void check_tokenizer(Tokenizer& tokenizer, const Path& folder) {
   const auto files = engine::read_tokenizer_files(folder);
   MUSTER_CHECK(files && files->digest == tokenizer.digest());
-  const std::set<TokenId> known = ids_of(files->settings);
+  const std::set<TokenId> known = ids_of(*files);
   MUSTER_CHECK(tokenizer.prefix_token() == -1 || known.contains(tokenizer.prefix_token()));
+  MUSTER_CHECK(tokenizer.end_token() == -1 || known.contains(tokenizer.end_token()));
+  const Status decoding = tokenizer.can_decode();
+  MUSTER_CHECK(decoding || decoding.error().code == Code::kUnsupported);
   auto again = Tokenizer::load(folder);
   MUSTER_CHECK(again);
   for (const char* text : kTexts) {
@@ -63,6 +70,7 @@ void check_tokenizer(Tokenizer& tokenizer, const Path& folder) {
     }
     MUSTER_CHECK(*ids == *same && *ids == *reloaded);
     for (const TokenId id : *ids) MUSTER_CHECK(known.contains(id));
+    if (decoding) MUSTER_CHECK(is_utf8(tokenizer.decode(*ids, false)));
   }
 }
 
@@ -71,6 +79,7 @@ std::string with_few_tokens(const std::string& tokenizer, const std::string& oth
   Json few = *parse_json(tokenizer, tokenizer.size());
   const size_t before = few["model"]["vocab"].size();
   few["model"]["vocab"] = {{"a", 0}, {"b", 1}, {"ab", 2}};
+  few["model"].erase("unk_token");
   few["model"]["merges"] = Json::array({few["model"]["merges"][0]});
   std::string files = few.dump() + others;
   for (size_t added = 0; added < get_or_null(few, "added_tokens").size(); ++added) {
@@ -116,10 +125,24 @@ std::vector<std::string> seeds() {
 }
 
 std::vector<std::string> words() {
-  std::vector<std::string> out = {
-      "\"Sequence\"", "\"NFC\"", "\"ByteLevel\"",         "\"Split\"",
-      "\"Digits\"",   "\"BPE\"", "<|endoftext|>",         "\"GPTNeoXTokenizer\"",
-      "\\u0000",      "\\\\w",   "\"LlamaTokenizerFast\""};
+  std::vector<std::string> out = {"\"Sequence\"",
+                                  "\"NFC\"",
+                                  "\"ByteLevel\"",
+                                  "\"Split\"",
+                                  "\"Digits\"",
+                                  "\"BPE\"",
+                                  "<|endoftext|>",
+                                  "\"GPTNeoXTokenizer\"",
+                                  "\\u0000",
+                                  "\\\\w",
+                                  "\"LlamaTokenizerFast\"",
+                                  "\"Metaspace\"",
+                                  "\"Prepend\"",
+                                  "\"Replace\"",
+                                  "\"GemmaTokenizer\"",
+                                  "\"qwen3_5\"",
+                                  "<0x61>",
+                                  "▁"};
   for (const char* key : {"type",
                           "vocab",
                           "merges",
@@ -149,7 +172,13 @@ std::vector<std::string> words() {
                           "auto_map",
                           "image_token",
                           "padding",
-                          "truncation"}) {
+                          "truncation",
+                          "decoder",
+                          "byte_fallback",
+                          "fuse_unk",
+                          "prepend_scheme",
+                          "legacy",
+                          "model_name"}) {
     out.push_back("\"" + std::string(key) + "\":");
   }
   return out;

@@ -1,7 +1,8 @@
 // Texts for a tokenizer that was let in (engine/tokenizer/tokenizer.h): the first byte of an input
 // chooses one, the rest is the text. Ids are the same whether a word was seen before or not, and
 // between special tokens for which the text has a place; one that only cuts and merges gives ids
-// whose letters are the text again. Each piece is merged as the definition says, pair by pair.
+// that decode to the text again. Each piece is merged as the definition says, pair by pair. Any
+// ids decode to valid UTF-8.
 #include "engine/tokenizer/tokenizer.h"
 
 #include <limits>
@@ -9,7 +10,9 @@
 
 #include "base/check.h"
 #include "base/printable.h"
+#include "engine/tokenizer/byte_alphabet.h"
 #include "engine/tokenizer/tokenizer_files.h"
+#include "engine/tokenizer/white_space.h"
 #include "input.h"
 #include "memory.h"
 #include "small_tokenizers.h"
@@ -25,35 +28,26 @@ using engine::Tokenizer;
 constexpr size_t kMemory = 4 << 20, kMemoryPerByte = 400;
 constexpr size_t kMostNaive = 200;  // Bytes that are merged as the definition says.
 
-// The bytes that a row of letters stands for.
-std::string bytes_of(const std::string& letters) {
-  static const std::map<std::string, char> bytes = [] {
-    std::map<std::string, char> map;
-    for (size_t i = 0; i < 256; ++i) map[engine::byte_alphabet()[i]] = static_cast<char>(i);
-    return map;
-  }();
-  std::string out;
-  for (size_t at = 0; at < letters.size();) {
-    const size_t size = static_cast<unsigned char>(letters[at]) < 0x80 ? 1 : 2;
-    out += bytes.at(letters.substr(at, size));
-    at += size;
-  }
-  return out;
-}
-
 struct Loaded {
   Tokenizer used, fresh;  // One that remembers, and one that is copied before each text.
   Bpe bpe;
-  std::map<TokenId, std::string> texts;  // In letters; of the vocabulary alone.
+  bool is_byte_level;
   std::map<std::pair<std::string, std::string>, size_t> ranks;
   bool is_plain;  // Cuts and merges, and does nothing else.
 };
 
 Loaded loaded(const Path& folder) {
-  const Json settings = engine::read_tokenizer_files(folder)->settings;
+  const auto files = engine::read_tokenizer_files(folder);
+  const Json& settings = files->settings;
   const Json& model = settings["model"];
-  Loaded out{*Tokenizer::load(folder), *Tokenizer::load(folder), *Bpe::load(model), {}, {}, false};
-  for (const auto& [text, id] : model["vocab"].items()) out.texts[id.get<TokenId>()] = text;
+  const bool is_byte_level = engine::PreTokenizer::load(settings["pre_tokenizer"])->is_byte_level();
+  const auto alphabet = is_byte_level ? Bpe::Alphabet::kBytes : Bpe::Alphabet::kCharacters;
+  Loaded out{*Tokenizer::load(folder),
+             *Tokenizer::load(folder),
+             *Bpe::load(model, alphabet),
+             is_byte_level,
+             {},
+             false};
   for (const Json& merge : model["merges"]) {
     const auto text = merge.is_string() ? merge.get<std::string>() : "";
     const size_t space = text.find(' ');
@@ -62,10 +56,9 @@ Loaded loaded(const Path& folder) {
     const size_t rank = out.ranks.size();
     out.ranks[pair] = rank;
   }
-  out.is_plain = get_or_null(settings, "added_tokens").empty() &&
-                 get_or_null(settings, "normalizer").is_null() &&
+  out.is_plain = files->added_tokens.empty() && get_or_null(settings, "normalizer").is_null() &&
                  get_or_null(settings["pre_tokenizer"], "add_prefix_space") == false &&
-                 out.texts.size() >= 256;
+                 is_byte_level;
   return out;
 }
 
@@ -82,10 +75,21 @@ std::vector<Loaded>& tokenizers() {
   return all;
 }
 
-// Again and again the pair of lowest rank, leftmost first.
-std::vector<std::string> merge_naively(const Loaded& tokenizer, std::string_view bytes) {
+// Returns nothing if a character has no token of its own.
+std::vector<std::string> symbols_of(const Loaded& tokenizer, std::string_view text) {
+  const std::string letters =
+      tokenizer.is_byte_level ? engine::to_byte_letters(text) : std::string(text);
+  if (!is_utf8(letters)) return {};
   std::vector<std::string> parts;
-  for (const unsigned char byte : bytes) parts.push_back(engine::byte_alphabet()[byte]);
+  for (std::string_view rest = letters; !rest.empty(); rest.remove_prefix(parts.back().size())) {
+    parts.emplace_back(engine::first_character(rest));
+    if (tokenizer.bpe.vocabulary().find(parts.back()) < 0) return {};
+  }
+  return parts;
+}
+
+// Again and again the pair of lowest rank, leftmost first.
+std::vector<std::string> merge_naively(const Loaded& tokenizer, std::vector<std::string> parts) {
   while (true) {
     size_t best = std::numeric_limits<size_t>::max(), best_at = 0;
     for (size_t i = 0; i + 1 < parts.size(); ++i) {
@@ -101,20 +105,26 @@ std::vector<std::string> merge_naively(const Loaded& tokenizer, std::string_view
 }
 
 void check_merges(Loaded& tokenizer, std::string_view text) {
+  const std::vector<std::string> symbols = symbols_of(tokenizer, text);
+  if (symbols.empty()) return;
   std::vector<TokenId> ids;
   tokenizer.bpe.encode(text, ids);
   std::vector<TokenId> expected;
-  for (const std::string& part : merge_naively(tokenizer, text)) {
-    expected.push_back(tokenizer.bpe.find(part));
+  for (const std::string& part : merge_naively(tokenizer, symbols)) {
+    expected.push_back(tokenizer.bpe.vocabulary().find(part));
   }
   MUSTER_CHECK(ids == expected);
 }
 
 void check_ids(const Loaded& tokenizer, std::string_view text, const std::vector<TokenId>& ids) {
-  if (!tokenizer.is_plain) return;
-  std::string letters;
-  for (const TokenId id : ids) letters += tokenizer.texts.at(id);
-  MUSTER_CHECK(bytes_of(letters) == text);
+  if (tokenizer.is_plain) MUSTER_CHECK(tokenizer.used.decode(ids, false) == text);
+}
+
+// Takes each byte for an id.
+void check_decoding(const Tokenizer& tokenizer, std::string_view bytes) {
+  std::vector<TokenId> ids;
+  for (const unsigned char byte : bytes) ids.push_back(byte);
+  MUSTER_CHECK(tokenizer.can_decode() && is_utf8(tokenizer.decode(ids, bytes.size() % 2 == 0)));
 }
 
 }  // namespace
@@ -124,6 +134,7 @@ void run(std::string_view input) {
   Loaded& tokenizer = tokenizers()[in.below(tokenizers().size())];
   const std::string_view text = in.rest();
   check_merges(tokenizer, text.substr(0, kMostNaive));
+  check_decoding(tokenizer.used, text.substr(0, kMostNaive));
   Result<std::vector<TokenId>> ids;
   const size_t memory = peak_bytes([&] { ids = tokenizer.used.encode(text, false); });
   MUSTER_CHECK(memory <= kMemory + kMemoryPerByte * text.size());
@@ -146,11 +157,11 @@ void run(std::string_view input) {
 
 std::vector<std::string> seeds() {
   std::vector<std::string> out;
-  for (char which = 0; which < 5; ++which) {
-    for (const char* text :
-         {"abc abb  12 it'll\n\n \tx", "caf\xc3\xa9 cafe\xcc\x81!  <mask> <s>a$",
-          "\xf0\x9f\x98\x80\xe3\x80\x80\xd9\xa3 <new>\x01\x7f", "bbbbbbbbbbbbbbbbbb aaaabbbb"}) {
-      out.push_back(std::string(1, which) + text);
+  for (size_t which = 0; which < tokenizers().size(); ++which) {
+    for (const char* text : {"abc abb  12 it'll\n\n \tx", "caf\xc3\xa9 cafe\xcc\x81!  <mask> <s>a$",
+                             "\xf0\x9f\x98\x80\xe3\x80\x80\xd9\xa3 <new>\x01\x7f",
+                             "bbbbbbbbbbbbbbbbbb aaaabbbb", "▁ab▁▁abc▁bb▁a"}) {
+      out.push_back(std::string(1, static_cast<char>(which)) + text);
     }
   }
   return out;
@@ -171,6 +182,7 @@ std::vector<std::string> words() {
           "\n",
           "abb",
           "$",
+          "▁",
           "\xf0\x9e\x97\xbf"};
 }
 

@@ -1,59 +1,77 @@
 #pragma once
 
+#include <array>
+#include <bitset>
 #include <cstdint>
-#include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
+#include "engine/tokenizer/string_table.h"
+#include "engine/tokenizer/vocabulary.h"
 
 namespace muster::engine {
 
-using TokenId = int32_t;
-
-// Byte-pair encoding over the byte alphabet of GPT-2: every byte has a printable stand-in, so any
-// text can be encoded. Turns one pre-token (no longer than a word, as a rule) into token ids by
-// merging the adjacent pair of lowest rank, leftmost first, until no pair is in the merge list.
+// Byte-pair encoding. Turns one pre-token into token ids by merging the adjacent pair of lowest
+// rank, leftmost first, until no pair is in the merge list.
 //
 // Source: Sennrich et al., ACL 2016, as Hugging Face's tokenizers apply it.
 class Bpe {
  public:
+  // The symbols that merging starts from.
+  enum class Alphabet {
+    kBytes,       // GPT-2: the vocabulary is written in the letters of byte_alphabet.h.
+    kCharacters,  // SentencePiece. Pre-tokens must be valid UTF-8.
+  };
+
   // From the "model" object of tokenizer.json. kUnsupported names a setting this class does not
   // implement; kDataLoss a merge whose parts or result are not in the vocabulary.
-  static Result<Bpe> load(const Json& model);
+  static Result<Bpe> load(const Json& model, Alphabet alphabet);
 
-  // Appends the ids of `pre_token` (raw bytes). Remembers short ones; not safe for two threads.
+  // Appends the ids of `pre_token`. Caches short words, so it is not safe for two threads.
   // Cost: n log n in the pre-token's bytes.
   void encode(std::string_view pre_token, std::vector<TokenId>& out);
 
-  // The id whose text, in the printable stand-ins, is `text`; -1 when there is none.
-  [[nodiscard]] TokenId find(const std::string& text) const;
-  [[nodiscard]] size_t size() const { return ids_.size(); }
+  [[nodiscard]] const Vocabulary& vocabulary() const { return vocabulary_; }
 
  private:
   struct Merge {
     int32_t rank;
     TokenId merged;
   };
-  static uint64_t pair_key(TokenId left, TokenId right) {
-    return static_cast<uint64_t>(static_cast<uint32_t>(left)) << 32 | static_cast<uint32_t>(right);
-  }
-  Status load_vocabulary(const Json& vocabulary, const std::string& unknown_token);
+  struct Cache {
+    StringTable words;
+    std::vector<TokenId> ids;
+    std::vector<uint32_t> offsets = {0};  // Word n has ids[offsets[n]] up to ids[offsets[n + 1]].
+  };
+
+  Status load_symbols(const Json& model);
   Status load_merges(const Json& merges);
-  Status add_merge(const std::string& left, const std::string& right);
-  void merge(std::string_view pre_token, std::vector<TokenId>& out) const;
+  Status add_merge(std::string_view left, std::string_view right, int32_t rank);
+  [[nodiscard]] const Merge* find_merge(TokenId left, TokenId right) const;
+  [[nodiscard]] TokenId character_id(std::string_view character) const;
+  [[nodiscard]] size_t word_end(std::string_view text) const;
+  void encode_cached(std::string_view word, std::vector<TokenId>& out);
+  void encode_word(std::string_view word, std::vector<TokenId>& out) const;
+  [[nodiscard]] std::vector<TokenId> first_symbols(std::string_view word) const;
+  bool append_fallback(std::string_view character, std::vector<TokenId>& out) const;
+  void merge(const std::vector<TokenId>& first, std::vector<TokenId>& out) const;
 
-  std::unordered_map<std::string, TokenId> ids_;
-  std::unordered_map<uint64_t, Merge> merges_;
-  int32_t next_rank_ = 0;
-  std::vector<TokenId> byte_ids_;  // [256]; -1: makes no token
-  bool ignore_merges_ = false;     // A pre-token that is a whole entry is taken as it is.
-  std::unordered_map<std::string, std::vector<TokenId>> cache_;  // Bounded, emptied when full.
+  Alphabet alphabet_ = Alphabet::kBytes;
+  Vocabulary vocabulary_;
+  StringTable pairs_;          // The bytes of two ids.
+  std::vector<Merge> merges_;  // By the number in pairs_.
+  // In these three, -1 means that there is no such token.
+  std::array<TokenId, 256> byte_ids_{};      // The symbols that are one byte of the text.
+  std::array<TokenId, 256> fallback_ids_{};  // "<0x00>" to "<0xFF>", with byte_fallback.
+  TokenId unknown_ = -1;
+  bool fuses_unknown_ = false;
+  bool ignore_merges_ = false;  // A pre-token that is a whole entry is taken as it is.
+  bool cuts_words_ = false;     // See word_end().
+  // The last bytes of the tokens that merge with a token that starts with U+2581.
+  std::bitset<256> joins_next_word_;
+  Cache cache_;  // Bounded, emptied when full.
 };
-
-// The printable stand-in of each byte, as UTF-8: 0x20 is "Ġ". [256]
-const std::vector<std::string>& byte_alphabet();
 
 }  // namespace muster::engine

@@ -143,6 +143,10 @@ class Rewriter {
         return fail(Code::kUnsupported, "a POSIX bracket, " + std::string(rest_.substr(0, bytes)) +
                                             ", is not implemented");
       }
+      if (const size_t bytes = caseless_ascii_group(); bytes > 0) {
+        keep(bytes);
+        continue;
+      }
       // Letter case: that of later letters is not known here. The others leave a class to ASCII.
       if (rest_.starts_with("(?") && has_one_of("iWDP")) out_.is_exact = false;
       if (rest_[0] != '\\' || rest_.size() < 2) {
@@ -171,6 +175,13 @@ class Rewriter {
     if (!rest_.starts_with("[:")) return 0;
     const size_t end = rest_.find_first_not_of("^abcdefghijklmnopqrstuvwxyz", 2);
     return end != std::string_view::npos && rest_.substr(end).starts_with(":]") ? end + 2 : 0;
+  }
+  // The length of a group like (?i:'s|'re) that starts here, or 0. It means the same in both
+  // versions, because no newer character has an ASCII letter as its other case.
+  [[nodiscard]] size_t caseless_ascii_group() const {
+    if (!rest_.starts_with("(?i:")) return 0;
+    const size_t end = rest_.find_first_not_of("'|abcdefghijklmnopqrstuvwxyz", 4);
+    return end != std::string_view::npos && rest_[end] == ')' ? end + 1 : 0;
   }
   [[nodiscard]] bool has_one_of(const char* wanted) const {
     const std::string_view options = rest_.substr(2, rest_.find_first_of(":)", 2) - 2);

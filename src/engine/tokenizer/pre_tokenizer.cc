@@ -1,9 +1,8 @@
 #include "engine/tokenizer/pre_tokenizer.h"
 
 #include <algorithm>
-#include <unordered_map>
 
-#include "engine/tokenizer/bpe.h"
+#include "engine/tokenizer/byte_alphabet.h"
 
 namespace muster::engine {
 namespace {
@@ -23,38 +22,25 @@ bool find_ascii_digits(std::string_view text, std::vector<Span>& matches) {
   return true;
 }
 
-std::string letters_of(std::string_view bytes) {
-  std::string letters;
-  for (const unsigned char byte : bytes) letters += byte_alphabet()[byte];
-  return letters;
-}
-
-std::string bytes_of(std::string_view letters) {
-  static const std::unordered_map<std::string_view, char> bytes = [] {
-    std::unordered_map<std::string_view, char> map;
-    for (size_t byte = 0; byte < 256; ++byte) map[byte_alphabet()[byte]] = static_cast<char>(byte);
-    return map;
-  }();
-  std::string out;
-  while (!letters.empty()) {
-    const size_t size = static_cast<unsigned char>(letters[0]) < 0x80 ? 1 : 2;
-    out += bytes.at(letters.substr(0, size));
-    letters.remove_prefix(size);
-  }
-  return out;
-}
-
 }  // namespace
 
 Result<PreTokenizer> PreTokenizer::load(const Json& settings) {
-  if (settings.is_null()) return fail(unsupported_step("none"));
   PreTokenizer out;
-  MUSTER_TRY_STATUS(out.add(settings));
-  const auto is_byte_level = [](const Step& step) { return step.is_byte_level; };
-  const auto count = std::count_if(out.steps_.begin(), out.steps_.end(), is_byte_level);
-  if (count != 1) return fail(unsupported_step(count == 0 ? "no ByteLevel" : "ByteLevel twice"));
-  out.letters_are_seen_ = !out.steps_.back().is_byte_level;
+  if (!settings.is_null()) MUSTER_TRY_STATUS(out.add(settings));
+  int rewrites = 0;
+  for (const Step& step : out.steps_) {
+    rewrites += step.is_byte_level || step.metaspace ? 1 : 0;
+    out.is_byte_level_ |= step.is_byte_level;
+  }
+  if (rewrites > 1) return fail(unsupported_step("more than one ByteLevel or Metaspace step"));
+  out.letters_are_seen_ = out.is_byte_level_ && !out.steps_.back().is_byte_level;
   return out;
+}
+
+bool PreTokenizer::treats_first_differently() const {
+  return std::any_of(steps_.begin(), steps_.end(), [](const Step& step) {
+    return step.metaspace && step.metaspace->prepend == Metaspace::Prepend::kFirst;
+  });
 }
 
 Status PreTokenizer::add(const Json& settings) {
@@ -67,6 +53,7 @@ Status PreTokenizer::add(const Json& settings) {
     return {};
   }
   if (type == "Split") return add_split(settings);
+  if (type == "Metaspace") return add_metaspace(settings);
   Step step;
   if (type == "ByteLevel") {
     step.is_byte_level = true;
@@ -116,23 +103,36 @@ Status PreTokenizer::add_split(const Json& settings) {
   return {};
 }
 
-Status PreTokenizer::split(std::string_view text, std::vector<std::string_view>& pieces) {
+Status PreTokenizer::add_metaspace(const Json& settings) {
+  auto metaspace = Metaspace::load(settings);
+  if (!metaspace) return fail(metaspace.error().in("pre_tokenizer"));
+  if (metaspace->prepend == Metaspace::Prepend::kFirst && !steps_.empty()) {
+    return fail(unsupported_step("prepend_scheme = first after another step"));
+  }
+  steps_.emplace_back().metaspace = *std::move(metaspace);
+  return {};
+}
+
+Status PreTokenizer::split(std::string_view text, bool is_first,
+                           std::vector<std::string_view>& pieces) {
   owned_.clear();
   pieces_.assign(1, text);
-  for (const Step& step : steps_) MUSTER_TRY_STATUS(run(step, pieces_));
+  for (const Step& step : steps_) MUSTER_TRY_STATUS(run(step, is_first, pieces_));
   if (letters_are_seen_) {
-    for (std::string_view& piece : pieces_) piece = own(bytes_of(piece));
+    for (std::string_view& piece : pieces_) piece = own(from_byte_letters(piece).value_or(""));
   }
   pieces.insert(pieces.end(), pieces_.begin(), pieces_.end());
   return {};
 }
 
-Status PreTokenizer::run(const Step& step, std::vector<std::string_view>& pieces) {
+Status PreTokenizer::run(const Step& step, bool is_first, std::vector<std::string_view>& pieces) {
   finer_.clear();
   for (std::string_view piece : pieces) {
     if (step.adds_space && !piece.starts_with(' ')) piece = own(' ' + std::string(piece));
     if (step.gpt2) {
       MUSTER_TRY_STATUS(step.gpt2->split(piece, finer_));
+    } else if (step.metaspace) {
+      mark_spaces(*step.metaspace, is_first, piece, finer_);
     } else if (step.pattern) {
       MUSTER_TRY_STATUS(cut(step, piece, finer_));
     } else {
@@ -141,8 +141,22 @@ Status PreTokenizer::run(const Step& step, std::vector<std::string_view>& pieces
   }
   pieces.swap(finer_);
   if (!step.is_byte_level || !letters_are_seen_) return {};
-  for (std::string_view& piece : pieces) piece = own(letters_of(piece));
+  for (std::string_view& piece : pieces) piece = own(to_byte_letters(piece));
   return {};
+}
+
+void PreTokenizer::mark_spaces(const Metaspace& metaspace, bool is_first, std::string_view piece,
+                               std::vector<std::string_view>& out) {
+  const std::string& mark = metaspace.character;
+  std::string marked = Replacement{" ", mark}.apply(piece);
+  const bool prepends = metaspace.prepend == Metaspace::Prepend::kAlways ||
+                        (metaspace.prepend == Metaspace::Prepend::kFirst && is_first);
+  if (prepends && !marked.starts_with(mark)) marked.insert(0, mark);
+  std::string_view rest = own(std::move(marked));
+  while (!rest.empty()) {
+    out.push_back(metaspace.splits ? rest.substr(0, rest.find(mark, 1)) : rest);
+    rest.remove_prefix(out.back().size());
+  }
 }
 
 Status PreTokenizer::cut(const Step& step, std::string_view piece,

@@ -1,15 +1,10 @@
 #include "engine/tokenizer/tokenizer.h"
 
-#include <utf8proc.h>
-
-#include <algorithm>
-#include <cstdlib>
-#include <map>
+#include <utility>
 
 #include "base/json.h"
 #include "base/model_file.h"
 #include "base/printable.h"
-#include "engine/tokenizer/tokenizer_files.h"
 
 namespace muster::engine {
 namespace {
@@ -18,38 +13,18 @@ Error not_implemented(const std::string& what) {
   return {Code::kUnsupported, what + " is not implemented"};
 }
 
-// Composed form (NFC) of valid UTF-8 without zero bytes cut off.
-Result<std::string> composed(std::string_view text) {
-  utf8proc_uint8_t* out = nullptr;
-  const utf8proc_ssize_t size =
-      utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                   static_cast<utf8proc_ssize_t>(text.size()), &out,
-                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
-  if (size < 0) return fail(Code::kDataLoss, "a text could not be normalised to NFC");
-  std::string result(reinterpret_cast<char*>(out), static_cast<size_t>(size));
-  std::free(out);
-  return result;
-}
-
 }  // namespace
 
 Result<Tokenizer> Tokenizer::load(const Path& directory) {
   auto files = read_tokenizer_files(directory);
   if (!files) return fail(files.error().in(directory.string()));
   auto load = [&]() -> Result<Tokenizer> {
-    const Json& settings = files->settings;
     Tokenizer tokenizer;
-    MUSTER_TRY(tokenizer.bpe_, Bpe::load(get_or_null(settings, "model")));
-    MUSTER_TRY_STATUS(tokenizer.load_normalizer(get_or_null(settings, "normalizer")));
-    MUSTER_TRY_STATUS(tokenizer.load_added_tokens(get_or_null(settings, "added_tokens")));
-    MUSTER_TRY(tokenizer.pre_tokenizer_,
-               PreTokenizer::load(get_or_null(settings, "pre_tokenizer")));
-    MUSTER_TRY_STATUS(tokenizer.load_post_processor(get_or_null(settings, "post_processor")));
     tokenizer.digest_ = files->digest;
-    tokenizer.prefix_text_ = files->begin.empty() ? files->end : files->begin;
-    if (!tokenizer.prefix_text_.empty()) {
-      tokenizer.prefix_token_ = tokenizer.find(tokenizer.prefix_text_);
-    }
+    MUSTER_TRY_STATUS(tokenizer.load_pipeline(files->settings));
+    MUSTER_TRY_STATUS(tokenizer.load_added_tokens(std::move(files->added_tokens)));
+    tokenizer.decoding_ = tokenizer.load_decoder(*files);
+    MUSTER_TRY_STATUS(tokenizer.load_special_tokens(*files));
     return tokenizer;
   };
   auto loaded = load();
@@ -57,43 +32,73 @@ Result<Tokenizer> Tokenizer::load(const Path& directory) {
   return loaded;
 }
 
-Status Tokenizer::load_normalizer(const Json& settings) {
-  if (settings.is_null()) return {};
-  MUSTER_TRY(auto type, get_string(settings, "type"));
-  if (type == "Sequence") {
-    for (const Json& step : get_or_null(settings, "normalizers")) {
-      MUSTER_TRY_STATUS(load_normalizer(step));
-    }
-    return {};
+Status Tokenizer::load_pipeline(const Json& settings) {
+  MUSTER_TRY(pre_tokenizer_, PreTokenizer::load(get_or_null(settings, "pre_tokenizer")));
+  const auto alphabet =
+      pre_tokenizer_.is_byte_level() ? Bpe::Alphabet::kBytes : Bpe::Alphabet::kCharacters;
+  MUSTER_TRY(bpe_, Bpe::load(get_or_null(settings, "model"), alphabet));
+  MUSTER_TRY(normalizer_, Normalizer::load(get_or_null(settings, "normalizer")));
+  // The tokenizers library finds the first piece by offsets, which a normalizer can shift.
+  if (pre_tokenizer_.treats_first_differently() && !normalizer_.empty()) {
+    return fail(not_implemented("pre_tokenizer.prepend_scheme = first with a normalizer"));
   }
-  if (type != "NFC") return fail(not_implemented("normalizer.type = " + type));
-  nfc_ = true;
+  return load_post_processor(get_or_null(settings, "post_processor"));
+}
+
+// A token in the vocabulary has its id from there. The others get the next ids, in their order.
+// The tokenizers library ignores the ids that the file states.
+Status Tokenizer::load_added_tokens(std::vector<AddedToken> tokens) {
+  std::vector<AddedToken> raw, normalized;
+  std::map<std::string, TokenId> normalized_ids;
+  auto next = static_cast<TokenId>(bpe_.vocabulary().size());
+  for (AddedToken& token : tokens) {
+    if (token.text.empty()) return fail(Code::kDataLoss, "added_tokens: an entry without text");
+    const std::string quoted = "'" + token.text + "'";
+    if (token.single_word) return fail(not_implemented("added_tokens: single_word of " + quoted));
+    const TokenId known = bpe_.vocabulary().find(token.text);
+    const auto [entry, is_new] = added_ids_.emplace(token.text, known >= 0 ? known : next);
+    next += is_new && known < 0 ? 1 : 0;
+    if (token.id >= 0 && token.id != entry->second) {
+      return fail(not_implemented("added_tokens: id " + std::to_string(token.id) + " of " + quoted +
+                                  ", which would get " + std::to_string(entry->second) + ","));
+    }
+    token.id = entry->second;
+    if (token.special) special_texts_.insert(token.text);
+    MUSTER_TRY(const std::string normal, normalizer_.apply(token.text));
+    added_texts_[token.id] = token.decodes_normalized ? normal : token.text;
+    if (token.normalized) {
+      if (normalized_ids.emplace(normal, token.id).first->second != token.id) {
+        return fail(not_implemented("added_tokens: a second token that normalises like " + quoted));
+      }
+      token.text = normal;
+    }
+    (token.normalized ? normalized : raw).push_back(std::move(token));
+  }
+  raw_added_ = AddedTokens(std::move(raw));
+  normalized_added_ = AddedTokens(std::move(normalized));
   return {};
 }
 
-// One that the model has has the model's id; the others have those behind it, in their order, and
-// one that stands twice has one. The reference does not look at what the file says instead.
-Status Tokenizer::load_added_tokens(const Json& list) {
-  MUSTER_TRY(auto tokens, read_added_tokens(list));
-  std::vector<AddedToken> raw, normalized;
-  std::map<std::string, TokenId> ids;
-  auto next = static_cast<TokenId>(bpe_.size());
-  for (AddedToken& token : tokens) {
-    const TokenId known = bpe_.find(token.text);
-    const auto [id, is_new] = ids.emplace(token.text, known >= 0 ? known : next);
-    next += is_new && known < 0 ? 1 : 0;
-    if (token.id != id->second) {
-      return fail(not_implemented("added_tokens: id " + std::to_string(token.id) + " of '" +
-                                  token.text + "', which would get " + std::to_string(id->second) +
-                                  ","));
-    }
-    if (token.normalized) {
-      MUSTER_TRY(token.text, normalize(token.text));
-    }
-    if (!token.text.empty()) (token.normalized ? normalized : raw).push_back(std::move(token));
-  }
-  raw_added_ = AddedTokens(raw);
-  normalized_added_ = AddedTokens(normalized);
+Status Tokenizer::load_decoder(const TokenizerFiles& files) {
+  MUSTER_TRY_STATUS(files.decoding);
+  auto detokenizer = Detokenizer::load(get_or_null(files.settings, "decoder"));
+  if (!detokenizer) return fail(detokenizer.error().in(model_file::kTokenizer));
+  detokenizer_ = *std::move(detokenizer);
+  if (bpe_.vocabulary().has_unique_ids()) return {};
+  return fail(not_implemented("decoding where two entries of model.vocab share an id")
+                  .in(model_file::kTokenizer));
+}
+
+Status Tokenizer::load_special_tokens(const TokenizerFiles& files) {
+  begin_text_ = files.begin;
+  if (!files.end.empty()) end_token_ = added_ids_.at(files.end);
+  const std::string& prefix = files.begin.empty() ? files.end : files.begin;
+  if (prefix.empty()) return {};
+  prefix_token_ = added_ids_.at(prefix);
+  // lm-eval compares a text with the decoded token, which a normalizer can change.
+  const bool adds_tokens = !before_.empty() || !after_.empty();
+  if (!decoding_ && adds_tokens && !pre_tokenizer_.is_byte_level()) return decoding_;
+  prefix_text_ = decoding_ ? decode({&prefix_token_, 1}, false) : prefix;
   return {};
 }
 
@@ -134,56 +139,56 @@ Status Tokenizer::load_post_processor(const Json& settings) {
   return fail(not_implemented("a post_processor without the text"));
 }
 
-TokenId Tokenizer::find(std::string_view text) const {
-  if (const TokenId id = raw_added_.find(text); id >= 0) return id;
-  if (const TokenId id = normalized_added_.find(text); id >= 0) return id;
-  return bpe_.find(std::string(text));
+Result<std::vector<TokenId>> Tokenizer::encode(std::string_view text, bool add_special) {
+  return encode_text(text, add_special && !(prefix_text_ && text.starts_with(*prefix_text_)));
 }
 
-Result<std::vector<TokenId>> Tokenizer::encode(std::string_view text, bool add_special) {
+Result<std::vector<TokenId>> Tokenizer::encode_prompt(std::string_view text) {
+  return encode_text(text, begin_text_.empty() || !text.starts_with(begin_text_));
+}
+
+Result<std::vector<TokenId>> Tokenizer::encode_text(std::string_view text, bool add_special) {
   if (!is_utf8(text)) return fail(Code::kDataLoss, "a text to encode is not UTF-8");
-  const bool has_prefix =
-      !prefix_text_.empty() && text.substr(0, prefix_text_.size()) == prefix_text_;
-  const bool around = add_special && !has_prefix;
-  std::vector<TokenId> ids = around ? before_ : std::vector<TokenId>();
+  std::vector<TokenId> ids = add_special ? before_ : std::vector<TokenId>();
   std::vector<AddedTokens::Piece> pieces;
   raw_added_.split(text, pieces);
   for (const auto& piece : pieces) {
     if (piece.id >= 0) {
       ids.push_back(piece.id);
     } else {
-      MUSTER_TRY_STATUS(encode_plain(piece.text, ids));
+      MUSTER_TRY_STATUS(encode_plain(piece.text, &piece == pieces.data(), ids));
     }
   }
-  if (around) ids.insert(ids.end(), after_.begin(), after_.end());
+  if (add_special) ids.insert(ids.end(), after_.begin(), after_.end());
   return ids;
 }
 
-Result<std::string> Tokenizer::normalize(std::string_view text) const {
-  const bool is_ascii = std::all_of(text.begin(), text.end(), [](char c) { return c >= 0; });
-  return nfc_ && !is_ascii ? composed(text) : Result<std::string>(std::string(text));
-}
-
-Status Tokenizer::encode_plain(std::string_view text, std::vector<TokenId>& out) {
-  if (!nfc_ && normalized_added_.empty()) return encode_normalized(text, out);
-  MUSTER_TRY(const std::string normal, normalize(text));
-  std::vector<AddedTokens::Piece> pieces;
-  normalized_added_.split(normal, pieces);
-  for (const auto& piece : pieces) {
-    if (piece.id >= 0) {
-      out.push_back(piece.id);
-    } else {
-      MUSTER_TRY_STATUS(encode_normalized(piece.text, out));
+Status Tokenizer::encode_plain(std::string_view text, bool is_first, std::vector<TokenId>& out) {
+  MUSTER_TRY(const std::string normal, normalizer_.apply(text));
+  std::vector<AddedTokens::Piece> parts;
+  normalized_added_.split(normal, parts);
+  for (const auto& part : parts) {
+    if (part.id >= 0) {
+      out.push_back(part.id);
+      continue;
     }
+    pieces_.clear();
+    MUSTER_TRY_STATUS(pre_tokenizer_.split(part.text, is_first && &part == parts.data(), pieces_));
+    for (const std::string_view piece : pieces_) bpe_.encode(piece, out);
   }
   return {};
 }
 
-Status Tokenizer::encode_normalized(std::string_view text, std::vector<TokenId>& out) {
-  pieces_.clear();
-  MUSTER_TRY_STATUS(pre_tokenizer_.split(text, pieces_));
-  for (std::string_view piece : pieces_) bpe_.encode(piece, out);
-  return {};
+std::string Tokenizer::decode(std::span<const TokenId> ids, bool skip_special) const {
+  Detokenizer::Texts texts;
+  texts.reserve(ids.size());
+  for (const TokenId id : ids) {
+    const auto added = added_texts_.find(id);
+    const auto text = added == added_texts_.end() ? bpe_.vocabulary().text(id)
+                                                  : std::optional<std::string_view>(added->second);
+    if (text && !(skip_special && special_texts_.contains(*text))) texts.emplace_back(*text);
+  }
+  return detokenizer_.join(std::move(texts));
 }
 
 }  // namespace muster::engine

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <map>
+#include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -10,13 +13,17 @@
 #include "base/result.h"
 #include "engine/tokenizer/added_tokens.h"
 #include "engine/tokenizer/bpe.h"
+#include "engine/tokenizer/detokenizer.h"
+#include "engine/tokenizer/normalizer.h"
 #include "engine/tokenizer/pre_tokenizer.h"
+#include "engine/tokenizer/tokenizer_files.h"
 
 namespace muster::engine {
 
 // Text to token ids, as Hugging Face's tokenizers library does it from the same tokenizer.json:
 // added tokens are cut out, the rest is normalised, split by the pre-tokenizers and merged by BPE.
-// Only byte-level BPE; a setting not implemented is an error that names it (kUnsupported).
+// It reads byte-level and SentencePiece BPE. A setting that is not implemented is an error that
+// names it (kUnsupported).
 class Tokenizer {
  public:
   // Reads a model directory's tokenizer.json and the files beside it (tokenizer_files.h).
@@ -31,7 +38,7 @@ class Tokenizer {
   Result<std::vector<TokenId>> encode_prompt(std::string_view text);
 
   // kUnsupported names a decoding setting that is not implemented. Encoding works regardless.
-  [[nodiscard]] Status can_decode() const;
+  [[nodiscard]] Status can_decode() const { return decoding_; }
   // The text of `ids`, as transformers' decode() returns it. It is always valid UTF-8: other bytes
   // become U+FFFD. Unknown ids are skipped. Requires can_decode().
   [[nodiscard]] std::string decode(std::span<const TokenId> ids, bool skip_special) const;
@@ -44,22 +51,28 @@ class Tokenizer {
   [[nodiscard]] const Digest& digest() const { return digest_; }
 
  private:
-  Status load_added_tokens(const Json& list);
+  Status load_pipeline(const Json& settings);
+  Status load_added_tokens(std::vector<AddedToken> tokens);
   Status load_post_processor(const Json& settings);
-  Status load_normalizer(const Json& settings);
-  [[nodiscard]] TokenId find(std::string_view text) const;
-  [[nodiscard]] Result<std::string> normalize(std::string_view text) const;
-  Status encode_plain(std::string_view text, std::vector<TokenId>& out);
-  Status encode_normalized(std::string_view text, std::vector<TokenId>& out);
+  Status load_decoder(const TokenizerFiles& files);
+  Status load_special_tokens(const TokenizerFiles& files);
+  Result<std::vector<TokenId>> encode_text(std::string_view text, bool add_special);
+  Status encode_plain(std::string_view text, bool is_first, std::vector<TokenId>& out);
 
   Bpe bpe_;
   AddedTokens raw_added_, normalized_added_;
-  bool nfc_ = false;
+  std::map<std::string, TokenId> added_ids_;
+  std::map<TokenId, std::string> added_texts_;  // As decode() sees them.
+  std::set<std::string, std::less<>> special_texts_;
+  Normalizer normalizer_;
   PreTokenizer pre_tokenizer_;
+  Detokenizer detokenizer_;
+  Status decoding_;
   std::vector<std::string_view> pieces_;
   std::vector<TokenId> before_, after_;  // What the post-processor puts around a text.
   TokenId prefix_token_ = -1, end_token_ = -1;
-  std::string prefix_text_;
+  std::optional<std::string> prefix_text_;
+  std::string begin_text_;
   Digest digest_;
 };
 

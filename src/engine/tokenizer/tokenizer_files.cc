@@ -1,11 +1,13 @@
 #include "engine/tokenizer/tokenizer_files.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
-#include <optional>
+#include <set>
 #include <vector>
 
 #include "base/model_file.h"
+#include "engine/tokenizer/tokenizer_class.h"
 #include "engine/tokenizer/tokenizer_shape.h"
 
 namespace muster::engine {
@@ -16,11 +18,6 @@ constexpr size_t kMaxBytes = 64u << 20;
 constexpr const char* kNames[] = {"bos_token", "eos_token", "unk_token", "sep_token",
                                   "pad_token", "cls_token", "mask_token"};
 constexpr const char* kFlags[] = {"single_word", "lstrip", "rstrip", "normalized", "special"};
-
-Error unsupported(const char* file, const std::string& key, const Json& value) {
-  return {Code::kUnsupported,
-          std::string(file) + ": " + key + " = " + value.dump() + " is not implemented"};
-}
 
 // An object; an empty one where there is no such file.
 Result<Json> read_object(const Path& path, Hasher& hasher) {
@@ -36,25 +33,20 @@ Result<Json> read_object(const Path& path, Hasher& hasher) {
   return parsed;
 }
 
-// A class of transformers that builds its tokenizer anew from vocabulary and merges, whatever else
-// tokenizer.json says.
-struct Rebuilt {
-  bool composes;     // NFC.
-  const char* pads;  // Its own pad token; null: none.
-};
-
-std::optional<Rebuilt> rebuilt_by(const std::string& name) {
-  if (name == "GPTNeoXTokenizer") return Rebuilt{true, "<|padding|>"};
-  if (name == "GPT2Tokenizer") return Rebuilt{false, nullptr};
-  return std::nullopt;
+bool is_standard_name(const std::string& key) {
+  return std::find(std::begin(kNames), std::end(kNames), key) != std::end(kNames);
 }
 
-// The step adds no token: so it does not matter whether a class that builds anew keeps it.
-bool adds_nothing(const Json& processor) {
-  const Json& type = get_or_null(processor, "type");
-  if (processor.is_null() || type == "ByteLevel") return true;
-  const Json& single = get_or_null(processor, "single");
-  return type == "TemplateProcessing" && single.size() == 1 && single[0].contains("Sequence");
+bool is_set(const Json& flag) { return !flag.is_null() && flag != false; }
+
+// Growing a JSON object copies its values, and the model can take hundreds of megabytes. So the
+// keys that a tokenizer class may set are added while the model is moved out.
+void add_pipeline_keys(Json& settings) {
+  Json model = std::move(settings["model"]);
+  for (const char* key : {"normalizer", "pre_tokenizer", "post_processor", "decoder"}) {
+    settings.emplace(key, nullptr);
+  }
+  settings["model"] = std::move(model);
 }
 
 class Reader {
@@ -69,6 +61,7 @@ class Reader {
       return fail(shape.error().in(model_file::kTokenizer));
     }
     reader.settings_ = *std::move(settings);
+    add_pipeline_keys(reader.settings_);
     Hasher hasher;
     hasher.add_field(text);
     MUSTER_TRY(reader.config_, read_object(directory / model_file::kTokenizerConfig, hasher));
@@ -79,124 +72,88 @@ class Reader {
     MUSTER_TRY(reader.added_, read_object(directory / model_file::kAddedTokens, hasher));
     MUSTER_TRY(const Json model, read_object(directory / model_file::kConfig, hasher));
     MUSTER_TRY_STATUS(reader.refuse_what_changes_all());
-    MUSTER_TRY_STATUS(reader.apply_class(model));
-    MUSTER_TRY_STATUS(reader.apply_decoder());
+    MUSTER_TRY_STATUS(reader.refuse_mistral_fix(model));
+    const bool mentions_byte_level = text.find("\"ByteLevel\"") != std::string::npos;
+    MUSTER_TRY(reader.class_, choose_tokenizer_class(reader.config_, model, mentions_byte_level));
+    MUSTER_TRY_STATUS(reader.read_tokens());
     MUSTER_TRY_STATUS(reader.apply_names());
-    MUSTER_TRY_STATUS(reader.check_added());
-    return TokenizerFiles{std::move(reader.settings_), reader.names_["bos_token"],
-                          reader.names_["eos_token"], hasher.finish_sha256()};
+    MUSTER_TRY_STATUS(rebuild_pipeline(reader.class_, reader.config_, reader.names_["unk_token"],
+                                       reader.settings_));
+    return TokenizerFiles{std::move(reader.settings_), std::move(reader.tokens_),
+                          reader.names_["bos_token"],  reader.names_["eos_token"],
+                          hasher.finish_sha256(),      reader.check_clean_up()};
   }
 
  private:
   Status refuse_what_changes_all() const {
     if (const Json& own = get_or_null(config_, "auto_map"); !own.is_null()) {
-      return fail(unsupported(model_file::kTokenizerConfig, "auto_map", own));
+      return fail(unsupported_setting(model_file::kTokenizerConfig, "auto_map", own));
     }
     // One of fast_tokenizer_files is read instead of tokenizer.json.
-    for (const char* key :
-         {"model_specific_special_tokens", "init_inputs", "fast_tokenizer_files"}) {
+    for (const char* key : {"init_inputs", "fast_tokenizer_files"}) {
       const Json& value = get_or_null(config_, key);
-      if (!value.empty()) return fail(unsupported(model_file::kTokenizerConfig, key, value));
+      if (!value.empty())
+        return fail(unsupported_setting(model_file::kTokenizerConfig, key, value));
     }
     const Json& split = get_or_null(config_, "split_special_tokens");
-    if (!split.is_null() && split != false) {
-      return fail(unsupported(model_file::kTokenizerConfig, "split_special_tokens", split));
+    if (is_set(split)) {
+      return fail(unsupported_setting(model_file::kTokenizerConfig, "split_special_tokens", split));
     }
     return {};
   }
 
-  // Which class reads tokenizer.json: by tokenizer_config.json, else by config.json, else by the
-  // family.
-  Status apply_class(const Json& model) {
-    const char* file = model_file::kTokenizerConfig;
-    Json name = get_or_null(config_, "tokenizer_class");
-    if (name.is_null()) {
-      file = model_file::kConfig;
-      name = get_or_null(model, "tokenizer_class");
-    }
-    const Json& family = get_or_null(model, "model_type");
-    if (!family.is_null() && !family.is_string()) {
-      return fail(unsupported(model_file::kConfig, "model_type", family));
-    }
-    if (name.is_null()) name = family == "gpt_neox" ? "GPTNeoXTokenizer" : "";
-    if (!name.is_string()) return fail(unsupported(file, "tokenizer_class", name));
-    auto text = name.get<std::string>();
-    for (const char* as_it_is : {"", "PreTrainedTokenizerFast", "TokenizersBackend",
-                                 "LlamaTokenizer", "LlamaTokenizerFast"}) {
-      if (text == as_it_is) return {};
-    }
-    if (text.ends_with("Fast")) text.resize(text.size() - 4);
-    const auto rebuilt = rebuilt_by(text);
-    if (!rebuilt) return fail(unsupported(file, "tokenizer_class", name));
-    return rebuild(*rebuilt);
+  // With this flag, transformers replaces the pattern of large Mistral tokenizers.
+  Status refuse_mistral_fix(const Json& model) const {
+    const Json& fix = get_or_null(config_, "fix_mistral_regex");
+    const std::string type = get_string(model, "model_type").value_or("mistral");
+    if (!is_set(fix) || (!type.starts_with("mistral") && type != "ministral")) return {};
+    return fail(unsupported_setting(model_file::kTokenizerConfig, "fix_mistral_regex", fix));
   }
 
-  Status rebuild(const Rebuilt& rebuilt) {
-    const Json& space = get_or_null(config_, "add_prefix_space");
-    if (!space.is_null() && !space.is_boolean()) {
-      return fail(unsupported(model_file::kTokenizerConfig, "add_prefix_space", space));
-    }
-    const Json& processor = get_or_null(settings_, "post_processor");
-    if (rebuilt.composes && !adds_nothing(processor)) {
-      return fail(unsupported(model_file::kTokenizer, "post_processor under this tokenizer_class",
-                              get_or_null(processor, "type")));
-    }
-    settings_["normalizer"] = rebuilt.composes ? Json{{"type", "NFC"}} : Json();
-    settings_["pre_tokenizer"] =
-        Json{{"type", "ByteLevel"}, {"add_prefix_space", space == true}, {"use_regex", true}};
-    is_rebuilt_ = true;
-    const Json& model = get_or_null(settings_, "model");
-    settings_["model"] = Json{{"type", get_or_null(model, "type")},
-                              {"vocab", get_or_null(model, "vocab")},
-                              {"merges", get_or_null(model, "merges")}};
-    for (const char* key : {"bos_token", "eos_token", "unk_token"}) {
-      defaults_[key] = "<|endoftext|>";
-    }
-    if (rebuilt.pads != nullptr) defaults_["pad_token"] = rebuilt.pads;
-    return {};
+  // transformers ignores clean_up_tokenization_spaces for BPE, unless a second flag insists.
+  Status check_clean_up() const {
+    constexpr char kInsist[] =
+        "clean_up_tokenization_spaces_for_bpe_even_though_it_will_corrupt_output";
+    const Json& insist = get_or_null(config_, kInsist);
+    if (!is_set(insist) || !is_set(get_or_null(config_, "clean_up_tokenization_spaces"))) return {};
+    return fail(unsupported_setting(model_file::kTokenizerConfig, kInsist, insist));
   }
 
-  Json& tokens() {
-    Json& list = settings_["added_tokens"];
-    if (!list.is_array()) list = Json::array();
-    return list;
+  AddedToken* find_token(const std::string& text) {
+    const auto found = positions_.find(text);
+    return found == positions_.end() ? nullptr : &tokens_[found->second];
   }
-  Json* find_token(const std::string& text) {
-    for (Json& token : tokens()) {
-      if (get_or_null(token, "content") == text) return &token;
-    }
-    return nullptr;
-  }
-  // The id that an added token gets: the vocabulary's, else the next one behind all.
-  [[nodiscard]] Json id_of(const std::string& text) {
-    const Json& vocabulary = get_or_null(get_or_null(settings_, "model"), "vocab");
-    const Json& known = get_or_null(vocabulary, text);
-    if (!known.is_null()) return known;
-    uint64_t next = vocabulary.size();
-    for (const Json& token : tokens()) {
-      const std::string content = get_string(token, "content").value_or("");
-      next += get_or_null(vocabulary, content).is_null() ? 1 : 0;
-    }
-    return next;
-  }
-  // A token of this text has these flags from here on.
+  // Adds a token, or gives the existing one these flags.
   void put_token(const std::string& text, const Json& flags) {
-    Json* token = find_token(text);
-    if (token == nullptr) {
-      Json made{{"id", id_of(text)}, {"content", text}};
-      token = &tokens().emplace_back(std::move(made));
-    }
-    for (const char* flag : kFlags) (*token)[flag] = flags.value(flag, false);
+    const auto [position, is_new] = positions_.emplace(text, tokens_.size());
+    if (is_new) tokens_.emplace_back().text = text;
+    AddedToken& token = tokens_[position->second];
+    token.single_word = flags.value("single_word", false);
+    token.strip_left = flags.value("lstrip", false);
+    token.strip_right = flags.value("rstrip", false);
+    token.normalized = flags.value("normalized", false);
+    token.decodes_normalized |= token.normalized;
+    token.special |= flags.value("special", false);
+    listed_.insert(text);
   }
 
-  // Tokens that tokenizer_config.json adds, or gives other flags than tokenizer.json. Where it has
-  // such a list, the class that builds anew knows no others, and special_tokens_map.json is not
-  // looked at.
-  Status apply_decoder() {
+  // If tokenizer_config.json lists the added tokens, special_tokens_map.json and added_tokens.json
+  // are ignored, and only the generic class also has those of tokenizer.json.
+  Status read_tokens() {
     const Json& decoder = get_or_null(config_, "added_tokens_decoder");
-    if (decoder.is_null()) return {};
+    if (decoder.is_null() || class_ == TokenizerClass::kGeneric) {
+      auto tokens = read_added_tokens(get_or_null(settings_, "added_tokens"));
+      if (!tokens) return fail(tokens.error().in(model_file::kTokenizer));
+      tokens_ = *std::move(tokens);
+      for (size_t i = 0; i < tokens_.size(); ++i) positions_[tokens_[i].text] = i;
+    }
+    if (!decoder.is_null()) return apply_decoder(decoder);
+    for (const AddedToken& token : tokens_) listed_.insert(token.text);
+    return check_added();
+  }
+
+  Status apply_decoder(const Json& decoder) {
     map_ = Json::object();
-    if (is_rebuilt_) tokens().clear();
     std::map<int64_t, const Json*> by_id;
     for (const auto& [id, token] : decoder.items()) {
       const bool is_number =
@@ -204,7 +161,8 @@ class Reader {
       bool is_whole = is_number && get_or_null(token, "content").is_string();
       for (const char* flag : kFlags) is_whole &= get_or_null(token, flag).is_boolean();
       if (!is_whole) {
-        return fail(unsupported(model_file::kTokenizerConfig, "added_tokens_decoder." + id, token));
+        return fail(
+            unsupported_setting(model_file::kTokenizerConfig, "added_tokens_decoder." + id, token));
       }
       by_id[std::stoll(id)] = &token;
     }
@@ -214,44 +172,52 @@ class Reader {
     return {};
   }
 
-  // The text of a special token. An object has its flags, too: they must be what holds already.
+  // The text of a special token. An object must describe a known token, whose flags stay.
   Result<std::string> text_of(const char* file, const std::string& key, const Json& value) {
     if (value.is_null()) return std::string();
     if (value.is_string()) return value.get<std::string>();
     const Json& content = get_or_null(value, "content");
-    const bool is_token =
-        content.is_string() && (std::string_view(file) != model_file::kTokenizerConfig ||
-                                get_or_null(value, "__type") == "AddedToken");
-    Json* known = is_token ? find_token(content.get<std::string>()) : nullptr;
-    if (known == nullptr) return fail(unsupported(file, key, value));
+    bool is_token = content.is_string() && find_token(content.get<std::string>()) != nullptr &&
+                    (std::string_view(file) != model_file::kTokenizerConfig ||
+                     get_or_null(value, "__type") == "AddedToken");
     for (const char* flag : kFlags) {
-      const Json& said = get_or_null(value, flag);
-      if (std::string_view(flag) == "special" || said.is_null()) continue;
-      if (said != get_or_null(*known, flag)) return fail(unsupported(file, key, value));
+      is_token &= get_or_null(value, flag).is_null() || value[flag].is_boolean();
     }
+    if (!is_token) return fail(unsupported_setting(file, key, value));
     return content.get<std::string>();
   }
 
-  Status apply_names() {
-    for (const char* name : kNames) {
-      const Json &here = get_or_null(config_, name), &there = get_or_null(map_, name);
-      MUSTER_TRY(std::string text, text_of(model_file::kTokenizerConfig, name, here));
-      MUSTER_TRY(const std::string mapped, text_of(model_file::kSpecialTokens, name, there));
-      if (!mapped.empty() && !text.empty() && mapped != text) {
-        return fail(unsupported(model_file::kSpecialTokens, name, there));
+  // special_tokens_map.json overrides tokenizer_config.json, which overrides the class.
+  Status read_standard_names() {
+    names_ = default_special_tokens(class_);
+    const Json& padding = get_or_null(settings_, "padding");
+    names_.emplace("pad_token", get_string(padding, "pad_token").value_or(""));
+    for (const auto& [file, source] : name_sources()) {
+      for (const std::string name : kNames) {
+        if (!source->contains(name)) continue;
+        const Json& value = source->at(name);
+        // transformers gives an empty token the id of the unknown token.
+        if ((name == "bos_token" || name == "eos_token") && value == "") {
+          return fail(unsupported_setting(file, name, value));
+        }
+        MUSTER_TRY(names_[name], text_of(file, name, value));
       }
-      if (text.empty()) text = mapped;
-      if (text.empty() && !config_.contains(name)) text = defaults_[name];
-      names_[name] = text;
     }
-    // Padding comes with a token, unless one is named otherwise, or a class says that it has none.
-    if (!is_rebuilt_ && !config_.contains("pad_token") && names_["pad_token"].empty()) {
-      const Json& padding = get_or_null(settings_, "padding");
-      names_["pad_token"] = get_string(padding, "pad_token").value_or("");
+    return {};
+  }
+
+  [[nodiscard]] std::array<std::pair<const char*, const Json*>, 2> name_sources() const {
+    return {{{model_file::kTokenizerConfig, &config_}, {model_file::kSpecialTokens, &map_}}};
+  }
+
+  Status apply_names() {
+    MUSTER_TRY_STATUS(read_standard_names());
+    MUSTER_TRY_STATUS(read_own_names());
+    for (const char* name : kNames) name_token(names_[name]);
+    for (const auto& [name, text] : names_) {
+      if (listed_.contains(text)) find_token(text)->special = true;
+      if (class_ == TokenizerClass::kQwen2) name_token(text);
     }
-    MUSTER_TRY_STATUS(refuse_new_names(model_file::kTokenizerConfig, config_));
-    MUSTER_TRY_STATUS(refuse_new_names(model_file::kSpecialTokens, map_));
-    for (const char* name : kNames) MUSTER_TRY_STATUS(name_token(names_[name]));
     return apply_more_names();
   }
 
@@ -264,7 +230,6 @@ class Reader {
     const bool has_names = newer.is_object() && !newer.empty();
     const bool has_list = !has_names && (config_.contains(kOlder) ||
                                          (config_.contains(kNewer) && !newer.is_object()));
-    if (has_names) MUSTER_TRY_STATUS(refuse_unknown(kNewer, newer));
     if (has_list) {
       MUSTER_TRY_STATUS(
           name_all(model_file::kTokenizerConfig, newer.empty() ? kOlder : kNewer, config_));
@@ -279,64 +244,77 @@ class Reader {
   Status name_all(const char* file, const char* key, const Json& source) {
     const Json& list = get_or_null(source, key);
     const bool is_none = list.is_null() && file == std::string_view(model_file::kTokenizerConfig);
-    if (!is_none && !list.is_array()) return fail(unsupported(file, key, list));
+    if (!is_none && !list.is_array()) return fail(unsupported_setting(file, key, list));
     for (const Json& token : list) {
       MUSTER_TRY(const std::string text, text_of(file, key, token));
-      MUSTER_TRY_STATUS(name_token(text));
+      name_token(text);
     }
     return {};
   }
 
-  // Names for tokens that are there change nothing.
-  Status refuse_unknown(const char* key, const Json& named) {
-    for (const auto& [name, token] : named.items()) {
-      const bool is_standard =
-          std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
-      MUSTER_TRY(const std::string text, text_of(model_file::kTokenizerConfig, key, token));
-      if (is_standard || find_token(text) == nullptr) {
-        return fail(unsupported(model_file::kTokenizerConfig, key, named));
+  // A model may have names of its own, such as image_token. They are keys that end in "_token", or
+  // the keys of an object. transformers reads model_specific_special_tokens only if
+  // tokenizer_config.json has no such name with a string, and extra_special_tokens has none.
+  Status read_own_names() {
+    const Json& extra = get_or_null(config_, "extra_special_tokens");
+    Json preferred = Json::object();
+    for (const auto& [file, source] : name_sources()) {
+      for (const auto& [key, value] : source->items()) {
+        // These two are ignored where there is a tokenizer.json, but not in
+        // special_tokens_map.json.
+        const bool is_flag = key == "add_bos_token" || key == "add_eos_token";
+        if (is_flag && source == &map_) return fail(unsupported_setting(file, key, value));
+        const bool is_name = key.ends_with("_token") && (value.is_string() || value.is_object());
+        if (is_flag || !is_name || is_standard_name(key)) continue;
+        MUSTER_TRY_STATUS(add_own_name(file, key, value));
+        if (source == &config_ && value.is_string()) preferred[key] = value;
       }
     }
-    return {};
-  }
-
-  // A model may name tokens of its own: whatever ends so. Two flags end so, too; they are passed
-  // over where there is a tokenizer.json, but not in special_tokens_map.json.
-  Status refuse_new_names(const char* file, const Json& named) {
-    for (const auto& [key, value] : named.items()) {
-      const bool is_known = std::any_of(std::begin(kNames), std::end(kNames),
-                                        [&name = key](const char* known) { return name == known; });
-      const bool is_name = key.ends_with("_token") && (value.is_string() || value.is_object());
-      const bool is_flag = key == "add_bos_token" || key == "add_eos_token";
-      if (is_flag && file == std::string_view(model_file::kSpecialTokens)) {
-        return fail(unsupported(file, key, value));
-      }
-      if (is_known || is_flag || !is_name) continue;
-      MUSTER_TRY(const std::string text, text_of(file, key, value));
-      if (find_token(text) == nullptr) return fail(unsupported(file, key, value));
+    if (extra.is_object()) preferred.update(extra);
+    if (preferred.empty()) preferred = get_or_null(config_, "model_specific_special_tokens");
+    if (!preferred.is_null() && !preferred.is_object()) {
+      return fail(unsupported_setting(model_file::kTokenizerConfig, "model_specific_special_tokens",
+                                      preferred));
+    }
+    for (const auto& [key, value] : preferred.items()) {
+      MUSTER_TRY_STATUS(add_own_name(model_file::kTokenizerConfig, key, value));
     }
     return {};
   }
 
-  // Whoever has a name is cut out of every text.
-  Status name_token(const std::string& text) {
-    if (!text.empty() && find_token(text) == nullptr) put_token(text, Json{{"special", true}});
+  // Only for tokens that exist already.
+  Status add_own_name(const char* file, const std::string& key, const Json& value) {
+    MUSTER_TRY(const std::string text, text_of(file, key, value));
+    if (is_standard_name(key) || find_token(text) == nullptr) {
+      return fail(unsupported_setting(file, key, value));
+    }
+    names_[key] = text;
     return {};
+  }
+
+  // A special token becomes an added token. Qwen2Tokenizer also resets the flags of a known one.
+  void name_token(const std::string& text) {
+    if (!text.empty() && (find_token(text) == nullptr || class_ == TokenizerClass::kQwen2)) {
+      put_token(text, Json{{"special", true}});
+    }
   }
 
   Status check_added() {
     for (const auto& [text, id] : added_.items()) {
-      const Json* token = find_token(text);
-      if (token == nullptr || get_or_null(*token, "id") != id) {
-        return fail(unsupported(model_file::kAddedTokens, "'" + text + "'", id));
+      const AddedToken* token = find_token(text);
+      if (token == nullptr || id != token->id) {
+        return fail(unsupported_setting(model_file::kAddedTokens, "'" + text + "'", id));
       }
     }
     return {};
   }
 
   Json settings_, config_, map_, added_;
-  bool is_rebuilt_ = false;
-  std::map<std::string, std::string> defaults_, names_;
+  TokenizerClass class_ = TokenizerClass::kGeneric;
+  std::vector<AddedToken> tokens_;
+  std::map<std::string, size_t> positions_;  // In tokens_, by text.
+  std::set<std::string> listed_;             // The tokens that become special by having a name.
+  std::map<std::string, std::string> names_;
 };
 
 }  // namespace

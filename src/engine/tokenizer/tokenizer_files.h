@@ -1,11 +1,13 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/json.h"
 #include "base/result.h"
+#include "engine/tokenizer/added_tokens.h"
 
 namespace muster::engine {
 
@@ -13,9 +15,11 @@ namespace muster::engine {
 // AutoTokenizer of the reference takes them: tokenizer.json, and what tokenizer_config.json,
 // special_tokens_map.json, added_tokens.json and config.json change of it.
 struct TokenizerFiles {
-  Json settings;           // tokenizer.json with all changes made.
+  Json settings;  // tokenizer.json with all changes made, except to added_tokens.
+  std::vector<AddedToken> added_tokens;  // In the order in which new ones get their ids.
   std::string begin, end;  // Texts of the begin and the end token; empty: none is named.
   Digest digest;           // Of the bytes of all these files.
+  Status decoding;         // kUnsupported names a setting of decode() that is not implemented.
 };
 
 // kNotFound without tokenizer.json; kUnsupported names the file and the key of what is not

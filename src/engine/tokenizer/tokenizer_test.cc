@@ -9,6 +9,7 @@
 #include <map>
 
 #include "base/rng.h"
+#include "engine/tokenizer/byte_alphabet.h"
 #include "engine/tokenizer/gpt2_pieces.h"
 
 namespace muster::engine {
@@ -143,7 +144,7 @@ TEST(Bpe, AgreesWithTheNaiveMerger) {
       merges.push_back(pair);
       known.push_back(pair.first + pair.second);
     }
-    auto bpe = Bpe::load(small_model(merges));
+    auto bpe = Bpe::load(small_model(merges), Bpe::Alphabet::kBytes);
     ASSERT_TRUE(bpe) << bpe.error().message;
     for (int i = 0; i < 20; ++i) {
       std::string text;
@@ -151,7 +152,7 @@ TEST(Bpe, AgreesWithTheNaiveMerger) {
       std::vector<TokenId> ids, expected;
       bpe->encode(text, ids);
       for (const std::string& part : merge_naively(text, merges))
-        expected.push_back(bpe->find(part));
+        expected.push_back(bpe->vocabulary().find(part));
       EXPECT_EQ(ids, expected) << text;
     }
   }
@@ -159,11 +160,12 @@ TEST(Bpe, AgreesWithTheNaiveMerger) {
 
 TEST(Bpe, NamesTheSettingItDoesNotKnow) {
   Json model = small_model({});
-  model["byte_fallback"] = true;
-  EXPECT_NE(Bpe::load(model).error().message.find("model.byte_fallback"), std::string::npos);
+  model["dropout"] = 0.5;
+  EXPECT_NE(Bpe::load(model, Bpe::Alphabet::kBytes).error().message.find("model.dropout"),
+            std::string::npos);
   model = small_model({});
   model["merges"] = Json::array({"a zz"});
-  EXPECT_EQ(Bpe::load(model).error().code, Code::kDataLoss);
+  EXPECT_EQ(Bpe::load(model, Bpe::Alphabet::kBytes).error().code, Code::kDataLoss);
 }
 
 // By hand as by the pattern, wherever it is by hand.
