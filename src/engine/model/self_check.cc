@@ -12,7 +12,7 @@ namespace {
 // Machines of one class are charged for any difference. So after a change of any answer's bits,
 // also in tokenizing, scoring or sampling, give the class a new number along with the new digest.
 constexpr char kExactClass[] = "exact-float32-1";
-constexpr char kExactDigest[] = "0";
+constexpr char kExactDigest[] = "9e342d8a955fa1a4";
 
 template <typename Value>
 void add_bits(Hasher& hasher, Value value) {
