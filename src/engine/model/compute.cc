@@ -35,7 +35,13 @@ void widen_block(const Kernels& kernels, const Matrix& weight, const WeightBlock
     widen_transposed(kernels, weight, block, out);
     return;
   }
+  constexpr int64_t kRowsAhead = 3;  // The pieces are too short for the hardware's prefetcher.
   for (int64_t o = 0; o < block.rows; ++o) {
+    const char* ahead = weight.address(block.first_row + std::min(o + kRowsAhead, block.rows - 1),
+                                       block.first_column);
+    for (int64_t byte = 0; byte < block.columns * weight.element_bytes(); byte += 64) {
+      __builtin_prefetch(ahead + byte);
+    }
     kernels.widen(weight.address(block.first_row + o, block.first_column), weight.dtype,
                   block.columns, out + o * kWeightStride);
   }
