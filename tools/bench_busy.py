@@ -58,7 +58,7 @@ def main():
     parser.add_argument("model")
     parser.add_argument("--other", help="a bin directory to compare with, undisturbed")
     parser.add_argument("--times", type=int, default=5)
-    parser.add_argument("--contexts", type=int, default=100)
+    parser.add_argument("--contexts", type=int, default=500)
     args = parser.parse_args()
     cores = len(os.sched_getaffinity(0))
     with tempfile.TemporaryDirectory() as folder:
@@ -84,9 +84,9 @@ def main():
         note = ""
         if name.startswith("beside") and not name.startswith("beside 0"):
             fair = alone * (cores + int(name.split()[1])) / cores
-            note = f"  {seconds / fair:.2f} of its fair share, {fair:.2f} s"
+            note = f"  gets {fair / seconds:.2f} of its fair share, with which it would take {fair:.2f} s"
         if name == "six, by themselves":
-            note = f"  {seconds / best:.2f} of the best split"
+            note = f"  {seconds / best:.2f} times as long as the best split"
         if name.startswith("before"):
             note = f"  {alone / seconds:.2f}: now of before"
         print(f"{name:20} {seconds:7.2f} s  ({spread}){note}", flush=True)

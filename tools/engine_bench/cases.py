@@ -1,0 +1,115 @@
+"""What the benchmark runs, and what a contender returns."""
+
+import json
+import random
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+DEPS = ROOT / "build/deps"
+CHOICES = 4  # Requests per item, in both multiple-choice tasks.
+FEW_SHOT_SEED = 1234
+PYTHIA, SMOL = "pythia-14m", "SmolLM2-135M-Instruct"
+
+
+@dataclass(frozen=True)
+class Case:
+    """The last four fields are targets; 0 means none. Speeds are multiples of lm-eval's unless named otherwise."""
+
+    model: str
+    task: str
+    items: int
+    shots: int = 0
+    native_speed: float = 0
+    share_of_limit: float = 0
+    speed_over_llama_cpp: float = 0
+    transformers_speed: float = 1
+
+
+CASES = {
+    "pythia-mmlu": Case(PYTHIA, "tinyMMLU", 100, native_speed=12, share_of_limit=0.4),
+    "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200, native_speed=7, share_of_limit=0.5),
+    "smol-mmlu": Case(SMOL, "tinyMMLU", 30, native_speed=2, share_of_limit=0.7),
+    "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, native_speed=2.8, share_of_limit=0.7, speed_over_llama_cpp=2),
+    "smol-hellaswag-10": Case(SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.7, transformers_speed=1.8),
+    "smol-gsm8k": Case(SMOL, "gsm8k", 32, native_speed=2, transformers_speed=0),
+    "smol-mmlu-100": Case(SMOL, "tinyMMLU", 100, transformers_speed=1.8),
+}
+DEFAULT_CASES = [name for name in CASES if name != "smol-mmlu-100"]
+
+
+@dataclass(frozen=True)
+class Item:
+    """Without continuations, the item asks for generated text."""
+
+    context: str
+    continuations: tuple[str, ...] = ()
+    gold: int = 0
+
+
+@dataclass(frozen=True)
+class Work:
+    bin: Path
+    model: Path
+    threads: int
+    items: list[Item]
+    until: tuple[str, ...] = ()
+    max_gen_toks: int = 0
+
+    @property
+    def generates(self) -> bool:
+        return self.max_gen_toks > 0
+
+    def pairs(self) -> list[tuple[str, str]]:
+        return [(item.context, continuation) for item in self.items for continuation in item.continuations]
+
+    def generation_settings(self) -> dict[str, object]:
+        return {"until": list(self.until), "max_gen_toks": self.max_gen_toks}
+
+    def cut(self, text: str) -> str:
+        for stop in self.until:
+            text = text.partition(stop)[0]
+        return text
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """`scores` has one value per pair, and `texts` one per item, cut at the stop strings."""
+
+    seconds: float
+    note: str
+    scores: tuple[float, ...] = ()
+    texts: tuple[str, ...] = ()
+
+
+def multiple_choice_items(bin_directory: Path, case: Case) -> list[Item]:
+    """A task has 100 items. Further ones get a numbered context, so that no program can reuse an answer."""
+    output = subprocess.run([bin_directory / "muster", "requests", case.task], capture_output=True, check=True).stdout
+    lines = [json.loads(line) for line in output.splitlines()]
+    rows = (DEPS / f"bundle/{case.task}.jsonl").read_bytes().splitlines()
+    task = [
+        Item(lines[at]["context"], tuple(line["continuation"] for line in lines[at : at + CHOICES]), row["gold"])
+        for at, row in zip(range(0, len(lines), CHOICES), map(json.loads, rows), strict=True)
+    ]
+    chance = random.Random(FEW_SHOT_SEED)
+    items = []
+    for number in range(case.items):
+        item = task[number % len(task)]
+        examples = chance.sample([other for other in task if other is not item], case.shots)
+        prefix = "".join(f"{other.context}{other.continuations[other.gold]}\n\n" for other in examples)
+        prefix = prefix if number < len(task) else f"{number}. {prefix}"
+        items.append(Item(prefix + item.context, item.continuations, item.gold))
+    return items
+
+
+def make_work(bin_directory: Path, models: Path, threads: int, case: Case) -> Work:
+    model = (models / case.model).resolve()
+    if case.task != "gsm8k":
+        return Work(bin_directory, model, threads, multiple_choice_items(bin_directory, case))
+    # The questions are gsm8k's. The five examples are the tests' invented ones, which are shorter than the real ones.
+    flags = [f"--limit={case.items}", f"--data_dir={DEPS / 'datasets'}"]
+    done = subprocess.run([bin_directory / "muster", "requests", case.task, *flags], capture_output=True, check=True)
+    lines = [json.loads(line) for line in done.stdout.splitlines()]
+    items = [Item(line["context"]) for line in lines]
+    return Work(bin_directory, model, threads, items, tuple(lines[0]["until"]), lines[0]["max_gen_toks"])
