@@ -123,6 +123,9 @@ class Images(ContainerTest):
                 self.assertNotRegex(words.lower(), r"https?://|_proxy|index-url")
                 self.assertNotEqual(docker.state(image, ".Config.Healthcheck"), "<nil>")
 
+    def test_the_native_worker_is_under_150_mb(self):
+        self.assertLess(int(docker.state("muster-worker:0.1.0", ".Size")), 150e6)
+
     def test_work_under_a_root_that_cannot_be_written_and_without_capabilities(self):
         done = docker.do("docker", "run", "--rm", "--label", "muster.test", "--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL",
                          "--security-opt", "no-new-privileges", "--network", "none", "-v", f"{MODELS}:/models:ro", "--entrypoint",

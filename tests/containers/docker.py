@@ -119,7 +119,7 @@ class Docker:
 
     def build_images(self, for_gpus=False):
         copy_tree()
-        self.start(OWN_MOUNTS, "--iptables=false", "--bridge=none")
+        self.start(OWN_MOUNTS, "--iptables=false", "--ip-forward=false", "--bridge=none")
         try:
             self._make_base()
             network = os.path.join(self.folder, "network.yml")
