@@ -1,5 +1,6 @@
 #include "cli/ask_command.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -8,6 +9,7 @@
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/lm_eval_flags.h"
+#include "cli/model_args.h"
 #include "cli/server_address.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
@@ -75,11 +77,20 @@ Result<client::RunOptions> resolve_ask_options(const AskOptions& options) {
   return run;
 }
 
+bool has_generation(const eval::TaskData& task) {
+  return std::ranges::any_of(task.items, [](const eval::Item& item) {
+    return item.requests.front().kind == eval::Kind::kGenerate;
+  });
+}
+
 Status ask_pool(const AskOptions& options) {
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const client::RunOptions run, resolve_ask_options(options));
   MUSTER_TRY(const wire::AskedItems asked, read_asked_file(options.file));
+  if (std::ranges::any_of(asked.tasks, has_generation)) {
+    MUSTER_TRY_STATUS(check_generation_args(options.model.model_args));
+  }
   MUSTER_TRY(pb::JobRequest request, client::make_request(run));
   client::PoolClient pool(server);
   MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));

@@ -12,7 +12,8 @@
 namespace muster::cli {
 namespace {
 
-// Arguments that cannot change a score, whatever their value, and the reason.
+// Arguments that cannot change a score, whatever their value, and the reason. For a job that
+// generates text, check_generation_args() makes two exceptions.
 const std::map<std::string_view, std::string_view>& harmless_model_args() {
   constexpr std::string_view kDevice = "each worker chooses its own devices",
                              kBatch = "each worker chooses its own batch size",
@@ -207,6 +208,24 @@ Result<ModelArgs> parse_model_args(const std::vector<std::string>& words) {
   auto args = read_model_args(words);
   if (!args) return fail(args.error().in("--model_args"));
   return args;
+}
+
+Status check_generation_args(const std::vector<std::string>& words) {
+  MUSTER_TRY(const auto args, parse_key_values(words));
+  for (const KeyValue& arg : args) {
+    if (arg.is_none()) continue;
+    if (arg.key == "think_end_token") {
+      return fail(Code::kUnsupported,
+                  "--model_args: think_end_token is not supported for tasks that generate text; "
+                  "remove it, or use 'lm_eval --model muster', which applies it");
+    }
+    if (arg.key == "truncation" && arg.as_bool().value_or(true)) {
+      return fail(Code::kUnsupported,
+                  "--model_args: truncation=True is not supported for tasks that generate text, "
+                  "because the pool cuts a long prompt from the left; remove it");
+    }
+  }
+  return {};
 }
 
 }  // namespace muster::cli

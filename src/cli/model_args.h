@@ -26,4 +26,8 @@ struct ModelArgs {
 // the value of an argument that may hold a secret.
 Result<ModelArgs> parse_model_args(const std::vector<std::string>& words);
 
+// For a job that generates text. kUnsupported: an argument would change that text in lm-eval, and
+// muster does not apply it.
+Status check_generation_args(const std::vector<std::string>& words);
+
 }  // namespace muster::cli

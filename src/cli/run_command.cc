@@ -12,6 +12,7 @@
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/lm_eval_flags.h"
+#include "cli/model_args.h"
 #include "cli/plugin_command.h"
 #include "cli/server_address.h"
 #include "client/benchmark_file.h"
@@ -21,6 +22,7 @@
 #include "eval/model_name.h"
 #include "eval/task.h"
 #include "eval/task_group.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -119,6 +121,13 @@ Result<std::vector<eval::TaskData>> read_task_files(const RunCommandOptions& opt
                                       ", each with your other flags");
 }
 
+bool generates_text(const pb::JobRequest& request, const std::vector<eval::TaskData>& files) {
+  return wire::has_kind(request, pb::REQUEST_KIND_GENERATE) ||
+         std::ranges::any_of(files, [](const eval::TaskData& task) {
+           return task.scoring.output == eval::Output::kGenerate;
+         });
+}
+
 Status run_job(const RunCommandOptions& options) {
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
@@ -131,6 +140,9 @@ Status run_job(const RunCommandOptions& options) {
     run.tasks.clear();  // upload_tasks() names them.
   }
   MUSTER_TRY(auto request, client::make_request(run));
+  if (generates_text(request, files)) {
+    MUSTER_TRY_STATUS(check_generation_args(options.lm_eval.model_args));
+  }
   const results::TypedNames names = names_as_typed(run, request);
   if (options.share_weights) {
     client::ShareOptions share = options.share;

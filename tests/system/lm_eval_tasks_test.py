@@ -173,6 +173,21 @@ class BuiltInTasks(PoolTest):
         )
         self.assert_fails(self.muster(*run, "gsm8k", "--gen_kwargs", "num_beams=4"), 78, "'num_beams' is not supported")
 
+    def test_model_arguments_that_would_change_generated_text_are_refused(self):
+        with open(self.path("sums.csv"), "w") as file:
+            file.write("context,target\n1+1=,2\n")
+        request = {"kind": "generate_until", "context": "1+1=", "max_tokens": 1}
+        item = json.dumps({"task": "sums", "doc_id": 0, "requests": [request]})
+        commands = (["run", "--tasks", "piqa,gsm8k"], ["run", "--tasks", self.path("sums.csv")], ["ask"])
+        for argument in ("think_end_token=</think>", "truncation=True"):
+            model = ("--model_args", f"pretrained=lab/tiny,{argument}")
+            for command in commands:
+                done = self.muster(*command, *model, typed=item)
+                self.assert_fails(done, 78, "is not supported for tasks that generate text")
+            self.assert_fails(self.muster("run", "--tasks", "piqa", *model), 69, "has no effect")
+        neutral = "pretrained=lab/tiny,truncation=False,think_end_token=None"
+        self.assert_fails(self.muster("run", "--tasks", "gsm8k", "--model_args", neutral), 69)
+
     def test_the_documentation_lists_the_catalog(self):
         page = (ROOT / "docs/tasks.md").read_text()
         table = self.muster("ls", "tasks").stdout
