@@ -3,7 +3,6 @@
 import io
 import json
 
-import gguf
 import peft
 import pytest
 import safetensors.torch
@@ -47,37 +46,11 @@ def test_adapter_with_missing_weights(llama, tmp_path):
         tiny.load(llama, peft=tmp_path / "lora")
 
 
-def write_gguf(made, path):
-    config, vocabulary = made.config, tiny.tokenizer().get_vocab()
-    writer = gguf.GGUFWriter(path, "qwen2")
-    writer.add_context_length(config.max_position_embeddings)
-    writer.add_block_count(config.num_hidden_layers)
-    writer.add_embedding_length(config.hidden_size)
-    writer.add_feed_forward_length(config.intermediate_size)
-    writer.add_head_count(config.num_attention_heads)
-    writer.add_head_count_kv(config.num_key_value_heads)
-    writer.add_layer_norm_rms_eps(config.rms_norm_eps)
-    writer.add_rope_freq_base(config.rope_parameters["rope_theta"])
-    writer.add_tokenizer_model("gpt2")
-    writer.add_token_list([*sorted(vocabulary, key=vocabulary.get), "th"])
-    writer.add_token_types([3] * 4 + [1] * (len(vocabulary) - 3))
-    writer.add_token_merges(["t h"])
-    writer.add_bos_token_id(tiny.BEGIN)
-    writer.add_eos_token_id(tiny.END)
-    names = gguf.get_tensor_name_map(gguf.MODEL_ARCH.QWEN2, config.num_hidden_layers)
-    for name, tensor in made.state_dict().items():
-        writer.add_tensor(names.get_name(name, (".weight", ".bias")), tensor.numpy())
-    writer.write_header_to_file()
-    writer.write_kv_data_to_file()
-    writer.write_tensors_to_file()
-    writer.close()
-
-
 def test_gguf_file(tmp_path):
     made, digests = tiny.model("qwen2", vocab_size=261), set()
     for name in ("first.gguf", "second.gguf"):
         made.model.norm.weight.data += 0.5
-        write_gguf(made, tmp_path / name)
+        tiny.write_gguf(made, tmp_path / name)
         engine = tiny.load(tmp_path, gguf_file=name)
         tiny.assert_equals_plain(engine, made, REQUESTS)
         digests.add(engine.digest())

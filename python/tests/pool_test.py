@@ -1,16 +1,19 @@
 """Through a real pool, the lm-eval plugin gives the answers of lm-eval's `hf` backend."""
 
+import functools
 import json
 import os
 import shutil
 import signal
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import datasets
 import lm_eval
 import lm_eval.tasks
+import peft
 import pytest
 import tiny
 from lm_eval.api.instance import Instance
@@ -18,13 +21,16 @@ from lm_eval.models.huggingface import HFLM
 
 from lm_eval_muster import MusterLM
 from lm_eval_muster.errors import Detached
+from muster.engine.requests import Loglikelihood
 
 os.environ.setdefault("MUSTER_BIN", str(tiny.ROOT / "build/release/bin"))
 os.environ.setdefault("MUSTER_MODELS", str(tiny.MODELS))
 sys.path.insert(0, str(tiny.ROOT / "tests"))
 
+from pool import formula_engine, stand_in_engine
+from pool.fake_hub import FakeHub
 from pool.processes import Pool
-from pool.programs import WITH_TRANSFORMERS
+from pool.programs import NEOX, WITH_TRANSFORMERS
 from pool.waiting import eventually
 
 MAX_LENGTH = 160
@@ -39,6 +45,7 @@ PLAIN_TASKS = (
 ).split()
 CHAT_TASKS = ["arc_easy", "gsm8k", "capitals"]
 OWN_TASKS = Path(__file__).with_name("tasks")
+WITH_FORMULA = {"MUSTER_TRANSFORMERS_ENGINE": formula_engine.PROGRAM}
 
 
 @pytest.fixture(scope="module")
@@ -55,10 +62,18 @@ def model(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def pool(tmp_path_factory):
+def hub():
+    hub = FakeHub()
+    yield hub
+    hub.stop()
+
+
+@pytest.fixture(scope="module")
+def pool(hub, tmp_path_factory):
     pool = Pool()
+    env = {**WITH_TRANSFORMERS, "HF_ENDPOINT": hub.url, "HF_HUB_CACHE": pool.path("hub"), "HF_HUB_OFFLINE": "0"}
     try:
-        pool.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=WITH_TRANSFORMERS)
+        pool.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=env)
         with pytest.MonkeyPatch.context() as patch:
             for name, value in pool.address().items():
                 patch.setenv(name, value)
@@ -142,3 +157,99 @@ def test_sampling_survives_an_interrupt(pool, model):
     (job,) = lm.get_model_info()["muster_jobs"]
     assert (len(jobs()), job["run"], job["tasks"][0]["votes"]) == (submitted, 1, 2)
     assert pool.coordinator.count("does not agree") == 0
+
+
+def with_adapter(folder):
+    tiny.save(tiny.model("llama"), folder / "base")
+    adapter = peft.LoraConfig(target_modules=["q_proj", "down_proj"], init_lora_weights=False, task_type="CAUSAL_LM")
+    made = peft.get_peft_model(tiny.model("llama"), adapter).eval()
+    made.save_pretrained(folder / "adapter")
+    return made, {"pretrained": folder / "base", "peft": folder / "adapter"}
+
+
+def in_gguf_file(folder):
+    made = tiny.model("qwen2", vocab_size=261)
+    (folder / "gguf").mkdir()
+    for name in ("another.gguf", "chosen.gguf"):
+        made.model.norm.weight.data += 0.5
+        tiny.write_gguf(made, folder / "gguf" / name)
+    return made, {"pretrained": folder / "gguf", "gguf_file": "chosen.gguf"}
+
+
+def in_subfolder(folder):
+    made = tiny.model("llama")
+    tiny.save(made, folder / "steps")
+    made.model.norm.weight.data += 0.5
+    tiny.save(made, folder / "steps/last")
+    return made, {"pretrained": folder / "steps", "subfolder": "last"}
+
+
+def publish(hub, directory):
+    files = [path for path in directory.rglob("*") if path.is_file()]
+    hub.others[f"lab/{directory.name}"] = {str(path.relative_to(directory)): path.read_bytes() for path in files}
+    return f"lab/{directory.name}"
+
+
+@pytest.mark.parametrize("save", [with_adapter, in_gguf_file, in_subfolder])
+def test_model_options_select_the_weights(save, pool, hub, tmp_path):
+    """Each model has other weights beside the ones that its option selects."""
+    made, arguments = save(tmp_path)
+    arguments |= {name: publish(hub, value) for name, value in arguments.items() if isinstance(value, Path)}
+    request = Loglikelihood("A ferry left at dawn, and it", " sank")
+    lm = MusterLM(**arguments, redundancy=1)
+    ((score, _),) = lm.loglikelihood([Instance("loglikelihood", {}, (request.context, request.continuation), 0)])
+    encode = functools.partial(tiny.tokenizer().encode, add_special_tokens=save is not in_gguf_file)
+    expected, _, tokens, _ = tiny.plain_score(made, encode, request)
+    assert score == pytest.approx(expected, abs=1e-4 * (1 + tokens))
+
+
+def cause_three_failures(pool):
+    """Kills a computing worker, the coordinator and a storage node. The job cannot finish before the last step."""
+    stuck = stand_in_engine.StandInEngine(pool.path("stuck"))
+    stuck.scores.close()
+    flags = ("worker", "--engine", "transformers")
+    worker = pool.start(*flags, env={**stuck.env, "MUSTER_TRANSFORMERS_ENGINE": stand_in_engine.PROGRAM})
+    worker.wait_for(r"lease \d+: ")
+    worker.kill()
+    pool.server.wait_for("machine .* is gone")
+
+    pool.coordinator.kill()
+    pool.server.wait_for("machine .* is gone", 2)
+    pool.start("coordinator", state=pool.coordinator.state).wait_for("taking over")
+
+    pool.workers[0].wait_for(r"storage: \d+ records of .* stored")
+    pool.workers[1].kill()
+    pool.server.wait_for("storage node .* is down")
+    for _ in range(2):
+        pool.start(*flags, env=WITH_FORMULA)
+    pool.server.wait_for("becomes a storage node", 3)
+
+
+def test_survives_the_three_failures_of_the_manual(manager, monkeypatch, request, capsys):
+    def interrupt_on_failure(future):
+        if future.exception():
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+
+    pool = Pool()
+    request.addfinalizer(pool.close)
+    pool.start_pool([["--role", "storage"]] * 2 + [["--engine", "transformers"]], env=WITH_FORMULA)
+    pool.server.wait_for("copies 2 of 2")
+    for name, value in pool.address().items():
+        monkeypatch.setenv(name, value)
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    arguments = {"pretrained": NEOX, "quorum_wait": 600}
+    with ThreadPoolExecutor(1) as thread:
+        failures = thread.submit(cause_three_failures, pool)
+        failures.add_done_callback(interrupt_on_failure)
+        try:
+            results = lm_eval.simple_evaluate("muster", arguments, ["capitals_choice"], task_manager=manager)
+        finally:
+            failures.result()
+    samples = results["samples"]["capitals_choice"]
+    assert samples and all(
+        sample["filtered_resps"] == [formula_engine.loglikelihood(*pair) for pair in sample["arguments"]]
+        for sample in samples
+    )
+    (job,) = results["config"]["muster_jobs"]
+    assert (job["run"], job["tasks"][0]["votes"]) == (1, 2)
+    assert "not attached" not in capsys.readouterr().err

@@ -4,6 +4,7 @@ import json
 import os
 from pathlib import Path
 
+import gguf
 import tokenizers
 import torch
 import transformers
@@ -72,6 +73,32 @@ def save(made, directory, **arguments):
     made.save_pretrained(directory, **arguments)
     tokenizer().save_pretrained(directory)
     return directory
+
+
+def write_gguf(made, path):
+    config, vocabulary = made.config, tokenizer().get_vocab()
+    writer = gguf.GGUFWriter(path, "qwen2")
+    writer.add_context_length(config.max_position_embeddings)
+    writer.add_block_count(config.num_hidden_layers)
+    writer.add_embedding_length(config.hidden_size)
+    writer.add_feed_forward_length(config.intermediate_size)
+    writer.add_head_count(config.num_attention_heads)
+    writer.add_head_count_kv(config.num_key_value_heads)
+    writer.add_layer_norm_rms_eps(config.rms_norm_eps)
+    writer.add_rope_freq_base(config.rope_parameters["rope_theta"])
+    writer.add_tokenizer_model("gpt2")
+    writer.add_token_list([*sorted(vocabulary, key=vocabulary.get), "th"])
+    writer.add_token_types([3] * 4 + [1] * (len(vocabulary) - 3))
+    writer.add_token_merges(["t h"])
+    writer.add_bos_token_id(BEGIN)
+    writer.add_eos_token_id(END)
+    names = gguf.get_tensor_name_map(gguf.MODEL_ARCH.QWEN2, config.num_hidden_layers)
+    for name, tensor in made.state_dict().items():
+        writer.add_tensor(names.get_name(name, (".weight", ".bias")), tensor.numpy())
+    writer.write_header_to_file()
+    writer.write_kv_data_to_file()
+    writer.write_tensors_to_file()
+    writer.close()
 
 
 def edit_json(path, **fields):
