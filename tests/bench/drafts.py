@@ -1,4 +1,4 @@
-"""Compares the time to check a generation with the time to generate it, on 5-shot gsm8k prompts."""
+"""Compares the CPU time to check a generation with that to generate it, on 5-shot gsm8k prompts."""
 
 import argparse
 import sys
@@ -34,10 +34,10 @@ def prompts(count: int) -> list[str]:
 
 
 def timed(engine: Engine, request: Generate) -> tuple[PoolGeneration, float]:
-    began = time.perf_counter()
+    began = time.process_time()
     (answer,) = (output for batch in engine.compute(engine.tasks(request)) for output in batch.values())
     assert isinstance(answer, PoolGeneration)
-    return answer, time.perf_counter() - began
+    return answer, time.process_time() - began
 
 
 def main() -> None:
