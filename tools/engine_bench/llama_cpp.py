@@ -16,9 +16,6 @@ from safetensors.torch import load_file
 
 from engine_bench.cases import DEPS, Outcome, Work
 
-# With its default of 4 sequences, llama-perplexity computes one item at a time.
-FLAGS = ("--ctx-size", "512", "--parallel", "16", "--no-warmup")
-
 
 def find_program() -> str | None:
     return shutil.which("llama-perplexity", path=DEPS / "llama.cpp/bin") or shutil.which("llama-perplexity")
@@ -91,8 +88,8 @@ def time_llama_cpp(program: str, work: Work) -> Outcome:
         model, items = Path(folder, "model.gguf"), Path(folder, "items.txt")
         write_gguf(work.model, model)
         write_items(work, items)
-        command = [program, "--model", str(model), "--file", str(items), "--threads", str(work.threads), *FLAGS]
-        command += ["--hellaswag", "--hellaswag-tasks", str(len(work.items))]
+        command = [program, "--model", str(model), "--file", str(items), "--threads", str(work.threads)]
+        command += ["--no-warmup", "--hellaswag", "--hellaswag-tasks", str(len(work.items))]
         start = time.perf_counter()
         done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
         seconds = time.perf_counter() - start
