@@ -104,7 +104,7 @@ TEST(ModelSummary, CountsPublishedModelsFromTheirConfigs) {
 
 TEST(ModelSummary, CountsNeitherBuffersNorATiedHeadNorUnusedShards) {
   const auto summary = summarize(
-      {{"config.json", R"({"model_type":"gpt2","tie_word_embeddings":true})"},
+      {{"config.json", R"({"model_type":"gptj","tie_word_embeddings":true})"},
        {"model.safetensors.index.json",
         R"({"weight_map":{"a":"1.safetensors","b":"2.safetensors"}})"},
        {"1.safetensors", safetensors({{"wte.weight", {10, 4}}, {"lm_head.weight", {10, 4}}})},
@@ -115,7 +115,7 @@ TEST(ModelSummary, CountsNeitherBuffersNorATiedHeadNorUnusedShards) {
        {"old.safetensors", "damaged"}});
   ASSERT_TRUE(summary) << summary.error().message;
   EXPECT_EQ(summary->parameters, 52u);
-  EXPECT_EQ(summary->native_obstacle, "its model type is gpt2");
+  EXPECT_EQ(summary->native_obstacle, "its model type is gptj");
 }
 
 TEST(ModelSummary, CountsPackedWeightsUnpacked) {

@@ -64,7 +64,7 @@ pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 muster_fuzz_target(database_address 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/database/address.cc"
   LIBS PkgConfig::PQ)
 muster_fuzz_target(backup_file 20000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/database/backup_file.cc")
-muster_fuzz_target(config_json 380000 SOURCES "${CMAKE_SOURCE_DIR}/src/engine/families/decoder_spec.cc")
+muster_fuzz_target(config_json 100000 LIBS muster_engine_families)
 muster_fuzz_target(tokenizer_json 22000 LIBS fuzz_tokenizers)
 muster_fuzz_target(tokenizer_text 20000 LIBS fuzz_tokenizers)
 muster_fuzz_target(pattern 20000 LIBS muster_engine_tokenizer onig)

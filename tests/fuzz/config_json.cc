@@ -1,13 +1,12 @@
-// config.json (engine/families/decoder_spec.h). A model that is let in has sizes that go together and
-// that can be computed with: heads in whole groups, an even number of turning dimensions of a
-// head's, a number of parameters that another reckoning confirms, and angles that are finite. What
-// is refused is refused in one line that names the file; nothing is half read: the same text gives
-// the same model.
+// config.json (engine/families/decoder_spec.h). An accepted model has sizes that fit together:
+// heads in whole groups, RoPEs within a head and with finite frequencies, and a number of
+// parameters that a second computation confirms. A refusal is one line that names the file.
 #include "engine/families/decoder_spec.h"
 
 #include <cmath>
 
 #include "base/check.h"
+#include "engine/families/family.h"
 #include "memory.h"
 #include "target.h"
 
@@ -17,42 +16,73 @@ namespace {
 using engine::DecoderSpec;
 
 constexpr size_t kMostBytes = 1 << 20;
-constexpr size_t kMemory = 64 << 10, kMemoryPerByte = 60;
+// The spec of 4,096 layers takes about 100 KiB.
+constexpr size_t kMemory = 256 << 10, kMemoryPerByte = 60;
 
-// As by hand: matrix by matrix.
-long double parameters(const DecoderSpec& spec) {
+// The parameters in matrices, computed without overflow, and an upper bound of all others.
+struct Count {
+  long double matrices, others;
+};
+
+Count count_parameters(const DecoderSpec& spec) {
   using Real = long double;
-  const auto matrix = [](int64_t rows, int64_t columns, bool bias) {
-    return static_cast<Real>(rows) * static_cast<Real>(columns) + (bias ? Real(rows) : Real(0));
-  };
-  const int64_t q = spec.heads * spec.head_dim, kv = spec.kv_heads * spec.head_dim;
-  const bool bias = spec.attention_bias, mlp_bias = spec.mlp_bias;
-  Real layer = matrix(q, spec.hidden, bias) + 2 * matrix(kv, spec.hidden, bias) +
-               matrix(spec.hidden, q, bias) + matrix(spec.inner, spec.hidden, mlp_bias) +
-               matrix(spec.hidden, spec.inner, mlp_bias);
-  if (spec.gated_mlp) layer += matrix(spec.inner, spec.hidden, false);
-  const Real norm = static_cast<Real>(spec.hidden) * (spec.norm == engine::Norm::kLayer ? 2 : 1);
-  return static_cast<Real>(spec.layers) * (layer + 2 * norm) + norm +
-         matrix(spec.vocabulary, spec.hidden, false) * (spec.tied_head ? 1 : 2);
+  const Real hidden = spec.hidden, inner = spec.inner;
+  const Real q = spec.heads * spec.head_dim, kv = spec.kv_heads * spec.head_dim;
+  const engine::DeltaNetSpec& delta = spec.delta_net;
+  const Real values = delta.value_heads * delta.value_dim, keys = delta.key_heads * delta.key_dim;
+  const Real mlp_matrices = spec.norm == engine::Norm::kLayer ? 2 : 3;
+  const Real query_matrices = delta.value_heads == 0 ? 2 : 3;  // Qwen3.5 has a gate.
+  Count count{hidden * spec.vocabulary * (spec.tied_head ? 1 : 2), 2 * hidden};
+  if (spec.ropes.empty()) count.matrices += hidden * spec.max_positions;
+  for (const engine::LayerSpec& layer : spec.layers) {
+    count.matrices += layer.mixer == engine::Mixer::kAttention
+                          ? hidden * (query_matrices * q + 2 * kv)
+                          : hidden * (2 * keys + 3 * values + 2 * delta.value_heads) +
+                                (2 * keys + values) * delta.convolution;
+    count.matrices += layer.has_experts ? hidden * spec.experts.count * (3 * spec.experts.inner + 1)
+                                        : hidden * inner * mlp_matrices;
+    count.others += 6 * hidden + 2 * inner + 3 * (q + kv + values);
+  }
+  return count;
+}
+
+void check_rope(const DecoderSpec& spec, const engine::Rope& rope) {
+  const size_t pairs = rope.frequencies.size();
+  MUSTER_CHECK(pairs >= 1 && 2 * pairs <= static_cast<size_t>(spec.head_dim));
+  MUSTER_CHECK(rope.long_frequencies.size() == (spec.long_rope_after == 0 ? 0 : pairs));
+  MUSTER_CHECK(std::isfinite(rope.scale));
+  for (const auto* frequencies : {&rope.frequencies, &rope.long_frequencies}) {
+    for (const float frequency : *frequencies)
+      MUSTER_CHECK(std::isfinite(frequency) && frequency >= 0);
+  }
+}
+
+void check_layer(const DecoderSpec& spec, const engine::LayerSpec& layer) {
+  MUSTER_CHECK(layer.window >= 0 && layer.rope >= -1 && layer.rope < std::ssize(spec.ropes));
+  if (layer.has_experts) {
+    MUSTER_CHECK(spec.experts.active >= 1 && spec.experts.active <= spec.experts.count);
+  }
+  if (layer.mixer == engine::Mixer::kDeltaNet) {
+    MUSTER_CHECK(spec.delta_net.value_heads % spec.delta_net.key_heads == 0);
+  }
 }
 
 void check_spec(const DecoderSpec& spec) {
-  for (const int64_t size : {spec.layers, spec.hidden, spec.inner, spec.vocabulary, spec.heads,
-                             spec.kv_heads, spec.head_dim, spec.max_positions}) {
+  for (const int64_t size : {spec.hidden, spec.inner, spec.vocabulary, spec.heads, spec.kv_heads,
+                             spec.head_dim, spec.max_positions}) {
     MUSTER_CHECK(size >= 1);
   }
-  MUSTER_CHECK(spec.family == "llama" || spec.family == "gpt_neox");
+  MUSTER_CHECK(engine::find_family(spec.family) != nullptr && !spec.layers.empty());
   MUSTER_CHECK(spec.heads % spec.kv_heads == 0);
-  MUSTER_CHECK(!spec.fused_qkv || spec.heads * spec.head_dim == spec.hidden);
-  MUSTER_CHECK(spec.rotary_dims >= 2 && spec.rotary_dims % 2 == 0);
-  MUSTER_CHECK(spec.rotary_dims <= spec.head_dim);
+  MUSTER_CHECK(spec.norm != engine::Norm::kLayer || spec.heads * spec.head_dim == spec.hidden);
   MUSTER_CHECK(spec.norm_epsilon >= 0 && spec.norm_epsilon <= 1);
-  MUSTER_CHECK(static_cast<long double>(spec.parameters()) == parameters(spec));
-  const std::vector<float> frequencies = engine::rope_frequencies(spec);
-  MUSTER_CHECK(frequencies.size() * 2 == static_cast<size_t>(spec.rotary_dims));
-  for (const float frequency : frequencies) {
-    MUSTER_CHECK(std::isfinite(frequency) && frequency >= 0);
-  }
+  MUSTER_CHECK(spec.attention_scale > 0 && spec.attention_scale <= 1);
+  for (const engine::Rope& rope : spec.ropes) check_rope(spec, rope);
+  for (const engine::LayerSpec& layer : spec.layers) check_layer(spec, layer);
+  const Count count = count_parameters(spec);
+  const long double parameters = spec.parameters();
+  MUSTER_CHECK(parameters > count.matrices && parameters <= count.matrices + count.others);
+  MUSTER_CHECK(parameters < 0x1p58L);
 }
 
 }  // namespace
@@ -85,7 +115,32 @@ std::vector<std::string> seeds() {
       R"({"model_type":"gpt_neox","hidden_size":128,"intermediate_size":512,"num_hidden_layers":6,)"
       R"("num_attention_heads":4,"vocab_size":50304,"rotary_pct":0.25,"rotary_emb_base":10000,)"
       R"("layer_norm_eps":1e-05,"use_parallel_residual":true,"attention_bias":true,)"
-      R"("hidden_act":"gelu","rope_parameters":{"partial_rotary_factor":0.5,"rope_theta":1e4}})"};
+      R"("hidden_act":"gelu","rope_parameters":{"partial_rotary_factor":0.5,"rope_theta":1e4}})",
+      R"({"model_type":"gpt2","n_embd":64,"n_head":4,"n_inner":null,"n_positions":128,)"
+      R"("activation_function":"gelu_new","scale_attn_weights":true})",
+      R"({"model_type":"qwen2","use_sliding_window":true,"sliding_window":8,"max_window_layers":2,)"
+      R"("rope_scaling":{"type":"yarn","factor":4.0,"original_max_position_embeddings":64,)"
+      R"("beta_fast":32,"beta_slow":1,"mscale":1.0,"mscale_all_dim":0.5,"truncate":false}})",
+      R"({"model_type":"qwen3","num_hidden_layers":2,"head_dim":8,"use_sliding_window":true,)"
+      R"("layer_types":["sliding_attention","full_attention"]})",
+      R"({"model_type":"mistral","sliding_window":null})",
+      R"({"model_type":"mixtral","num_local_experts":4,"num_experts_per_tok":2})",
+      R"({"model_type":"qwen3_moe","num_experts":8,"moe_intermediate_size":16,)"
+      R"("decoder_sparse_step":2,"mlp_only_layers":[1,3],"norm_topk_prob":true})",
+      R"({"model_type":"gemma2","query_pre_attn_scalar":144,"attn_logit_softcapping":50.0})",
+      R"({"model_type":"gemma3_text","rope_parameters":{"sliding_attention":{"rope_theta":1e4},)"
+      R"("full_attention":{"rope_type":"linear","factor":8.0}}})",
+      R"({"model_type":"gemma3","text_config":{"sliding_window_pattern":2,"head_dim":8,)"
+      R"("rope_local_base_freq":100,"rope_scaling":{"rope_type":"linear","factor":8.0}}})",
+      R"({"model_type":"phi3","hidden_size":16,"num_attention_heads":2,"partial_rotary_factor":0.5,)"
+      R"("original_max_position_embeddings":64,)"
+      R"("rope_scaling":{"type":"longrope","short_factor":[1,1.5],"long_factor":[2,8.0]}})",
+      R"({"model_type":"olmo2","attention_bias":true})",
+      R"({"model_type":"olmo3","rope_scaling":{"rope_type":"yarn","factor":8,"attention_factor":1.2}})",
+      R"({"model_type":"smollm3","num_hidden_layers":2,"no_rope_layers":[1,0]})",
+      R"({"model_type":"qwen3_5_text","full_attention_interval":2,"linear_num_key_heads":2,)"
+      R"("linear_num_value_heads":4,"linear_key_head_dim":8,"linear_conv_kernel_dim":4})",
+      R"({"model_type":"qwen3_5","text_config":{"rope_parameters":{"mrope_section":[11,11,10]}}})"};
 }
 
 std::vector<std::string> words() {
@@ -118,12 +173,19 @@ std::vector<std::string> words() {
                           "mlp_bias",
                           "tie_word_embeddings",
                           "quantization_config",
-                          "eos_token_id"}) {
+                          "eos_token_id",
+                          "layer_types",
+                          "sliding_window",
+                          "text_config",
+                          "num_experts",
+                          "no_rope_layer_interval"}) {
     out.push_back(",\"" + std::string(key) + "\":");
   }
-  for (const char* value : {"\"llama3\"", "\"linear\"", "1e30", "1e-30", "1000000", "4096"}) {
+  for (const char* value : {"\"llama3\"", "\"linear\"", "\"yarn\"", "\"linear_attention\"", "1e30",
+                            "1e-30", "1000000", "4096"}) {
     out.emplace_back(value);
   }
+  for (const engine::Family* family : engine::all_families()) out.emplace_back(family->model_type);
   return out;
 }
 

@@ -1,9 +1,9 @@
 #include "engine/families/decoder_spec.h"
 
 #include "base/model_file.h"
-#include "engine/families/common_fields.h"
 #include "engine/families/config.h"
 #include "engine/families/family.h"
+#include "engine/families/standard_fields.h"
 
 namespace muster::engine {
 

@@ -1,132 +1,28 @@
-// Kernels against the plain way of writing them, the tree against the sequences it was made of, and
-// configurations that must be refused by name.
+// Configurations and checkpoints that must be refused by name, and the lists of families. Scores
+// are compared with transformers in python/tests/native_families_test.py.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cmath>
+#include <cstdint>
+#include <filesystem>
+#include <set>
+#include <sstream>
+#include <string>
+#include <utility>
 #include <vector>
 
-#include "base/rng.h"
+#include "base/file.h"
 #include "engine/families/decoder_spec.h"
-#include "engine/model/kernels.h"
-#include "engine/model/token_tree.h"
+#include "engine/families/decoder_weights.h"
+#include "engine/families/family.h"
+#include "engine/families/rope_frequencies.h"
 
 namespace muster::engine {
 namespace {
 
-std::vector<float> random_row(Rng& rng, int64_t size, float scale) {
-  std::vector<float> row(static_cast<size_t>(size));
-  for (float& x : row) x = scale * (static_cast<float>(rng.below(2'000'001)) / 1e6f - 1.0f);
-  return row;
-}
-
-TEST(Kernels, SoftmaxAndLogSumExpEqualTheDefinition) {
-  Rng rng(1);
-  for (int64_t size : {1, 2, 15, 16, 17, 100, 4097}) {
-    std::vector<float> row = random_row(rng, size, 20);
-    double sum = 0;
-    for (float x : row) sum += std::exp(static_cast<double>(x));
-    const LogSumExp lse = log_sum_exp(row.data(), size);
-    EXPECT_NEAR(lse.value, std::log(sum), 1e-5 * (1 + std::fabs(std::log(sum))));
-    std::vector<float> sorted = row;
-    std::sort(sorted.rbegin(), sorted.rend());
-    EXPECT_EQ(lse.top, sorted[0]);
-    EXPECT_EQ(row[static_cast<size_t>(lse.top_index)], sorted[0]);
-    EXPECT_EQ(lse.second, size > 1 ? sorted[1] : -INFINITY);
-    double half = 0;
-    for (float x : row) half += std::exp(0.5 * x);
-    for (const double offset : {0.0, 81'000.0}) {  // Such are those of pythia-14m.
-      std::vector<double> scores(row.begin(), row.end());
-      for (double& score : scores) score += offset;
-      std::vector<float> shares(row.size());
-      softmax(scores.data(), 0.5, size, shares.data());
-      for (size_t i = 0; i < row.size(); ++i) {
-        EXPECT_NEAR(shares[i], std::exp(0.5 * row[i]) / half, 1e-6) << offset;
-      }
-    }
-  }
-}
-
-TEST(Kernels, ALogSumExpTieGoesToTheLowestIndex) {
-  std::vector<float> row(40, 1.0f);
-  row[20] = row[33] = 3.0f;
-  const LogSumExp lse = log_sum_exp(row.data(), 40);
-  EXPECT_EQ(lse.top_index, 20);
-  EXPECT_EQ(lse.second, 3.0f);
-}
-
-TEST(Kernels, ActivationsAndNormsEqualTheDefinition) {
-  Rng rng(2);
-  for (int64_t size : {1, 16, 33, 576}) {
-    const auto x = random_row(rng, size, 6), up = random_row(rng, size, 2);
-    const auto weight = random_row(rng, size, 1), bias = random_row(rng, size, 1);
-    auto gate = x, smooth = x;
-    std::vector<float> rms(x.size()), layer(x.size());
-    silu_times(gate.data(), up.data(), size);
-    gelu(smooth.data(), size);
-    rms_norm(x.data(), weight.data(), 1e-5f, size, rms.data());
-    layer_norm(x.data(), weight.data(), bias.data(), 1e-5f, size, layer.data());
-    double squares = 0, mean = 0, variance = 0;
-    for (float v : x) squares += static_cast<double>(v) * v, mean += v;
-    mean /= static_cast<double>(size);
-    for (float v : x) variance += (v - mean) * (v - mean);
-    for (size_t i = 0; i < x.size(); ++i) {
-      const double v = x[i];
-      EXPECT_NEAR(gate[i], v / (1 + std::exp(-v)) * up[i], 1e-5);
-      EXPECT_NEAR(smooth[i], 0.5 * v * (1 + std::erf(v / std::sqrt(2.0))), 2e-6);
-      EXPECT_NEAR(rms[i], v / std::sqrt(squares / static_cast<double>(size) + 1e-5) * weight[i],
-                  1e-5);
-      EXPECT_NEAR(
-          layer[i],
-          (v - mean) / std::sqrt(variance / static_cast<double>(size) + 1e-5) * weight[i] + bias[i],
-          1e-4);
-    }
-  }
-}
-
-// Every position of every sequence must see exactly its own prefix.
-TEST(TokenTree, EveryRowSeesItsOwnPrefixAndNothingElse) {
-  Rng rng(3);
-  for (int round = 0; round < 100; ++round) {
-    TokenTree tree;
-    std::vector<std::vector<TokenId>> sequences;
-    for (uint64_t n = 1 + rng.below(6); n > 0; --n) {
-      std::vector<TokenId> tokens;
-      for (uint64_t k = 1 + rng.below(8); k > 0; --k)
-        tokens.push_back(static_cast<TokenId>(rng.below(2)));
-      EXPECT_EQ(tree.add(tokens), static_cast<int64_t>(sequences.size()));
-      sequences.push_back(tokens);
-    }
-    tree.finish();
-    for (size_t s = 0; s < sequences.size(); ++s) {
-      for (size_t p = 0; p < sequences[s].size(); ++p) {
-        const int64_t row = tree.row_of(static_cast<int64_t>(s), static_cast<int64_t>(p));
-        int64_t segment = 0;
-        while (tree.segments()[static_cast<size_t>(segment)].end <= row) ++segment;
-        std::vector<TokenId> seen;
-        for (int64_t end = row + 1; segment >= 0;) {
-          const auto& chain = tree.segments()[static_cast<size_t>(segment)];
-          for (int64_t r = end - 1; r >= chain.begin; --r)
-            seen.push_back(tree.tokens()[static_cast<size_t>(r)]);
-          segment = chain.parent;
-          if (segment >= 0) end = tree.segments()[static_cast<size_t>(segment)].end;
-        }
-        std::reverse(seen.begin(), seen.end());
-        EXPECT_EQ(seen, std::vector<TokenId>(sequences[s].begin(),
-                                             sequences[s].begin() + static_cast<ptrdiff_t>(p) + 1));
-        EXPECT_EQ(tree.positions()[static_cast<size_t>(row)], static_cast<int64_t>(p));
-      }
-    }
-  }
-}
-
-TEST(TokenTree, SharedBeginningsAreOneRow) {
-  TokenTree tree;
-  tree.add(std::vector<TokenId>{1, 2, 3});
-  tree.add(std::vector<TokenId>{1, 2, 4});
-  tree.add(std::vector<TokenId>{1, 2});
-  tree.finish();
-  EXPECT_EQ(tree.rows(), 4);
-}
+using ::testing::HasSubstr;
 
 struct BadConfig {
   const char* text;
@@ -148,7 +44,7 @@ TEST(DecoderSpec, NamesTheFieldItDoesNotKnow) {
       {R"("rope_parameters":{"full_attention":{"rope_theta":5000.0}})", "full_attention"},
       {R"("rope_scaling":{"rope_type":"linear","factor":2.0},"partial_rotary_factor":0.5)",
        "partial_rotary_factor"},
-      {R"("rope_scaling":{"rope_type":"yarn","factor":2})", "rope_scaling.rope_type"},
+      {R"("rope_scaling":{"rope_type":"dynamic","factor":2})", "rope_scaling.rope_type"},
       {R"("num_key_value_heads":3)", "num_key_value_heads"},
       {R"("quantization_config":{"bits":4})", "quantization_config"},
       {R"("per_layer_config":{"0":{"intermediate_size":64}})", "per_layer_config"},
@@ -157,14 +53,14 @@ TEST(DecoderSpec, NamesTheFieldItDoesNotKnow) {
       {R"("is_causal":null)", "is_causal"},
   };
   for (const BadConfig& c : cases) {
-    const std::string text = c.text[0] == '{' ? c.text : "{" + good + "," + c.text + "}";
+    std::string text = c.text;
+    if (text[0] != '{') text = std::string("{").append(good).append(",").append(text).append("}");
     const auto spec = decoder_spec_from(*parse_json(text, 1000));
     ASSERT_FALSE(spec) << text;
     EXPECT_NE(spec.error().message.find(c.names), std::string::npos) << spec.error().message;
   }
 }
 
-// Each of these was once cast to a whole number that cannot hold it, or overflowed on the way.
 TEST(DecoderSpec, RefusesNumbersThatNoModelHasByTheirField) {
   const char* fields[] = {"hidden_size",         "intermediate_size",
                           "num_hidden_layers",   "num_attention_heads",
@@ -221,18 +117,22 @@ TEST(DecoderSpec, TakesTheOriginalLengthFromConfigJsonBeforeTheRopesField) {
                      {"factor", 8.0},
                      {"low_freq_factor", 1.0},
                      {"high_freq_factor", 4.0}};
+  const auto for_length = [](double length) {
+    return llama3_frequencies(10000, 128, {8, 1, 4, length});
+  };
+  ASSERT_NE(for_length(16), for_length(32));
   const char* key = "original_max_position_embeddings";
   Json config{{"model_type", "llama"},
               {"n_positions", 64},
               {"max_position_embeddings", 128},
               {"rope_scaling", scaling}};
-  EXPECT_EQ(decoder_spec_from(config)->rope_original_positions, 128);
+  EXPECT_EQ(decoder_spec_from(config)->ropes[0].frequencies, for_length(128));
   config["rope_scaling"][key] = 32;
-  EXPECT_EQ(decoder_spec_from(config)->rope_original_positions, 32);
+  EXPECT_EQ(decoder_spec_from(config)->ropes[0].frequencies, for_length(32));
   config[key] = 16;
-  EXPECT_EQ(decoder_spec_from(config)->rope_original_positions, 16);
+  EXPECT_EQ(decoder_spec_from(config)->ropes[0].frequencies, for_length(16));
   config["rope_scaling"] = scaling;
-  EXPECT_EQ(decoder_spec_from(config)->rope_original_positions, 16);
+  EXPECT_EQ(decoder_spec_from(config)->ropes[0].frequencies, for_length(16));
 }
 
 TEST(DecoderSpec, CutsTextsWhereLmEvalDoes) {
@@ -246,14 +146,13 @@ TEST(DecoderSpec, CutsTextsWhereLmEvalDoes) {
   }
 }
 
-// Its angles were infinite, and every score would have been NaN.
 TEST(DecoderSpec, RefusesARopeWithoutFiniteAngles) {
   Json config{{"model_type", "llama"},
               {"rope_theta", 1e-30},
               {"rope_scaling", {{"type", "linear"}, {"factor", 1e-6}}}};
   const auto spec = decoder_spec_from(config);
   ASSERT_TRUE(spec) << spec.error().message;
-  for (const float frequency : rope_frequencies(*spec)) EXPECT_TRUE(std::isfinite(frequency));
+  for (const float frequency : spec->ropes[0].frequencies) EXPECT_TRUE(std::isfinite(frequency));
   config["rope_scaling"]["factor"] = 1e-30;
   const auto refused = decoder_spec_from(config);
   ASSERT_FALSE(refused);
@@ -270,6 +169,172 @@ TEST(DecoderSpec, CountsTheParametersOfTheLargestModelItReads) {
   const auto spec = decoder_spec_from(largest);
   ASSERT_TRUE(spec) << spec.error().message;
   EXPECT_GT(spec->parameters(), int64_t{1} << 55);
+}
+
+TEST(DecoderSpec, RefusesWhatAFamilyDoesNotImplement) {
+  const BadConfig cases[] = {
+      {R"({"model_type":"gpt2","scale_attn_by_inverse_layer_idx":true})", "scale_attn_by_inverse"},
+      {R"({"model_type":"gpt2","add_cross_attention":true})", "add_cross_attention"},
+      {R"({"model_type":"gpt2","activation_function":"relu"})", "activation_function"},
+      {R"({"model_type":"gpt2","n_head":7})", "n_head"},
+      {R"({"model_type":"llama","rope_theta":1,"rope_scaling":{"type":"yarn","factor":2}})",
+       "rope_theta"},
+      {R"({"model_type":"llama","rope_scaling":{"type":"longrope"}})", "rope_type"},
+      {R"({"model_type":"mistral","layer_types":null})", "layer_types"},
+      {R"({"model_type":"mistral","sliding_window":0})", "sliding_window"},
+      {R"({"model_type":"qwen2","layer_types":["full_attention"]})", "layer_types"},
+      {R"({"model_type":"qwen3","num_hidden_layers":1,"layer_types":["linear_attention"]})",
+       "layer_types"},
+      {R"({"model_type":"qwen3","num_hidden_layers":1,"layer_types":["sliding_attention"]})",
+       "sliding_window"},
+      {R"({"model_type":"olmo2","hidden_size":8})", "head_dim"},
+      {R"({"model_type":"gemma2","use_bidirectional_attention":true})", "use_bidirectional"},
+      {R"({"model_type":"gemma2","attn_logit_softcapping":0.0})", "attn_logit_softcapping"},
+      {R"({"model_type":"gemma3_text","rope_parameters":{"rope_theta":5.0}})",
+       "rope_parameters.rope_theta"},
+      {R"({"model_type":"gemma3"})", "text_config"},
+      {R"({"model_type":"gemma3","text_config":{"model_type":"llama"}})", "text_config.model_type"},
+      {R"({"model_type":"olmo3","rope_scaling":{"rope_type":"yarn","factor":2,"truncate":false}})",
+       "rope_scaling.truncate"},
+      {R"({"model_type":"phi3","rope_scaling":{"type":"yarn","factor":2}})", "rope_type"},
+      {R"({"model_type":"phi3","rope_scaling":{"type":"longrope","short_factor":[1]}})",
+       "short_factor"},
+      {R"({"model_type":"smollm3","no_rope_layers":[1]})", "no_rope_layers"},
+      {R"({"model_type":"mixtral","num_experts_per_tok":9})", "num_experts_per_tok"},
+      {R"({"model_type":"mixtral","num_local_experts":4096})", "num_local_experts"},
+      {R"({"model_type":"qwen3_moe","mlp_only_layers":[-1]})", "mlp_only_layers"},
+      {R"({"model_type":"qwen3_5_text","linear_num_value_heads":17})", "linear_num_value_heads"},
+      {R"({"model_type":"qwen3_5","text_config":{"quantization_config":{}}})",
+       "text_config.quantization_config"},
+  };
+  for (const BadConfig& c : cases) {
+    const auto spec = decoder_spec_from(*parse_json(c.text, 1000));
+    ASSERT_FALSE(spec) << c.text;
+    EXPECT_EQ(spec.error().code, Code::kUnsupported) << c.text;
+    EXPECT_THAT(spec.error().message, HasSubstr(c.names));
+  }
+}
+
+// The counts are those of transformers' classes with their default configurations.
+TEST(DecoderSpec, HasTheDefaultSizesOfEachFamily) {
+  const std::pair<const char*, int64_t> cases[] = {
+      {"gemma2", 2'614'341'888},       {"gemma3_text", 2'628'658'432}, {"gpt2", 124'439'808},
+      {"gpt_neox", 20'554'567'680},    {"llama", 6'738'415'616},       {"mistral", 7'241'732'096},
+      {"mixtral", 46'702'792'704},     {"olmo2", 6'888'624'128},       {"olmo3", 6'888'624'128},
+      {"phi3", 3'821'079'552},         {"qwen2", 12'049'846'272},      {"qwen3", 12'049'461'248},
+      {"qwen3_5_text", 8'953'803'264}, {"qwen3_moe", 15'350'731'776},  {"smollm3", 3'075'098'624}};
+  for (const auto& [family, parameters] : cases) {
+    const auto spec = decoder_spec_from(Json{{"model_type", family}});
+    ASSERT_TRUE(spec) << spec.error().message;
+    EXPECT_EQ(spec->parameters(), parameters) << family;
+    EXPECT_EQ(spec->float64_attention, spec->family == "gpt_neox") << family;
+  }
+}
+
+// The part of a source file from `begin` to the next `end`.
+std::string section_of(const char* file, const std::string& begin, const std::string& end) {
+  const std::string text = read_file(Path(MUSTER_SOURCE_DIR) / file, 1 << 20).value_or("");
+  const size_t start = text.find(begin) + begin.size();
+  return text.substr(start, text.find(end, start) - start);
+}
+
+void add_quoted(const std::string& text, char quote, std::set<std::string>& names) {
+  std::istringstream stream(text);
+  for (std::string name; std::getline(stream, name, quote) && std::getline(stream, name, quote);) {
+    names.insert(name);
+  }
+}
+
+// The engine may not include eval/, so the pool's list is read as text.
+TEST(Families, ThePoolAndTheDocsListThoseOfTheEngine) {
+  std::set<std::string> implemented, pooled, documented;
+  for (const Family* family : all_families()) implemented.emplace(family->model_type);
+  EXPECT_EQ(implemented.size(), all_families().size());
+
+  add_quoted(section_of("src/eval/model_family.cc", "kNativeFamilies[]", ";"), '"', pooled);
+  EXPECT_EQ(pooled, implemented);
+
+  std::istringstream table(section_of("docs/models-and-tasks.md", "| `model_type` |", "\n\n"));
+  for (std::string row; std::getline(table, row);) {
+    add_quoted(row.substr(0, row.find('|', 1)), '`', documented);
+  }
+  EXPECT_EQ(documented, implemented);
+}
+
+// A checkpoint of zeros for a Mixtral with one layer and one expert, in which every size is 2.
+class TinyMixtral : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    for (const char* name : {"model.embed_tokens", "lm_head"}) add(name, {2, 2});
+    add("model.norm", {2});
+    for (const char* name : {"input_layernorm", "post_attention_layernorm"})
+      add(kLayer + name, {2});
+    for (const char* name : {"q_proj", "k_proj", "v_proj", "o_proj"})
+      add(kAttention + name, {2, 2});
+    add(kLayer + "block_sparse_moe.gate", {1, 2});
+    for (const char* name : {"w1", "w2", "w3"}) add(kExpert + name, {2, 2});
+    std::filesystem::create_directories(directory_);
+  }
+  void TearDown() override { std::filesystem::remove_all(directory_); }
+
+  void add(const std::string& module, const std::vector<int64_t>& shape, const char* type = "F32") {
+    tensors_[module + ".weight"] = {{"dtype", type}, {"shape", shape}};
+  }
+
+  // The number of tensors that enter the digest.
+  Result<size_t> read() {
+    int64_t end = 0;
+    for (Json& tensor : tensors_) {
+      int64_t bytes = 4;
+      for (const Json& size : tensor["shape"]) bytes *= size.get<int64_t>();
+      tensor["data_offsets"] = {end, end + bytes};
+      end += bytes;
+    }
+    const std::string header = tensors_.dump();
+    std::string file;
+    for (int i = 0; i < 8; ++i) file += static_cast<char>(header.size() >> (8 * i));
+    file.append(header).append(end, '\0');
+    MUSTER_TRY_STATUS(write_file_atomically(directory_ / "model.safetensors", file));
+    const Json config{
+        {"model_type", "mixtral"},  {"vocab_size", 2},        {"hidden_size", 2},
+        {"intermediate_size", 2},   {"num_hidden_layers", 1}, {"num_attention_heads", 1},
+        {"num_key_value_heads", 1}, {"num_local_experts", 1}, {"num_experts_per_tok", 1}};
+    MUSTER_TRY(const DecoderSpec spec, decoder_spec_from(config));
+    MUSTER_TRY(const Checkpoint checkpoint, Checkpoint::open(directory_));
+    TensorsByName digested;
+    MUSTER_TRY_STATUS(read_weights(spec, checkpoint, digested));
+    return digested.size();
+  }
+
+  void expect_error(Code code, const std::string& text) {
+    const auto result = read();
+    ASSERT_FALSE(result);
+    EXPECT_EQ(result.error().code, code);
+    EXPECT_THAT(result.error().message, HasSubstr(text));
+  }
+
+  const std::string kLayer = "model.layers.0.", kAttention = kLayer + "self_attn.";
+  const std::string kExpert = kLayer + "block_sparse_moe.experts.0.";
+  const Path directory_ = Path(::testing::TempDir()) / ("mixtral-" + std::to_string(::getpid()));
+  Json tensors_ = Json::object();
+};
+
+TEST_F(TinyMixtral, DigestsUnusedTensorsToo) {
+  add("unused", {3}, "I32");
+  EXPECT_EQ(read().value_or(0), tensors_.size());
+}
+
+TEST_F(TinyMixtral, NamesAMissingTensor) {
+  tensors_.erase(kExpert + "w3.weight");
+  expect_error(Code::kDataLoss, "experts.0.w3.weight");
+}
+
+TEST_F(TinyMixtral, NamesTheFirstTensorOfAWrongShapeOrType) {
+  add(kExpert + "w2", {2, 3});
+  expect_error(Code::kDataLoss,
+               kExpert + "w2.weight has shape [2, 3], config.json asks for [2, 2]");
+  add(kAttention + "k_proj", {2, 2}, "I32");
+  expect_error(Code::kUnsupported, kAttention + "k_proj.weight is stored as I32");
 }
 
 }  // namespace

@@ -1,8 +1,8 @@
 // GPT-2: layer norms, learned positions, and matrices that are stored as [inputs, outputs].
 #include <cstdint>
 
-#include "engine/families/common_fields.h"
 #include "engine/families/family.h"
+#include "engine/families/standard_fields.h"
 
 namespace muster::engine {
 namespace {

@@ -1,8 +1,8 @@
 // GPT-NeoX and Pythia: layer norms, a partial RoPE, and attention in parallel with the MLP.
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

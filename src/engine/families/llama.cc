@@ -1,8 +1,8 @@
 // Llama 1 to 3, and the many models that use its class, such as SmolLM2 and TinyLlama.
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

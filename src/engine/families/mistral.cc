@@ -1,8 +1,8 @@
 // Mistral: Llama with the same optional window in every layer.
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

@@ -1,8 +1,8 @@
 // OLMo 2: norms on the sublayers' outputs, and on the queries and keys of all heads at once.
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

@@ -1,10 +1,10 @@
 // OLMo 3: OLMo 2 with a window in three of four layers, and a RoPE for each type of layer.
 #include <cstdint>
 
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

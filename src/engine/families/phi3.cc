@@ -1,10 +1,10 @@
 // Phi-3 and Phi-4: fused projections, a partial RoPE, and LongRoPE.
 #include <cstdint>
 
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

@@ -1,10 +1,10 @@
 // Qwen1.5 to Qwen2.5: Llama with biases for queries, keys and values, and optional windows.
 #include <cstdint>
 
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

@@ -1,8 +1,8 @@
 // Qwen3: Llama with a norm on each query and key head, and optional windows.
-#include "engine/families/common_fields.h"
-#include "engine/families/common_weights.h"
 #include "engine/families/family.h"
 #include "engine/families/rope_fields.h"
+#include "engine/families/standard_fields.h"
+#include "engine/families/standard_weights.h"
 
 namespace muster::engine {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/families/common_fields.h"
 #include "engine/families/rope_frequencies.h"
+#include "engine/families/standard_fields.h"
 #include "engine/math/portable_math.h"
 
 namespace muster::engine {

@@ -1,4 +1,4 @@
-#include "engine/families/common_weights.h"
+#include "engine/families/standard_weights.h"
 
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-#include "engine/families/common_fields.h"
+#include "engine/families/standard_fields.h"
 
 #include <algorithm>
 #include <cmath>
