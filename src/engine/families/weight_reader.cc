@@ -59,7 +59,7 @@ Matrix WeightReader::matrix(std::string_view name, const Shape& shape) {
     status_ = fail(view.error());
     return {};
   }
-  return {.data = (*view)->bytes.data(),
+  return {.data = (*view)->bytes.data(),  // NOLINT(bugprone-suspicious-stringview-data-usage)
           .dtype = (*view)->dtype,
           .rows = elements / shape.back(),
           .columns = shape.back(),
