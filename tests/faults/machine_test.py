@@ -1,29 +1,26 @@
 """Rows 23 and 24: the engine on a machine that others use, too."""
 import json
 import os
+import socket
 import subprocess
 import sys
-import tempfile
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from pool.evaluation import score_command  # noqa: E402
 from pool.programs import ENGINE, NEOX  # noqa: E402
+from pool.stand_in_engine import receive, send  # noqa: E402
+from pool.waiting import eventually  # noqa: E402
 
 PR_SET_NAME = 15
 
 
-def environment(given):
-    """What the engine runs with that is asked for an endless input; `given`: what the user has set."""
-    with tempfile.TemporaryDirectory() as directory:
-        pipe = os.path.join(directory, "requests")
-        os.mkfifo(pipe)
-        process = subprocess.Popen(score_command(NEOX, pipe, "/dev/null"), env={**os.environ, **given})
-        with open(pipe, "w"):  # It is there, as the program that it becomes.
-            with open(f"/proc/{process.pid}/environ", "rb") as file:
-                pairs = file.read().decode().split("\0")
-        assert process.wait() == 0
-    return dict(pair.split("=", 1) for pair in pairs if "=" in pair)
+def states(pid):
+    """The scheduler's state of each thread: R if it runs or wants to."""
+    found = []
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with open(f"/proc/{pid}/task/{thread}/stat") as stat:
+            found.append(stat.read().rpartition(")")[2].split()[0])
+    return found
 
 
 def threads(cores=None):
@@ -50,9 +47,13 @@ def engine_at_work():
 
 class Machine(unittest.TestCase):
     def test_23_a_thread_that_waits_gives_its_core_away(self):
-        found = environment({})
-        self.assertEqual((found["OMP_WAIT_POLICY"], found["GOMP_SPINCOUNT"]), ("passive", "0"))
-        self.assertEqual(environment({"OMP_WAIT_POLICY": "active"})["OMP_WAIT_POLICY"], "active")
+        ours, theirs = socket.socketpair()
+        with theirs:
+            engine = subprocess.Popen([ENGINE, "serve", "--fd", str(theirs.fileno())], pass_fds=[theirs.fileno()])
+        with engine, ours:
+            send(ours, {"type": "load", "id": 1, "model": NEOX, "threads": 3})
+            self.assertEqual(receive(ours)["type"], "ready")
+            eventually(lambda: states(engine.pid) == ["S"] * 3, "a thread without work keeps running")
 
     def test_24_cores_are_those_it_may_use(self):
         self.assertEqual(threads({min(os.sched_getaffinity(0))}), 1)

@@ -37,11 +37,12 @@ double gumbel_noise(uint64_t seed, uint64_t position, TokenId token) {
 }
 
 Choice::Choice(const Decoding& decoding, std::span<const float> logits, size_t position,
-               std::span<const TokenId> earlier)
+               std::span<const TokenId> earlier, double offset)
     : decoding_(decoding), position_(position), scores_(logits.begin(), logits.end()) {
+  for (double& score : scores_) score += offset;
   const double penalty = decoding.repetition_penalty;
   for (const TokenId token : earlier) {
-    const double logit = logits[static_cast<size_t>(token)];
+    const double logit = logits[static_cast<size_t>(token)] + offset;
     if (logit == 0) continue;  // 1 / penalty can be infinite.
     scores_[static_cast<size_t>(token)] = logit * (logit < 0 ? penalty : 1 / penalty);
   }

@@ -17,9 +17,9 @@ double gumbel_noise(uint64_t seed, uint64_t position, TokenId token);
 class Choice {
  public:
   // `position` counts generated tokens from 0. `earlier` are the prompt's and the generated tokens.
-  // No logit may be NaN.
+  // No logit may be NaN. `offset` is as in Prediction.
   Choice(const Decoding& decoding, std::span<const float> logits, size_t position,
-         std::span<const TokenId> earlier);
+         std::span<const TokenId> earlier, double offset = 0);
 
   // Of equally good tokens, the one with the lowest id.
   [[nodiscard]] TokenId best() const;

@@ -95,7 +95,7 @@ Continuation::Step Continuation::take_top(size_t position, const Prediction& pre
 Continuation::Step Continuation::choose(size_t position, const Prediction& prediction,
                                         std::span<const float> logits) const {
   const Choice choice(decoding_, logits, position + 1 - prompt_length_,
-                      tokens().first(position + 1));
+                      tokens().first(position + 1), prediction.offset);
   const TokenId best = choice.best();
   const TokenId token = checks_draft() ? tokens_[position + 1] : best;
   const double logit = logits[static_cast<size_t>(token)];

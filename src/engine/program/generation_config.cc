@@ -32,6 +32,7 @@ Status check_generation_settings(const Json& settings) {
                         {"forced_eos_token_id", none},
                         {"exponential_decay_length_penalty", none},
                         {"stop_strings", none},
+                        {"force_bos_token_to_be_generated", false},
                         {"dola_layers", none},
                         {"watermarking_config", none}};
   for (const auto& setting : neutral.items()) {

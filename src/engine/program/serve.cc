@@ -85,7 +85,7 @@ class Session {
     model_->decoder.set_threads(share_->begin());
     const auto answers = scheduler_->step([&](int64_t item) { report_progress(item); });
     if (!has_work()) share_->end();
-    for (const Answer& answer : answers) MUSTER_TRY_STATUS(write_frame(fd_, to_message(answer)));
+    for (const Answer& answer : answers) MUSTER_TRY_STATUS(send(answer));
     return {};
   }
 
@@ -143,6 +143,13 @@ class Session {
     }
     scheduler_->add(std::move(items));
     return {};
+  }
+
+  // An answer that is too large for a frame fails only its item.
+  [[nodiscard]] Status send(const Answer& answer) const {
+    Status sent = write_frame(fd_, to_message(answer));
+    if (sent || sent.error().code != Code::kDataLoss) return sent;
+    return write_frame(fd_, failure_message(answer.item, sent.error()));
   }
 
   [[nodiscard]] Json to_message(const Answer& answer) const {
