@@ -69,7 +69,7 @@ TEST(Choice, AllowsHonestChoicesAndNoOthers) {
   constexpr float kTolerance = 0.1F;
   constexpr TokenId kTokens = 20;
   const std::vector<TokenId> earlier = {1, 2};
-  std::mt19937 random(2);
+  std::mt19937 random(2);  // NOLINT(bugprone-random-generator-seed): the test must repeat.
   for (const Decoding& decoding : kDecodings) {
     int differing = 0;
     for (size_t position = 0; position < 200; ++position) {

@@ -16,7 +16,7 @@ Error invalid_field(const std::string& name, const std::string& expected) {
 
 Result<double> number_field(const Json& fields, const char* name, double maximum) {
   if (!fields.contains(name)) return 1;
-  const auto value = get_number(fields, name);
+  auto value = get_number(fields, name);
   if (value && *value >= 0 && *value <= maximum) return value;
   return fail(
       invalid_field(name, maximum == 1 ? "a number from 0 to 1" : "a number of at least 0"));
@@ -25,7 +25,7 @@ Result<double> number_field(const Json& fields, const char* name, double maximum
 Result<int64_t> whole_field(const Json& fields, const char* name, int64_t minimum,
                             int64_t otherwise) {
   if (!fields.contains(name)) return otherwise;
-  const auto value = get_int(fields, name);
+  auto value = get_int(fields, name);
   if (value && *value >= minimum) return value;
   return fail(
       invalid_field(name, "a whole number from " + std::to_string(minimum) + " to 2^63 - 1"));

@@ -42,7 +42,7 @@ Result<std::vector<Request>> requests_in(const Json& item) {
 // 0 if the message sets no bound.
 Result<int64_t> kv_cache_in(const Json& message) {
   if (get_or_null(message, "kv_cache_bytes").is_null()) return 0;
-  const auto bytes = get_int(message, "kv_cache_bytes");
+  auto bytes = get_int(message, "kv_cache_bytes");
   if (bytes && *bytes >= 0) return bytes;
   return fail(Code::kInvalidArgument, "load: kv_cache_bytes must be a whole number of at least 0");
 }
