@@ -78,42 +78,61 @@ inline void soft_cap(float* x, int64_t lines, float scale, float cap) {
   }
 }
 
-// Of `count` lines. Two chains hide the latency; a maximum does not depend on the order.
 template <typename Number>
-HWY_INLINE Vector<Number> largest(const Number* x, int64_t count) {
-  Vector<Number> even = load(x), odd = load(x + (count - 1) * kLanes);
-  for (int64_t j = 0; j + 1 < count; j += 2) {
-    even = hn::Max(even, load(x + j * kLanes));
-    odd = hn::Max(odd, load(x + (j + 1) * kLanes));
+inline constexpr int kLineVectors = kLanes / kWidth<Number>;
+
+// Each lane's maximum over `count` lines.
+template <typename Number>
+HWY_INLINE void find_largest(const Number* x, int64_t count,
+                             Vector<Number> (&top)[kLineVectors<Number>]) {
+  MUSTER_UNROLL for (int v = 0; v < kLineVectors<Number>; ++v) top[v] =
+      load(x + v * kWidth<Number>);
+  for (int64_t j = 1; j < count; ++j) {
+    MUSTER_UNROLL for (int v = 0; v < kLineVectors<Number>; ++v) {
+      top[v] = hn::Max(top[v], load(x + j * kLanes + v * kWidth<Number>));
+    }
   }
-  return hn::Max(even, odd);
+}
+
+// For one vector of lanes. Returns the sum of the weights.
+HWY_INLINE Floats exponentiate(const float* scores, int64_t count, Floats top, float scale,
+                               float* weights) {
+  Floats sum = splat(0.0F);
+  for (int64_t i = 0; i < count * kLanes; i += kLanes) {
+    const Floats weight = exp(hn::Mul(hn::Sub(load(scores + i), top), splat(scale)));
+    store(weight, weights + i);
+    sum = hn::Add(sum, weight);
+  }
+  return sum;
 }
 
 inline void soften(const float* scores, int64_t lanes, int64_t count, float scale, float* weights,
                    float* sums) {
+  Floats top[kLineVectors<float>];
+  find_largest(scores, count, top);
   for (int64_t lane = 0; lane < lanes; lane += kWidth<float>) {
-    const Floats top = largest(scores + lane, count);
-    Floats sum = splat(0.0F);
-    for (int64_t i = lane; i < count * kLanes; i += kLanes) {
-      const Floats weight = exp(hn::Mul(hn::Sub(load(scores + i), top), splat(scale)));
-      store(weight, weights + i);
-      sum = hn::Add(sum, weight);
-    }
-    store(sum, sums + lane);
+    store(exponentiate(scores + lane, count, top[lane / kWidth<float>], scale, weights + lane),
+          sums + lane);
   }
 }
 
-// The differences are small enough for float32.
+// The differences from the largest score are small enough for float32.
 inline void soften64(const double* scores, int64_t lanes, int64_t count, double scale,
                      float* weights, float* sums) {
   const hn::Rebind<float, Tag<double>> narrow;
-  for (int64_t lane = 0; lane < lanes; lane += kWidth<double>) {
-    const Vector<double> top = largest(scores + lane, count);
-    for (int64_t i = lane; i < count * kLanes; i += kLanes) {
-      hn::Store(hn::DemoteTo(narrow, hn::Sub(load(scores + i), top)), narrow, weights + i);
+  Vector<double> top[kLineVectors<double>];
+  find_largest(scores, count, top);
+  for (int64_t j = 0; j < count; ++j) {
+    MUSTER_UNROLL for (int v = 0; v < kLineVectors<double>; ++v) {
+      const int64_t i = j * kLanes + v * kWidth<double>;
+      hn::Store(hn::DemoteTo(narrow, hn::Sub(load(scores + i), top[v])), narrow, weights + i);
     }
   }
-  soften(weights, lanes, count, static_cast<float>(scale), weights, sums);
+  for (int64_t lane = 0; lane < lanes; lane += kWidth<float>) {
+    store(
+        exponentiate(weights + lane, count, splat(0.0F), static_cast<float>(scale), weights + lane),
+        sums + lane);
+  }
 }
 
 inline void summarize(const float* logits, int64_t count, int32_t first_token, bool is_first,
