@@ -4189,7 +4189,7 @@ export interface operations {
                      *           "cores": 20,
                      *           "cpu": null,
                      *           "memory_bytes": 21474836480,
-                     *           "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *           "class": "exact-float32-1",
                      *           "version": "0.1.0",
                      *           "agreed": 61018,
                      *           "strikes": 0,
@@ -4248,7 +4248,7 @@ export interface operations {
                      *       "cores": 4,
                      *       "cpu": "AMD EPYC 7763 64-Core Processor",
                      *       "memory_bytes": 25769803776,
-                     *       "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *       "class": "exact-float32-1",
                      *       "version": "0.1.0",
                      *       "agreed": 41,
                      *       "strikes": 3,
@@ -4642,7 +4642,7 @@ export interface operations {
                      *           "votes_wanted": 2,
                      *           "items_below": 0,
                      *           "classes": [
-                     *             "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *             "exact-float32-1"
                      *           ],
                      *           "note": "",
                      *           "metric": "acc",
@@ -4712,7 +4712,7 @@ export interface operations {
                      *               "votes_wanted": 2,
                      *               "items_below": 0,
                      *               "classes": [
-                     *                 "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *                 "exact-float32-1"
                      *               ],
                      *               "note": "",
                      *               "metric": "acc",
@@ -4817,7 +4817,7 @@ export interface operations {
                      *           "votes_wanted": 2,
                      *           "items_below": 0,
                      *           "classes": [
-                     *             "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *             "exact-float32-1"
                      *           ],
                      *           "note": "",
                      *           "metric": "acc",
@@ -4887,7 +4887,7 @@ export interface operations {
                      *               "votes_wanted": 2,
                      *               "items_below": 0,
                      *               "classes": [
-                     *                 "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *                 "exact-float32-1"
                      *               ],
                      *               "note": "",
                      *               "metric": "acc",
@@ -5279,7 +5279,7 @@ export interface operations {
                      *       "votes": [
                      *         {
                      *           "machine": "ce1b18a585cef466",
-                     *           "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *           "class": "exact-float32-1",
                      *           "verdict": "value",
                      *           "charged": false,
                      *           "same_bits": true,
@@ -5294,7 +5294,7 @@ export interface operations {
                      *         },
                      *         {
                      *           "machine": "fff8e27e5618e95e",
-                     *           "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *           "class": "exact-float32-1",
                      *           "verdict": "agrees",
                      *           "charged": false,
                      *           "same_bits": false,
@@ -5309,7 +5309,7 @@ export interface operations {
                      *         },
                      *         {
                      *           "machine": "14fba852e55ed234",
-                     *           "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *           "class": "exact-float32-1",
                      *           "verdict": "disagrees",
                      *           "charged": true,
                      *           "same_bits": false,
@@ -5547,7 +5547,7 @@ export interface operations {
                      *               "votes_wanted": 2,
                      *               "items_below": 0,
                      *               "classes": [
-                     *                 "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *                 "exact-float32-1"
                      *               ],
                      *               "job": "2cb53590459b3de8",
                      *               "run": 2,
@@ -5794,7 +5794,7 @@ export interface operations {
                      *             "votes_wanted": 2,
                      *             "items_below": 0,
                      *             "classes": [
-                     *               "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *               "exact-float32-1"
                      *             ],
                      *             "job": "2cb53590459b3de8",
                      *             "run": 2,
@@ -5856,7 +5856,7 @@ export interface operations {
                      *                 "votes_wanted": 2,
                      *                 "items_below": 0,
                      *                 "classes": [
-                     *                   "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *                   "exact-float32-1"
                      *                 ],
                      *                 "job": "2cb53590459b3de8",
                      *                 "run": 2,
@@ -5908,7 +5908,7 @@ export interface operations {
                      *               "votes_wanted": 2,
                      *               "items_below": 0,
                      *               "classes": [
-                     *                 "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *                 "exact-float32-1"
                      *               ],
                      *               "note": "",
                      *               "metric": "acc",
@@ -6058,7 +6058,7 @@ export interface operations {
                      *           "votes_wanted": 2,
                      *           "items_below": 0,
                      *           "classes": [
-                     *             "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *             "exact-float32-1"
                      *           ],
                      *           "note": "",
                      *           "metric": "acc",
@@ -6102,7 +6102,7 @@ export interface operations {
                      *           "votes_wanted": 2,
                      *           "items_below": 0,
                      *           "classes": [
-                     *             "approximate-float32-avx2-muster0.1.0-torch2.11.0"
+                     *             "exact-float32-1"
                      *           ],
                      *           "note": "",
                      *           "metric": "acc",
@@ -7131,7 +7131,7 @@ export interface operations {
                      *           "cores": 12,
                      *           "cpu": "AMD EPYC 7763 64-Core Processor",
                      *           "memory_bytes": 12884901888,
-                     *           "class": "approximate-float32-avx2-muster0.1.0-torch2.11.0",
+                     *           "class": "exact-float32-1",
                      *           "version": "0.1.0",
                      *           "agreed": 61020,
                      *           "strikes": 0,

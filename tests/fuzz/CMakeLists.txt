@@ -56,7 +56,7 @@ muster_fuzz_target(pickle 20000 LIBS muster_eval)
 muster_fuzz_target(scoring 20000 LIBS muster_eval)
 muster_fuzz_target(safetensors 550000 LIBS muster_engine_weights)
 muster_fuzz_target(checkpoint_index 100000 LIBS muster_engine_weights)
-# Of libraries that are not built here, for LibTorch's and gRPC's sake, these files need neither.
+# These files belong to libraries that need gRPC and are not built here.
 muster_fuzz_target(hub_listing 50000 SOURCES "${CMAKE_SOURCE_DIR}/src/io/hub_listing.cc"
   "${CMAKE_SOURCE_DIR}/src/io/hub_response.cc" "${CMAKE_SOURCE_DIR}/src/io/split_files.cc" LIBS muster_host)
 muster_fuzz_target(parameter_count 50000 LIBS muster_host)
