@@ -36,8 +36,8 @@
     CPUs or NVIDIA GPUs. GPU support has not been tested on a real GPU.
   </p>
   <p>
-    Every worker has the small native engine, which runs llama and gpt_neox models. Everything else requires workers with the optional
-    transformers engine, which <code>./dev setup transformers</code> installs.
+    Every worker has the small native engine, which runs a fixed set of model families on the CPU. Other models require workers with the
+    optional transformers engine, which <code>./dev setup transformers</code> installs.
   </p>
 </section>
 <section class="stack tight prose">

@@ -12,7 +12,7 @@
   </ul>
   <h2>Resources and privacy</h2>
   <p>The worker uses CPU time, memory for one model and disk space for model weights. It shares the cores with your other programs, and <code>--threads</code> limits how many it uses.</p>
-  <p>The native engine runs llama and gpt_neox models on the CPU. With the optional transformers engine (<code>./dev setup transformers</code>), the worker can run any causal language model that fits in its memory. That engine also supports NVIDIA GPUs, but this has not been tested on a real GPU.</p>
+  <p>The native engine runs a fixed set of model families on the CPU. With the optional transformers engine (<code>./dev setup transformers</code>), the worker can run any causal language model that fits in its memory. That engine also supports NVIDIA GPUs, but this has not been tested on a real GPU.</p>
   <p>The machine’s ID, activity and item counts are public. Only you and the pool’s operators can see its label.</p>
   <h2>Stopping the worker</h2>
   <p>Press Ctrl-C or run <code>docker stop -t 70</code> at any time. The worker finishes its current items and hands over its stored records, which takes at most one minute. A second Ctrl-C stops it immediately. If the machine loses power, other machines take over its work.</p>

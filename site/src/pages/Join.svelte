@@ -119,7 +119,7 @@
     <ul>
       <li>The worker receives prompts and downloads model weights. It never runs code that comes with a model.</li>
       <li>It uses CPU time and memory for one model. Add <code class="no-wrap">--threads N</code> to limit the cores that it uses.</li>
-      <li>Models other than llama and gpt_neox, and NVIDIA GPUs, require the optional transformers engine.</li>
+      <li>Some model families and NVIDIA GPUs require the optional transformers engine.</li>
       <li>Ctrl-C or <code>docker stop -t 70</code> stops the worker within a minute without losing work.</li>
       <li>The machine’s ID and item counts are public. Only you and the operators can see its label.</li>
       <li>Its answers are compared with those of other machines. A machine that is outvoted repeatedly is quarantined.</li>

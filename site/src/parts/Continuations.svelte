@@ -21,6 +21,7 @@
   {#if item.kind === 'rolling'}
     <h2 id="continuations-title">Likelihood of this text</h2>
     <dl>{#each figures as [name, value] (name)}<div><dt class="second small-text">{name}</dt><dd class="strong">{value}</dd></div>{/each}</dl>
+    {#if item.text_size && item.task === 'wikitext' && !item.uploaded}<p class="second small-text note">As in lm-eval, words and bytes are counted in the original document, which has more spaces than the scored text.</p>{/if}
   {:else}
     <h2 id="continuations-title">{requests.length === 1 ? 'Continuation' : 'Continuations'}</h2>
     <table class="table">
@@ -42,6 +43,7 @@
 <style>
   dl { display: grid; grid-template-columns: repeat(auto-fill, minmax(8.5rem, 1fr)); gap: 0.75rem 1rem; margin: 0 }
   dd { margin: 0 }
+  .note { margin-top: 0.75rem }
   .greedy { padding-left: 1.25rem !important }
   @media (max-width: 639px) { .wide { display: none } .greedy { padding-left: 0 !important } }
 </style>

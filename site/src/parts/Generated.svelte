@@ -30,7 +30,7 @@
           <tr>
             <td class="whole-words">{one.filter}{#if one.main && generation.filters.length > 1}<span class="second">&nbsp;(main)</span>{/if}</td>
             <td><code dir="auto">{one.text}</code></td>
-            <td><span class="result"><Cell look={one.right ? 'right' : 'wrong'} />{one.right ? 'Match' : 'No match'}</span></td>
+            <td><span class="result"><Cell look={one.right ? 'right' : 'wrong'} />{one.right ? 'Correct' : 'Wrong'}</span></td>
           </tr>
         {/each}
       </tbody>

@@ -26,5 +26,5 @@
   <p class="second small-text">{scores.length > 0 ? 'These scores use the submitter’s own questions and expected answers.' : 'The pool computes no scores for this job.'} Uploaded jobs are never ranked, whatever their tasks are called.</p>
 {:else}
   {#each reasons as reason (reason)}<p class="second small-text">Not ranked: {reason}</p>{/each}
-  <LmEvalNote />
+  <LmEvalNote has_tiny_tasks={detail.tasks.some((task) => task.startsWith('tiny'))} />
 {/if}
