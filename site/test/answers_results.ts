@@ -12,7 +12,7 @@ function cell(index: number, value: number, task: fx.TaskFixture, partial: boole
   const below = index % 13 === 3;
   return {
     value: index === 8 && task.task === 'wikitext' ? null : clean, stderr: is_share ? Math.sqrt((clean * (1 - clean)) / (n - 1)) : null, interval: is_share ? fx.interval(clean, n) : null, n, partial, votes: below ? 1 : 2, votes_wanted: 2, items_below: below ? 4 : 0,
-    classes: ['approximate-float32-avx2-muster0.1.0-torch2.11.0'], job: fx.kJobs[5]!.job, run: 2, ended_at_ms: fx.kNow - index * 3_600_000, note: index === 8 && task.task === 'wikitext' ? 'It came to no number (NaN).' : '' };
+    classes: [fx.kClass], job: fx.kJobs[5]!.job, run: 2, ended_at_ms: fx.kNow - index * 3_600_000, note: index === 8 && task.task === 'wikitext' ? 'It came to no number (NaN).' : '' };
 }
 const bounds = (cell: Schemas['Cell'], higher: boolean): [number, number] => {
   const [low, high] = cell.interval ? [cell.interval.low, cell.interval.high] : [cell.value ?? NaN, cell.value ?? NaN];
@@ -43,7 +43,7 @@ export function leaderboard(query: URLSearchParams, scenario: fx.Scenario, every
     const cells = items.map((row) => row.cells[t]).filter((one): one is Schemas['Cell'] => one !== null && one !== undefined && one.value !== null);
     const values = cells.flatMap((one) => (one.interval ? [one.interval.low, one.interval.high] : [one.value!])).concat(Number.isNaN(task.chance) || cells.length === 0 ? [] : [task.chance]);
     const low = Math.min(...values), high = Math.max(...values), pad = (high - low || 1) * 0.05;
-    return { task: task.task, metric: task.metric, filter: (t === 0 && query.get('filter')) || fx.filter_of(task), is_tested: fx.is_judged(task) && !fx.kGroups.some(({ group }) => group === task.task), shots: task.task === 'mmlu' ? 5 : 0, higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', documents: task.items, chance: Number.isNaN(task.chance) ? null : task.chance, axis: values.length === 0 ? null : { low: low - pad, high: high + pad }, best: cells[0]?.interval ?? null, ranked: ranked.length };
+    return { task: task.task, metric: task.metric, filter: (t === 0 && query.get('filter')) || fx.filter_of(task), is_tested: fx.is_judged(task) && !fx.kGroups.some(({ group }) => group === task.task), shots: fx.shots_of(task), higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', documents: task.items, chance: Number.isNaN(task.chance) ? null : task.chance, axis: values.length === 0 ? null : { low: low - pad, high: high + pad }, best: cells[0]?.interval ?? null, ranked: ranked.length };
   });
   const variants = (first.kind === 'generate' ? ['flexible-extract', 'strict-match'] : ['none']).map((filter) => ({ metric: first.metric, filter, shots: columns[0]!.shots, models: ranked.length }));
   return ok({ revision: 812, variants, columns, items, next: page.next, first: 1 + Number(query.get('cursor') ?? 0), matching: rows.length, models: all.length, pinned: pin === null ? null : { job: pin.split('.')[0], run: Number(pin.split('.')[1]), model: items[0]?.model.name ?? 'org/model', tasks: [first.task] } });

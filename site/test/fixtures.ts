@@ -13,6 +13,9 @@ export interface Scenario { machines: number; models: number; jobs: 'many' | 'no
 export const kIsShowcase = process.argv.includes('--pictures');
 export const kDefault: Scenario = { machines: kIsShowcase ? 8 : 412, models: kIsShowcase ? 9 : 50, jobs: 'many', user: 'none', owned: 'some', fail: '', slow: '', silent: 'no' };
 
+const kShots: Record<string, number> = kIsShowcase ? { tinyHellaswag: 10 } : { mmlu: 5 };
+export const shots_of = ({ task }: { task: string }) => kShots[task] ?? 0;
+
 export const kNow = Date.now();
 const kMinute = 60_000, kHour = 3_600_000, kDay = 86_400_000;
 
@@ -125,12 +128,12 @@ export function task_list(): Schemas['TaskList'] {
   const acc = { metric: 'acc', filter: 'none', higher_is_better: true, is_proportion: true, main: true };
   const groups = kIsShowcase ? [] : kGroups.map((group) => ({ ...group, documents: task_of(group.group)!.items, metrics: [acc], results: 12 }));
   return { groups, items: [...kTasks, ...kMoreTasks].filter((task) => task.public).map((task) => ({
-    task: task.task, title: task.title, version: '0', documents: task.items, shots: task.task === 'mmlu' ? 5 : 0, shots_fixed: true, requests: task.items * 4, output_type: output_of(task),
+    task: task.task, title: task.title, version: '0', documents: task.items, shots: shots_of(task), shots_fixed: true, requests: task.items * 4, output_type: output_of(task),
     metrics: [{ metric: task.metric, filter: filter_of(task), higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', main: true }],
     chance: Number.isNaN(task.chance) ? null : task.chance, data: 'tinyBenchmarks/' + task.task, is_public: true, results: 12 })) };
 }
 
-const kClass = 'approximate-float32-avx2-muster0.1.0-torch2.11.0';
+export const kClass = 'approximate-float32-avx2-transformers5.23.0-torch2.11.0';
 
 // Wilson's interval, at two widths.
 function wilson(p: number, n: number, z: number): [number, number] {
@@ -219,7 +222,7 @@ export const skill_of = (job: JobFixture, task: TaskFixture) => ability(job.mode
 export function score_of(job: JobFixture, task: TaskFixture): Schemas['Score'][] {
   const n = items_of(job, task), { below } = counts_in(job, task);
   if (task.metric === '') return [];
-  const base = { task: task.task, filter: filter_of(task), shots: task.task === 'mmlu' ? 5 : 0, n, documents: task.items, votes: below > 0 ? 1 : 2, votes_wanted: 2, items_below: below, classes: [kClass], note: '' };
+  const base = { task: task.task, filter: filter_of(task), shots: shots_of(task), n, documents: task.items, votes: below > 0 ? 1 : 2, votes_wanted: 2, items_below: below, classes: [kClass], note: '' };
   if (task.task === 'wikitext') return [
     { ...base, metric: 'word_perplexity', main: true, higher_is_better: false, is_proportion: false, value: 23.1417, stderr: null, interval: null, chance: null, rank: null },
     { ...base, metric: 'bits_per_byte', main: false, higher_is_better: false, is_proportion: false, value: null, stderr: null, interval: null, chance: null, rank: null, note: 'It came to no number (NaN).' },
@@ -268,7 +271,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
     task_details: fixture.tasks.map((task) => {
       const { right, wrong, disagreed, below, ties } = counts_in(fixture, task);
       return {
-        task: task.task, version: '0', shots: task.task === 'mmlu' ? 5 : 0, items: items_of(fixture, task), documents: task.items, requests: items_of(fixture, task) * 4, digest: fixture.begun ? hex(task.task.length, 64) : null, is_public: task.public, output_type: output_of(task),
+        task: task.task, version: '0', shots: shots_of(task), items: items_of(fixture, task), documents: task.items, requests: items_of(fixture, task) * 4, digest: fixture.begun ? hex(task.task.length, 64) : null, is_public: task.public, output_type: output_of(task),
         has_right_answers: is_judged(task), reused: fixture.state !== 'done' ? null : task.kind === 'generate' ? 1 : 0,
         counts: { settled: right + wrong, right: is_over && is_judged(task) ? right : null, wrong: is_over && is_judged(task) ? wrong : null, disagreed, below, ties, trusted: 0 },
         subjects: task.subjects, scores: fixture.state === 'done' ? score_of(fixture, task) : [] };
