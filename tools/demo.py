@@ -45,8 +45,8 @@ class DemoPool(Pool):
         self.tell(name, text)
 
     def tell(self, name, text):
-        dull = re.match(r"machine [0-9a-f]{16}|lease |loading |connected|lent to|job .* is (mine|over)|job .* needs this"
-                        r"|storage: member|stopping", text)
+        dull = re.match(r"machine [0-9a-f]{16}|lease |loading |connected|lent to|job .* (has ended|no longer needs this)"
+                        r"|job .* is assigned to this|storage: member|stopping", text)
         if dull or self.stopping or (name == "coordinator" and text.startswith("machine ")):
             return
         if match := re.match(r"storage: \d+ records of ([0-9a-f]{8}) stored", text):
@@ -151,7 +151,7 @@ def three_failures(pool, args):
     victim = f"worker {args.workers}"
     pool.wait_for(victim, r": lease \d+: ", seconds=120)
     pool.pull_the_plug(victim)
-    pool.wait_for("server", "is gone: its line closed")
+    pool.wait_for("server", "is gone: its connection closed")
 
     began = time.monotonic()
     pool.pull_the_plug("coordinator")

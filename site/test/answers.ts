@@ -25,7 +25,7 @@ const words = (query: URLSearchParams, name: string) => query.get(name)?.split('
 function job_named(path: Record<string, string>): fx.JobFixture | undefined {
   return fx.kJobs.find((job) => job.job === path['job']);
 }
-const no_job = (path: Record<string, string>) => not_found(`no job is called '${path['job']}'`);
+const no_job = (path: Record<string, string>) => not_found(`there is no job named '${path['job']}'`);
 function with_task(path: Record<string, string>, name: string | null | undefined, then: (job: fx.JobFixture, task: fx.TaskFixture) => Reply): Reply {
   const job = job_named(path), task = job?.tasks.find((one) => one.task === name);
   if (!job || (path['run'] !== undefined && Number(path['run']) > job.run)) return no_job(path);
@@ -38,7 +38,7 @@ function a_run(path: Record<string, string>, then: (job: fx.JobFixture) => Reply
 }
 function a_machine(path: Record<string, string>, scenario: fx.Scenario, then: (i: number) => Reply): Reply {
   const i = fx.machines_in(scenario).findIndex((one) => one.machine === path['machine']);
-  return i < 0 ? not_found(`no machine is called '${path['machine']}'`) : then(scenario.machines === 1 ? 1 : i);
+  return i < 0 ? not_found(`there is no machine named '${path['machine']}'`) : then(scenario.machines === 1 ? 1 : i);
 }
 
 const cancel: Ask = (p, _q, _b, s) => a_run(p, (job) => (['running', 'waiting'].includes(job.state) ? ok({ ...fx.detail_of(job, s), state: 'cancelled', can_cancel: false, ended_at_ms: fx.kNow, items_per_s: null, seconds_left: null }) : problem(409, 'conflict', 'Not as it is now', `job ${job.job.slice(0, 8)} is ${job.state}: there is nothing to cancel`)));

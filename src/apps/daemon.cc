@@ -69,7 +69,8 @@ void Daemon::run(host::Driver& driver, io::Health::Condition condition, const Re
   });
   health_.begin({std::move(condition)});
   readings_.begin([&] {
-    return io::Reading{driver.measure(), refused ? std::optional(refused()) : std::nullopt};
+    return io::Reading{driver.measure(), refused ? std::optional(refused()) : std::nullopt,
+                       computed_tokens_()};
   });
   loop_.run(driver);
   readings_.end();

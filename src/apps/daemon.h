@@ -1,10 +1,12 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "apps/daemon_flags.h"
@@ -37,6 +39,9 @@ class Daemon {
   // When it is told to end, its roles hand over first what they have, which may take so long.
   void leave_first(std::chrono::seconds at_most);
 
+  // Sets the source of Reading::computed_tokens. It is called only during run().
+  void count_tokens(std::function<uint64_t()> count) { computed_tokens_ = std::move(count); }
+
   using Refused = std::function<io::Reading::Refused()>;
   // Drives the roles until the process is told to end, or the loop to stop. It is ready while
   // `condition` holds. `refused`: what a server has of that.
@@ -52,6 +57,7 @@ class Daemon {
   io::StopSignal signal_;                   // Before any thread, behind the loop that it stops.
   std::unique_ptr<io::StatusPort> status_;  // Null: none.
   std::optional<io::StateDir> folder_;
+  std::function<uint64_t()> computed_tokens_ = [] { return uint64_t{0}; };
 };
 
 }  // namespace muster::apps

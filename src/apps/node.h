@@ -23,6 +23,7 @@ class Node {
   // `kind` names its folder and its log: "worker".
   static Result<std::unique_ptr<Node>> begin(const DaemonFlags& flags, const std::string& kind);
 
+  Daemon& daemon() { return *daemon_; }
   io::Loop& loop() { return daemon_->loop(); }
   io::StopSignal& signal() { return daemon_->signal(); }
   [[nodiscard]] const Path& folder() const { return daemon_->folder(); }

@@ -1,5 +1,7 @@
 #include <spdlog/spdlog.h>
 
+#include <cstdint>
+
 #include "apps/commands.h"
 #include "apps/daemon.h"
 #include "apps/hardware.h"
@@ -28,6 +30,7 @@ struct WorkerOptions {
   std::string role = "auto", device = "auto", engine = "auto", owner, model_dir, storage_ip;
   bool safetensors_only = false;
   int threads = 0, storage_port = 0;
+  uint64_t kv_cache_bytes = 0;
 };
 
 bool has_role(const WorkerOptions& options, pb::Role role) {
@@ -88,8 +91,13 @@ Status work(const WorkerOptions& options) {
   io::Models own_models(expanded(options.model_dir), hub);
   io::WeightsClient weights(server, node->credentials(), node->machine());
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
-  io::EngineProcess engine({host::engine_program(), options.threads, options.device, abilities},
+  io::EngineProcess engine({.program = host::engine_program(),
+                            .threads = options.threads,
+                            .device = options.device,
+                            .abilities = abilities,
+                            .kv_cache_bytes = options.kv_cache_bytes},
                            models, node->loop());
+  node->daemon().count_tokens([&engine] { return engine.computed_tokens(); });
   const io::StopSignal::Ending ending_engine(node->signal(), "the engine or a model download");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
   identity.abilities = std::move(abilities);
@@ -127,6 +135,13 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
                    "engine cannot run")
       ->check(CLI::IsMember({"auto", "native", "transformers"}))
       ->capture_default_str();
+  command
+      ->add_option("--kv_cache", options->kv_cache_bytes,
+                   "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it "
+                   "keeps 1GiB, and one long input may use more)")
+      ->transform(CLI::AsSizeValue(true).description(""))
+      ->check(CLI::Range(uint64_t{1'000'000}, uint64_t{1} << 60).description(""))
+      ->type_name("SIZE");
   command->add_flag("--safetensors_only", options->safetensors_only,
                     "Refuse models whose weights are in PyTorch's pickle format");
   command->add_option("--model_dir", options->model_dir,

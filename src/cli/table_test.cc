@@ -73,9 +73,9 @@ TEST(Results, TheTableSaysWhatWasSettledOnFewerVotes) {
 
 TEST(Results, WhatIsOddAboutTheModelStandsBelowTheTableAndInTheFile) {
   pb::JobRow row = finished();
-  row.mutable_result()->set_note("machine ab says of the model: odd\x1b");
+  row.mutable_result()->set_note("machine ab reports about the model: odd\x1b");
   EXPECT_TRUE(
-      results_table(row).ends_with("\n\nmachine ab says of the model: odd\uFFFD\n"
+      results_table(row).ends_with("\n\nmachine ab reports about the model: odd\uFFFD\n"
                                    "class A: first\nclass B: second\n"));
   EXPECT_EQ(results::results_json(row)["muster"]["note"], row.result().note());
 }

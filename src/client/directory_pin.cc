@@ -1,6 +1,7 @@
 #include "client/directory_pin.h"
 
 #include <cstdio>
+#include <utility>
 
 #include "base/printable.h"
 #include "client/engine_info.h"
@@ -8,6 +9,7 @@
 #include "host/model_directory.h"
 #include "host/parameter_count.h"
 #include "wire/model_needs.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::client {
 namespace {
@@ -99,8 +101,11 @@ Result<pb::ModelPin> pin_model_directory(const std::string& typed,
   auto summary = host::summarize_model(reader, host::ReadHeaders::kAlways);
   if (!summary) return fail(naming_folder(chosen_folder(directory, choice), summary.error()));
   // A job with options runs on the transformers engine in any case.
-  if (summary->native_obstacle.empty() && !wire::has_options(options)) {
-    MUSTER_TRY(summary->native_obstacle, ask_native_engine(typed, directory));
+  const bool may_be_native =
+      summary->native_obstacle.empty() || summary->native_obstacle == wire::kRelease1Obstacle;
+  if (may_be_native && !wire::has_options(options)) {
+    MUSTER_TRY(std::string refusal, ask_native_engine(typed, directory));
+    if (!refusal.empty()) summary->native_obstacle = std::move(refusal);
   }
   MUSTER_TRY(pb::ModelPin pin, host::pin_directory(directory, choice));
   summary->bytes = pin.bytes();

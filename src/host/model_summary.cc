@@ -9,6 +9,7 @@
 #include "eval/model_family.h"
 #include "host/parameter_count.h"
 #include "wire/model_needs.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::host {
 namespace {
@@ -54,7 +55,8 @@ std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {
   if (!eval::is_native_family(family)) return "its model type is " + printable(family, 50);
   if (layout.format == WeightFormat::kPickle) return "its weights are in pickle format";
   if (!get_or_null(config, "quantization_config").is_null()) return "its weights are quantized";
-  return layout.has(model_file::kTokenizer) ? "" : "it has no tokenizer.json";
+  if (!layout.has(model_file::kTokenizer)) return "it has no tokenizer.json";
+  return eval::is_native_in_release_1(config) ? "" : wire::kRelease1Obstacle;
 }
 
 GenerationDefaults generation_of(const ModelReader& reader, const Json& config) {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "host/parameter_count.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::host {
 namespace {
@@ -116,6 +117,16 @@ TEST(ModelSummary, CountsNeitherBuffersNorATiedHeadNorUnusedShards) {
   ASSERT_TRUE(summary) << summary.error().message;
   EXPECT_EQ(summary->parameters, 52u);
   EXPECT_EQ(summary->native_obstacle, "its model type is gptj");
+}
+
+TEST(ModelSummary, AFamilyThatRelease1LacksIsMarked) {
+  for (const std::string family : {"llama", "gpt_neox", "qwen2"}) {
+    const auto summary = summarize({{"config.json", Json{{"model_type", family}}.dump()},
+                                    {"tokenizer.json", "{}"},
+                                    {"model.safetensors", safetensors({{"w", {1}}})}});
+    ASSERT_TRUE(summary) << summary.error().message;
+    EXPECT_EQ(summary->native_obstacle, family == "qwen2" ? wire::kRelease1Obstacle : "");
+  }
 }
 
 TEST(ModelSummary, CountsPackedWeightsUnpacked) {

@@ -28,6 +28,13 @@ std::vector<std::string> able_engines(const pb::Abilities& abilities, const pb::
   return engines;
 }
 
+// Whether a `ready` message lists its kinds of request without generation, as the native engine's
+// does for a tokenizer that it can encode with but not decode.
+bool cannot_generate(const Json& ready) {
+  const Json& kinds = get_or_null(ready, "kinds");
+  return kinds.is_array() && std::find(kinds.begin(), kinds.end(), "generate") == kinds.end();
+}
+
 void clear_event(int event_fd) {
   eventfd_t count = 0;
   (void)::eventfd_read(event_fd, &count);
@@ -217,6 +224,7 @@ Status EngineProcess::load_into_child() {
   Json message = load_message(model_->pin, model_->folders);
   message["device"] = model_->device;
   message["threads"] = options_.threads;
+  if (options_.kv_cache_bytes > 0) message["kv_cache_bytes"] = options_.kv_cache_bytes;
   if (options_.abilities.safetensors_only()) message["safetensors_only"] = true;
   child->send(message);
 
@@ -241,6 +249,12 @@ Status EngineProcess::load_into_child() {
     MUSTER_TRY(reply, child->receive(kProgressInterval, wake_.fd));
   }
   if (get_string(*reply, "type") != "ready") return fail(read_failure(*reply, model_->folders));
+  // Only a pin without an obstacle is known not to generate.
+  if (model_->engine == wire::kNativeEngine && cannot_generate(*reply) &&
+      !model_->pin.native_obstacle().empty() &&
+      wire::can_run(options_.abilities, model_->pin, wire::kTransformersEngine)) {
+    return fail(Code::kUnsupported, "the native engine cannot generate text with this model");
+  }
   MUSTER_TRY(model_->numeric_class, get_string(*reply, "numeric_class"));
   model_->device = get_string(*reply, "device").value_or(model_->device);
   model_->note = printable(get_string(*reply, "note").value_or(""));
@@ -302,6 +316,7 @@ void EngineProcess::send_changes() {
 void EngineProcess::on_message(const Json& message) {
   const std::string type = get_string(message, "type").value_or("");
   const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
+  count_tokens(message);
   std::unique_lock lock(mutex_);
   const auto found = items_.find(id);
   const bool is_pending = found != items_.end() && found->second.is_sent;
@@ -319,6 +334,14 @@ void EngineProcess::on_message(const Json& message) {
   auto scores = read_scores(message, requests);
   if (scores) scores->tolerance = model_->tolerance;
   answer(id, std::move(scores));
+}
+
+// A child reports its total since it loaded the model.
+void EngineProcess::count_tokens(const Json& message) {
+  const Json& total = get_or_null(message, "computed_tokens");
+  if (!total.is_number_unsigned() || total.get<uint64_t>() <= child_tokens_) return;
+  computed_tokens_ += total.get<uint64_t>() - child_tokens_;
+  child_tokens_ = total.get<uint64_t>();
 }
 
 void EngineProcess::answer(uint64_t id, Result<roles::Scores> scores) {
@@ -348,6 +371,7 @@ void EngineProcess::end_child() {
   for (auto& [id, pending] : items_) pending.is_sent = false;
   withdrawn_.clear();
   is_hung_ = false;
+  child_tokens_ = 0;
   lock.unlock();  // Waiting for a large process to exit takes a moment.
 }
 

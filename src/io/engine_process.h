@@ -42,6 +42,7 @@ class EngineProcess final : public host::Engine {
     int threads = 0;              // 0: its share of the cores.
     std::string device = "auto";  // Or cpu, cuda.
     pb::Abilities abilities;
+    uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
     // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
     std::chrono::milliseconds hung_after = std::chrono::seconds(8);
   };
@@ -53,6 +54,9 @@ class EngineProcess final : public host::Engine {
   void unload() override;
   void score(pb::Role owner, const roles::ScoreItems& score) override;
   void stop_scoring(const roles::StopScoring& stop) override;
+
+  // The sum of what all children have reported.
+  [[nodiscard]] uint64_t computed_tokens() const { return computed_tokens_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -86,6 +90,7 @@ class EngineProcess final : public host::Engine {
   void serve();
   void send_changes();
   void on_message(const Json& message);
+  void count_tokens(const Json& message);
   void answer(uint64_t id, Result<roles::Scores> scores);
   void fail_oldest(const Error& error);
   void report_progress(uint64_t id);
@@ -99,6 +104,8 @@ class EngineProcess final : public host::Engine {
   bool reload_now_ = false;  // The child ended while it had items.
 
   std::atomic<pb::Role> owner_ = pb::ROLE_WORKER;
+  std::atomic<uint64_t> computed_tokens_ = 0;
+  uint64_t child_tokens_ = 0;  // The current child's part of them.
 
   std::mutex mutex_;  // Guards the members below.
   std::optional<pb::ModelPin> next_model_;

@@ -13,6 +13,7 @@
 
 #include "io/collecting_inbox.h"
 #include "wire/item_requests.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::io {
 namespace {
@@ -139,6 +140,35 @@ TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) 
   EXPECT_EQ(*read_file(folder / "devices", 1000), "auto\ncpu\nauto\n");
 }
 
+TEST_F(EngineProcessTest, AddsUpTheTokensOfAllChildrenAndSendsTheCacheSize) {
+  load_first();
+  score_all({1, 2});
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(wait<roles::ItemScored>().scores);
+  load("second");
+  EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
+  score(3);
+  EXPECT_TRUE(wait<roles::ItemScored>().scores);
+  EXPECT_EQ(engine->computed_tokens(), 30u);
+
+  options.kv_cache_bytes = 5'000'000'000;
+  restart();
+  load_first();
+  EXPECT_EQ(read_file(folder / "caches", 100).value_or(""), "5000000000\n");
+}
+
+TEST_F(EngineProcessTest, AJobThatMayGenerateLeavesANativeEngineThatCannot) {
+  ASSERT_TRUE(write_file_atomically(folder / "kinds", "loglikelihood rolling"));
+  options.abilities.add_engines("transformers");
+  restart();
+  load_first();
+  pin.set_native_obstacle(wire::kRelease1Obstacle);
+  load_first();
+  std::filesystem::remove(folder / "kinds");
+  load_first();
+  EXPECT_EQ(read_file(folder / "engines", 100).value_or(""),
+            "native\nnative\ntransformers\nnative\n");
+}
+
 TEST_F(EngineProcessTest, AnswersALeaseItemByItemWithTheMeasuredTolerance) {
   load_first();
   score_all({1, 2, 3});
@@ -215,6 +245,7 @@ TEST_F(EngineProcessTest, UsesTransformersWhereTheNativeEngineRefusesOrCannotFit
   load_first();
   EXPECT_EQ(*read_file(folder / "engines", 1000), "native\n");
   pin.set_parameters(3'000'000'000);
+  pin.set_bytes(12'000'000'000);  // In float32.
   pin.set_dtype("bfloat16");
   load_first();
   EXPECT_EQ(*read_file(folder / "engines", 1000), "native\ntransformers\n");
@@ -235,10 +266,10 @@ TEST_F(EngineProcessTest, AGpuGoesThroughTransformers) {
 TEST_F(EngineProcessTest, AModelThatDoesNotFitIsRefusedWithBothNumbers) {
   options.abilities.set_memory_bytes(2'000'000'000);
   restart();
-  pin.set_parameters(1'000'000'000);
+  pin.set_bytes(2'000'000'000);
   load("large");
   EXPECT_EQ(wait<roles::ModelLoaded>().numeric_class.error().message,
-            "this machine needs 4.3 GB of memory and has 2.0 GB");
+            "this machine needs 2.7 GB of memory and has 2.0 GB");
 }
 
 TEST_F(EngineProcessTest, FilesAreReleasedOnUnloadButNotOnARetry) {

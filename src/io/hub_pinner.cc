@@ -122,6 +122,7 @@ Result<pb::ModelPin> HubPinner::pin_model(const pb::JobRequest& request, const H
   found.summary.fill(options, pin);
   // The dtype is part of the job id, and release 1 runs every request that it accepts in float32.
   const bool ran_in_release_1 = found.fits_release_1 && !wire::needs_release_2(request) &&
+                                pin.native_obstacle().empty() &&
                                 wire::transformers_reason(pin).empty();
   if (ran_in_release_1) pin.set_dtype("float32");
   return pin;

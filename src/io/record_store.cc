@@ -254,7 +254,22 @@ Status RecordStore::apply(const roles::RecordChange& change) {
 }
 
 Status RecordStore::put(const roles::PutRecords& put) {
-  for (const roles::StoredRecord& record : put.records) MUSTER_TRY_STATUS(insert(record));
+  MUSTER_TRY(auto insert,
+             Statement::prepare(database_,
+                                "INSERT INTO record (digest, job, run, bytes, seals) "
+                                "VALUES (?, ?, ?, ?, ?) ON CONFLICT (digest) DO UPDATE "
+                                "SET bytes = excluded.bytes "  // Mends a damaged one.
+                                "WHERE bytes <> excluded.bytes"));
+  for (const roles::StoredRecord& record : put.records) {
+    insert.reset();
+    insert.bind(1, record.digest.view());
+    insert.bind_text(2, record.run.job);
+    insert.bind(3, static_cast<int64_t>(record.run.run));
+    insert.bind(4, std::string_view(record.bytes));
+    insert.bind(5, static_cast<int64_t>(record.seals));
+    MUSTER_TRY([[maybe_unused]] const bool more, insert.step());
+    if (sqlite3_changes(database_) == 0) MUSTER_TRY_STATUS(check_feed(record.digest));
+  }
   return {};
 }
 
@@ -276,21 +291,6 @@ Status RecordStore::probe(uint64_t bytes) const {
   std::error_code ignored;
   std::filesystem::remove(path, ignored);
   return written;
-}
-
-Status RecordStore::insert(const roles::StoredRecord& record) {
-  MUSTER_TRY(auto put, Statement::prepare(database_,
-                                          "INSERT INTO record (digest, job, run, bytes, seals) "
-                                          "VALUES (?, ?, ?, ?, ?) ON CONFLICT (digest) DO UPDATE "
-                                          "SET bytes = excluded.bytes "  // Mends a damaged one.
-                                          "WHERE bytes <> excluded.bytes"));
-  put.bind(1, record.digest.view());
-  put.bind_text(2, record.run.job);
-  put.bind(3, static_cast<int64_t>(record.run.run));
-  put.bind(4, std::string_view(record.bytes));
-  put.bind(5, static_cast<int64_t>(record.seals));
-  MUSTER_TRY([[maybe_unused]] const bool more, put.step());
-  return sqlite3_changes(database_) > 0 ? Status() : check_feed(record.digest);
 }
 
 // A record that is there already may be missing from the index that feeds are read by: it would be

@@ -88,7 +88,6 @@ class RecordStore final : public host::Records {
   Status begin_commit(const std::vector<WriteJob*>& jobs);
   Status apply(const roles::RecordChange& change);
   Status put(const roles::PutRecords& put);
-  Status insert(const roles::StoredRecord& record);
   Status check_feed(const Digest& digest);
   Status probe(uint64_t bytes) const;
   Status drop(const roles::DropRecords& gone);

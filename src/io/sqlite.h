@@ -23,6 +23,8 @@ class Statement {
   void bind(int index, int64_t value);
   // true: a row is there. false: done.
   Result<bool> step();
+  // Makes it ready to be bound and run again.
+  void reset() { sqlite3_reset(statement_); }
   [[nodiscard]] std::string blob(int column) const;
   [[nodiscard]] int64_t integer(int column) const;
 

@@ -114,12 +114,12 @@ TEST(Letters, TimesAreThoseOfTheReadersClock) {
 TEST(Letters, AQuarantineSaysOnHowManyItemsTheMachineWasOutvoted) {
   Json fact{{"machine", "4be09a1700000000"},
             {"what", "quarantined"},
-            {"reason", "others outvoted it, the last time on -7, others -5"},
+            {"reason", "it was outvoted, most recently on -7, others -5"},
             {"outvoted", 3}};
   const Letter letter = compose("machine_quarantined", {fact}, kSite, "");
   EXPECT_EQ(letter.subject, "Machine 4be09a17 was outvoted on 3 items");
   EXPECT_TRUE(as_text(letter, kSite)
-                  .starts_with("Machine 4be09a17 was quarantined: others outvoted it, the last"));
+                  .starts_with("Machine 4be09a17 was quarantined: it was outvoted, most"));
   fact["outvoted"] = 0;
   EXPECT_EQ(compose("machine_quarantined", {fact}, kSite, "").subject,
             "Machine 4be09a17 was quarantined");

@@ -43,7 +43,7 @@ Result<const OpenedRecord*> Grants::open(const pb::SignedRecord& terms) {
   auto known = good_.find(digest);
   if (known == good_.end()) {
     MUSTER_TRY(auto opened, open_record(terms, digest, keys_));
-    if (!opened.record.has_grant()) return fail(Code::kPermission, "these are no terms");
+    if (!opened.record.has_grant()) return fail(Code::kPermission, "the record is not a grant");
     if (good_.size() >= kMostKept) good_.clear();
     known = good_.emplace(digest, std::move(opened)).first;
   }
@@ -54,7 +54,7 @@ Result<const OpenedRecord*> Grants::open(const pb::SignedRecord& terms,
                                          const Assignments& assignments) {
   MUSTER_TRY(const OpenedRecord* opened, open(terms));
   if (!had_run(assignments, opened->record.epoch(), opened->machine)) {
-    return fail(Code::kPermission, "who signed these terms did not have the run");
+    return fail(Code::kPermission, "the grant's signer was not the run's coordinator");
   }
   return opened;
 }

@@ -115,7 +115,7 @@ class HonestAreNotRefused final : public Checker {
   void on_send(const Node& node, const pb::Envelope& envelope) override {
     const Node* to = envelope.has_refused() ? world_.find(envelope.to().machine()) : nullptr;
     if (!node.is_server() || to == nullptr || to->insider) return;
-    if (envelope.refused().reason().find("heard") == std::string::npos)
+    if (!envelope.refused().reason().ends_with("; connect again"))
       wrong(to->name + " is honest and refused: " + envelope.refused().reason());
   }
 };
@@ -129,7 +129,7 @@ class HonestStoresAreNotStruck final : public Checker {
     if (!envelope.has_silent_store() || node.insider) return;
     const Node* store = world_.find(envelope.silent_store().machine());
     if (store == nullptr || store->insider) return;
-    const bool feeds_nonsense = envelope.silent_store().what().starts_with("feeds ");
+    const bool feeds_nonsense = envelope.silent_store().what().starts_with("delivers ");
     if (feeds_nonsense ? serves_altered_records(store->name) : has_excuse(node, *store)) return;
     if (lacks_what_rotted(*store, envelope.silent_store())) return;
     wrong(node.name + " says that " + store->name + " " + envelope.silent_store().what());

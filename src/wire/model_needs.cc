@@ -5,14 +5,15 @@
 
 #include "base/digest.h"
 #include "base/transformers_engine.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::wire {
 namespace {
 
-constexpr uint64_t kNativeWorkingBytes = 300'000'000;
+constexpr uint64_t kNativeWorkingBytes = uint64_t{512} << 20;
 constexpr uint64_t kTransformersWorkingBytes = 1'000'000'000;  // Python and PyTorch included.
-// A pin comes from a client, so its parameter count is capped before any multiplication.
-constexpr uint64_t kMaxCountedParameters = uint64_t{1} << 56;
+// A pin comes from a client, so its sizes are capped before any arithmetic.
+constexpr uint64_t kMaxCountedSize = uint64_t{1} << 56;
 
 }  // namespace
 
@@ -57,7 +58,7 @@ std::string model_key(const pb::ModelPin& model) {
 }
 
 std::string load_key(const pb::ModelPin& model) {
-  return model_key(model) + (model.native_obstacle().empty() ? "" : "-transformers");
+  return model_key(model) + (model.native_obstacle().empty() ? "" : "-obstacle");
 }
 
 std::string transformers_reason(const pb::ModelPin& model) {
@@ -71,7 +72,8 @@ std::string transformers_reason(const pb::ModelPin& model) {
                        : options.has_add_bos_token()  ? "add_bos_token"
                                                       : nullptr;
   if (option != nullptr) return std::string("the job uses ") + option + "=";
-  if (!model.native_obstacle().empty()) return model.native_obstacle();
+  const std::string& obstacle = model.native_obstacle();
+  if (!obstacle.empty() && obstacle != kRelease1Obstacle) return obstacle;
   return model.has_pickle() ? "the weights are in pickle format" : "";
 }
 
@@ -80,7 +82,8 @@ bool needs_release_2(const pb::ModelPin& model) {
       model.path().empty() && !model.name().empty() && model.name().find('/') == std::string::npos;
   const bool is_16_bit = !model.dtype().empty() && model.dtype() != "float32";
   return is_16_bit || is_one_word || model.parameters() > kMaxFloat32Parameters ||
-         model.has_shared() || !transformers_reason(model).empty();
+         model.has_shared() || !model.native_obstacle().empty() ||
+         !transformers_reason(model).empty();
 }
 
 bool needs_release_2(const pb::JobRequest& request) {
@@ -92,8 +95,12 @@ bool needs_release_2(const pb::JobRequest& request) {
 }
 
 uint64_t memory_needed(const pb::ModelPin& model, std::string_view engine) {
-  const uint64_t parameters = std::min(model.parameters(), kMaxCountedParameters);
-  if (engine == kNativeEngine) return 4 * parameters + kNativeWorkingBytes;
+  if (engine == kNativeEngine) {
+    // It maps the files. Its KV cache comes on top, and only the worker knows that size.
+    const uint64_t files = std::min(model.bytes(), kMaxCountedSize);
+    return files + files / 10 + kNativeWorkingBytes;
+  }
+  const uint64_t parameters = std::min(model.parameters(), kMaxCountedSize);
   const uint64_t weights = (model.dtype() == "float32" ? 4 : 2) * parameters;
   return weights + weights / 10 + kTransformersWorkingBytes;
 }

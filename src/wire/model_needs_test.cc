@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/release_1_obstacle.h"
+
 namespace muster::wire {
 namespace {
 
@@ -12,6 +14,7 @@ pb::ModelPin pin_of(uint64_t parameters, const std::string& dtype) {
   pin.set_name("ORG/NAME");
   pin.set_commit("commit");
   pin.set_parameters(parameters);
+  pin.set_bytes(parameters > UINT64_MAX / 2 ? UINT64_MAX : 2 * parameters);
   pin.set_dtype(dtype);
   return pin;
 }
@@ -34,6 +37,19 @@ TEST(ModelNeeds, OnlyWhatRelease1AcceptedMayReachIt) {
   EXPECT_FALSE(needs_release_2(pin)) << "a directory has always had a one-word name";
   pin.mutable_shared();
   EXPECT_TRUE(needs_release_2(pin));
+}
+
+TEST(ModelNeeds, AnObstacleOfRelease1DoesNotStopTheNativeEngine) {
+  pb::ModelPin pin = pin_of(1, "float32");
+  pin.set_native_obstacle(kRelease1Obstacle);
+  EXPECT_TRUE(needs_release_2(pin));
+  EXPECT_EQ(transformers_reason(pin), "");
+}
+
+TEST(ModelNeeds, TheNativeEngineNeedsItsFilesWhateverTheDtype) {
+  for (const char* dtype : {"float32", "bfloat16"}) {
+    EXPECT_EQ(memory_needed(pin_of(7 * kGigabyte, dtype), kNativeEngine), 15'936'870'912u);
+  }
 }
 
 TEST(ModelNeeds, AnotherDtypeOrOptionIsAnotherLoad) {

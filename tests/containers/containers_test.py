@@ -244,7 +244,7 @@ class Manual(ContainerTest):
         run = self.begin_researcher()
         docker.wait_for("slave-6", r"lease \d+: ")
         docker.do("docker", "kill", "slave-6")
-        docker.wait_for("muster_server_1", "is gone: its line closed")
+        docker.wait_for("muster_server_1", "is gone: its connection closed")
         docker.do("docker", "kill", "master")
         run.wait_for("coordinator lost, waiting")
         docker.do("docker", "start", "master")

@@ -61,7 +61,7 @@ class Certified(PoolTest):
 
     def test_a_machine_asks_for_nothing(self):
         for role in ("worker", "coordinator"):
-            self.assert_asks_in_vain(self.of_machine(role), "asks for nothing")
+            self.assert_asks_in_vain(self.of_machine(role), "cannot make this request")
 
     def test_a_researcher_is_no_machine_and_no_operator(self):
         alice = self.of_researcher()

@@ -184,7 +184,7 @@ class InsiderTest(PoolTest):
                                for line in list(daemon.lines) if "is lost (" in line]
 
     def was_silent(self, daemon):
-        silence = "nothing was heard"
+        silence = "nothing was received"
         machine = getattr(daemon, "machine", "")[:8]
         return any(silence in line for line in list(daemon.lines)) or any(
             silence in line and machine in line for line in list(self.server.lines) if machine)

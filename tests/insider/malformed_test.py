@@ -130,7 +130,7 @@ class OfALentMachineTest(InsiderTest):
             return [r.Response(loglikelihood=float("nan"), is_greedy=True, tokens=8, margin=float("inf"))
                     for _ in item.requests]
         node = self.rogue(Lender, numeric_class(), no_numbers)
-        self.assert_honest(self.begin_job(), table, node, words="does not fit")
+        self.assert_honest(self.begin_job(), table, node, words="does not match its requests")
 
     def claim_one(self, ready, identity, key, number):
         held = ready.leases.add(items=range(ITEMS))

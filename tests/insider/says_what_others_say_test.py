@@ -75,7 +75,7 @@ class SaysWhatOthersSay(InsiderTest):
                 super().on_pool_state(envelope)
         node = self.rogue(LendsItself)
         self.assert_honest(self.job, self.table)
-        lent_itself = f"machine {node.machine[:8]} works for job"
+        lent_itself = f"machine {node.machine[:8]} is already working on job"
         self.assertEqual([line for line in list(self.server.lines) if lent_itself in line], [])
 
     # What the server says.

@@ -11,7 +11,7 @@ from rogue import STORAGE, STORAGE_FLAG, Identity, Rogue, Store, request_digest
 
 e, r = wire.envelope, wire.record
 FAR = 1 << 62  # An epoch beyond all others.
-FEEDS = "feeds what"  # How a store is named that says what no honest one has.
+FEEDS = "delivers records "  # How a store is named that says what no honest one has.
 
 
 class Voters:

@@ -15,12 +15,15 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     swap      if it is there, the real engine's two most likely choices are exchanged in every answer
     engines   gets a line with the engine that a child is started as
     native    if it is there, the native engine refuses every model
+    kinds     the kinds of request that the native engine reports, separated by spaces
+    caches    gets a line with the kv_cache_bytes of each load that has them
     devices   gets a line with the device that a load asks for; it is the CPU that computes
 
 StandInEngine writes such a folder for a pool in Python; src/io/engine_process_test.cc does so by itself. The frames are
 those of docs/internals/engine-protocol.md."""
 import contextlib
 import ctypes
+import itertools
 import os
 import select
 import signal
@@ -32,6 +35,7 @@ import threading
 
 PROGRESS_EVERY_S = 0.5
 PR_SET_PDEATHSIG = 1
+COMPUTED_TOKENS = itertools.count(10, 10)  # Each item computes ten.
 PROGRAM = os.path.abspath(__file__)
 
 
@@ -208,9 +212,13 @@ def answer(message, words):
     if message["type"] == "load":
         with open(os.path.join(os.environ["MUSTER_STAND_IN"], "devices"), "a") as devices:
             devices.write(message["device"] + "\n")
+        if "kv_cache_bytes" in message:
+            with open(os.path.join(os.environ["MUSTER_STAND_IN"], "caches"), "a") as caches:
+                caches.write(f"{message['kv_cache_bytes']}\n")
+        kinds = ("--engine" not in sys.argv and told("kinds").split()) or ["loglikelihood", "rolling", "generate"]
         return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note"),
-                "tolerance": 0.25}
-    return {"type": "scores", "id": message["id"], "model_digest": "0" * 64,
+                "tolerance": 0.25, "kinds": kinds}
+    return {"type": "scores", "id": message["id"], "model_digest": "0" * 64, "computed_tokens": next(COMPUTED_TOKENS),
             "results": [[float("nan") if words == "nan" else -1.0, False, 1, 1.0] for _ in message["requests"]]}
 
 
@@ -251,8 +259,8 @@ def main():
             message = receive(worker)
             if message["type"] == "withdraw":
                 queue = [item for item in queue if item["id"] not in message["ids"]]
-            else:
-                queue += [{"type": "score", **item} for item in message["items"]] if message["type"] == "score" else [message]
+            else:  # A `score` message of release 1 is one item.
+                queue += [{"type": "score", **item} for item in message["items"]] if "items" in message else [message]
         message = queue.pop(0)
         words = hold_back(message, worker)
         if message["type"] == "load" and (model := told("model")):

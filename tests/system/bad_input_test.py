@@ -196,7 +196,7 @@ class Stopping(PoolTest):
     def test_a_researcher_who_leaves_can_come_back(self):
         self.start_pool([["--role", "storage"]] * 2)
         run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyHellaswag", "--limit", "2")
-        self.server.wait_for("goes to coordinator")
+        self.server.wait_for("is assigned to coordinator")
         run.send_signal(signal.SIGINT)
         code, _, words = run.end(60)
         self.assertEqual(code, 130)
@@ -220,7 +220,7 @@ class Stopping(PoolTest):
     def test_a_job_can_be_cancelled(self):
         self.start_pool([["--role", "storage"]] * 2)
         run = self.begin_run("--llm_name", NEOX, "--limit", "2", "--json")
-        self.server.wait_for("goes to coordinator")
+        self.server.wait_for("is assigned to coordinator")
         (job,) = json.loads(self.muster("status", "--json").stdout)["jobs"]
         self.assertEqual(self.muster("cancel", job["job"]).returncode, 0)
         code, printed, words = run.end(60)

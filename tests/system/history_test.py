@@ -31,7 +31,7 @@ class History(PoolTest):
             why = self.muster("why", name)
             self.assertEqual(why.returncode, 0, why.stderr)
             self.assertIn(f"{job}: done: 2 of 2 items settled", why.stdout)
-        for name, words in ((job, "over already"), ("no-such-job", "no job is called")):
+        for name, words in ((job, "has already ended"), ("no-such-job", "there is no job named")):
             cancelled = self.muster("cancel", name)
             self.assertNotEqual(cancelled.returncode, 0)
             self.assertIn(words, cancelled.stderr)

@@ -42,7 +42,7 @@ class Hub(HubPoolTest):
         for _ in range(2):  # Once more of what was done before.
             done = self.run_tiny()
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertRegex(done.stdout, "machine [0-9a-f]{8} says of the model: .*lm-eval ties them")
+            self.assertRegex(done.stdout, "machine [0-9a-f]{8} reports about the model: .*lm-eval ties them")
 
     def test_offline_uses_what_the_cache_holds(self):
         self.start_hub_pool()

@@ -36,7 +36,7 @@ class Leaving(PoolTest):
         self.assertEqual(code, 0, complaints)
         job = json.loads(printed.splitlines()[0])["job"]
         why = self.muster("why", job).stdout
-        self.assertNotIn("lost while it worked", why)
+        self.assertNotIn("lost while working", why)
         self.assertNotIn("expired", why)
 
     def test_a_store_goes_when_another_holds_its_copy(self):

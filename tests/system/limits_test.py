@@ -48,11 +48,11 @@ class Limits(PoolTest):
         self.serve()  # Which knows what there was.
         self.coordinator.wait_for("connected to", 2)
         done = self.muster("run", *self.words(NEOX, 4), env=self.ada)
-        self.assert_fails(done, 1, "its researcher has had 2 of the 5", "4 items")
+        self.assert_fails(done, 1, "its researcher has already used 2 of the 5", "4 items")
         with open(self.path("upload.jsonl"), "w") as file:
             file.writelines(json.dumps({"context": f"Q{n}", "choices": ["a", "b"], "gold": "a"}) + "\n" for n in range(4))
         done = self.muster("run", "--llm_name", NEOX, "--tasks", file.name, env=self.ada)
-        self.assert_fails(done, 1, "its researcher has had 2 of the 5", "4 items")
+        self.assert_fails(done, 1, "its researcher has already used 2 of the 5", "4 items")
         operators.stop()
 
 

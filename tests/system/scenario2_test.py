@@ -20,11 +20,11 @@ class Scenario2(PoolTest):
         worker = self.workers[5]
         worker.wait_for(r"lease \d+: ")
         worker.kill()
-        self.server.wait_for("machine .* is gone: its line closed")
+        self.server.wait_for("machine .* is gone: its connection closed")
 
         state = self.coordinator.state
         self.coordinator.kill()
-        self.server.wait_for(r"machine .* is gone: its line closed", count=2)
+        self.server.wait_for(r"machine .* is gone: its connection closed", count=2)
         successor = self.start("coordinator", state=state)
         successor.wait_for("taking over")
 

@@ -192,7 +192,7 @@ class TokensOfAnOperator(PoolTest):
 
     def test_lets_in_as_many_as_it_is_for_and_what_it_is_for(self):
         token = self.make("worker", "--owner", "lab", "--uses", "1")
-        self.assert_sent_away(self.lend(token, "coordinator"), 77, "not for a coordinator")
+        self.assert_sent_away(self.lend(token, "coordinator"), 77, "not for the coordinator role")
         state = self.path("lent")
         first = self.lend(token, state=state)
         first.wait_for("connected to")
@@ -339,7 +339,7 @@ class TokensOfAnOperator(PoolTest):
     def test_who_logs_in_is_at_the_pool_from_then_on(self):
         alice, lent = self.make("researcher", "--owner", "alice", "--uses", "1"), self.make("worker", "--uses", "1")
         at = {**self.elsewhere, "XDG_CONFIG_HOME": self.path("alice")}
-        self.assert_fails(self.muster("login", lent["word"], env=at), 77, "it is for 'muster worker'")
+        self.assert_fails(self.muster("login", lent["word"], env=at), 77, "use it with 'muster worker'")
         self.assert_fails(self.muster("login", alice["word"][:-1], env=at), 2, "token")
         done = self.muster("login", env={**at, **self.by(alice)})
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -423,7 +423,7 @@ class AnotherPool(PoolTest):
         other = self.start("coordinator", "--token_file", os.path.join(tokens, "worker.token"), env=elsewhere)
         self.assertEqual(other.wait(60), 77)
         asked = self.muster("token", "ls", "--token_file", os.path.join(tokens, "worker.token"), env=elsewhere)
-        self.assert_fails(asked, 77, "this token is a worker's")
+        self.assert_fails(asked, 77, "this token is for the worker role")
 
     def test_a_lost_key_of_the_authority_is_not_made_anew(self):
         self.start_pool([], coordinator=False)

@@ -176,7 +176,7 @@ class Sharing(SharingTest):
     def test_refusals_come_before_any_byte_is_stored(self):
         cases = [(["--shared_weights_gb", "0.01"], 78, r"have 58\.4 MB, and the server's quota .* is 10\.0 MB"),
                  (["--shared_weights_gb", "0"], 78, "does not accept shared weights"),
-                 (["--allow_model", "EleutherAI/*"], 77, r"evaluates EleutherAI/\*, and not .*my-checkpoint")]
+                 (["--allow_model", "EleutherAI/*"], 77, r"allows only EleutherAI/\*, not .*my-checkpoint")]
         for flags, code, words in cases:
             self.serve(*flags)
             token = self.muster("token", "create", "--role", "researcher", "--owner", "ada").stdout.strip()

@@ -146,6 +146,11 @@ std::string metrics_text(const Reading& reading, int64_t started_unix_s) {
   if (has(pb::ROLE_SERVER)) add_server(page, reading.refused.value_or(Reading::Refused()));
   if (has(pb::ROLE_COORDINATOR)) add_coordinator(page);
   if (has(pb::ROLE_MAILER)) add_mailer(page);
+  if (has(pb::ROLE_WORKER)) {
+    page.add(MetricType::Counter, "muster_computed_tokens_total",
+             "Tokens that the native engine computed instead of finding them in its KV cache.",
+             static_cast<double>(reading.computed_tokens));
+  }
   if (has(pb::ROLE_COORDINATOR) || has(pb::ROLE_WORKER)) {
     page.add_durations(
         "muster_ack_duration_seconds",

@@ -15,6 +15,7 @@ struct Reading {
     uint64_t connections = 0, messages = 0;
   };
   std::optional<Refused> refused;
+  uint64_t computed_tokens = 0;  // By a worker's engines.
 };
 
 }  // namespace muster::io

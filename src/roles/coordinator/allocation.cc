@@ -12,15 +12,38 @@ namespace {
 constexpr double kShardSeconds = 10;  // Of work, by the machine's measured speed.
 constexpr size_t kMaxShardBytes = 256u << 10;
 
+// The position after the machine's last lease, if the item there has a prefix that the machine has
+// cached. Only a first voter continues so: later ones must not be able to follow an accomplice.
+std::optional<uint32_t> cached_position(const Situation& s, const std::string& machine) {
+  const std::optional<uint32_t>& last = s.machines.find(machine)->last_item;
+  if (!last || s.items[*last].position + size_t{1} == s.items.size()) return std::nullopt;
+  const Item& next = s.items.at_position(s.items[*last].position + 1);
+  const bool is_untouched = next.needed > 0 && next.votes.size() == 0 && s.holders(next).empty();
+  if (next.prefix != s.items[*last].prefix || !is_untouched) return std::nullopt;
+  return next.position;
+}
+
+// How many items a lease may have. The last work is spread over all machines rather than handed to
+// the first that asks.
+size_t max_lease_items(const Situation& s) {
+  const size_t machines = s.machines.lent().size();
+  if (machines == 1) return kMostLeaseItems;
+  return std::clamp<size_t>(s.items.votes_wanted() / (2 * machines), 1, kMostLeaseItems);
+}
+
 // What it may be asked, in the order in which a list of it is cut, until `take` has enough.
 void in_shard_order(const Situation& s, const std::string& machine, Rng& rng,
                     const std::function<bool(uint32_t)>& take) {
   for (uint32_t i : s.items.by_lot()) {
     if (s.items[i].chosen == machine && !take(i)) return;
   }
-  const auto& wanting = s.items.wanting();
-  const auto from = wanting.lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
-  if (std::all_of(from, wanting.end(), take)) (void)std::all_of(wanting.begin(), from, take);
+  const auto& wanting = s.items.wanting_positions();
+  const auto drawn = static_cast<uint32_t>(rng.below(s.items.size()));
+  const auto from = wanting.lower_bound(cached_position(s, machine).value_or(drawn));
+  const auto take_at = [&](uint32_t position) {
+    return take(s.items.at_position(position).index());
+  };
+  if (std::all_of(from, wanting.end(), take_at)) (void)std::all_of(wanting.begin(), from, take_at);
 }
 
 // What of a lease is still to be done.
@@ -67,17 +90,15 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
 std::optional<Lease> next_shard(const Situation& s, const std::string& machine, Instant now,
                                 Rng& rng) {
   const double speed = s.machines.find(machine)->bytes_per_second;
-  // The last work is spread over all machines rather than handed to the first who asks.
-  const size_t share = std::max<size_t>(1, s.items.votes_wanted() / (2 * s.machines.lent().size()));
-  const size_t most_items = speed > 0 ? std::min(kMostLeaseItems, share) : 1;
+  const size_t most_items = speed > 0 ? max_lease_items(s) : 1;
   const double most_bytes = speed * kShardSeconds;
   Lease lease = begin_lease(machine, now);
   in_shard_order(s, machine, rng, [&](uint32_t i) {
     if (lease.items.size() >= most_items) return false;
     const Item& item = s.items[i];
+    if (!may_vote(s, machine, item)) return true;
     const bool is_in = std::find(lease.items.begin(), lease.items.end(), i) != lease.items.end();
     if (is_in || s.holders(item).size() >= places(s, machine, item)) return true;
-    if (!may_vote(s, machine, item)) return true;
     const bool full =
         !lease.items.empty() && (static_cast<double>(lease.bytes + item.bytes) > most_bytes ||
                                  lease.bytes + item.bytes > kMaxShardBytes ||
@@ -135,7 +156,9 @@ std::vector<std::string> released(const Situation& s, Instant now) {
     const bool retires = s.machines.is_retiring(name) && s.machines.find(name) != nullptr &&
                          s.leases.of(name).empty();
     const bool is_held_back = s.machines.backoffs().waits(now, name);
-    if (retires || is_held_back || !is_useful(s, name)) names.push_back(name);
+    // Until a reference class is committed, any machine may turn out to belong to it.
+    const bool is_useless = !s.items.rules().classes.empty() && !is_useful(s, name);
+    if (retires || is_held_back || is_useless) names.push_back(name);
   }
   return names;
 }

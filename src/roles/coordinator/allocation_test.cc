@@ -106,6 +106,56 @@ TEST_F(AllocationTest, AListBeginsAtAnItemThatIsDrawnByLot) {
   EXPECT_EQ(lists, (std::set<Indices>{{0, 1, 2, 3}, {1, 2, 3, 0}, {2, 3, 0, 1}, {3, 0, 1, 2}}));
 }
 
+class OneVoteAllocationTest : public AllocationTest {
+ protected:
+  OneVoteAllocationTest() : AllocationTest({.redundancy = 1}) {}
+};
+
+TEST_F(OneVoteAllocationTest, AReadyMachineIsKeptUntilAReferenceClassIsCommitted) {
+  set_classes({});
+  ready({"a1"});
+  EXPECT_EQ(released(), Names{});
+  set_classes({"B"});
+  EXPECT_EQ(released(), Names{"a1"});
+}
+
+class PrefixAllocationTest : public AllocationTest {
+ protected:
+  PrefixAllocationTest()
+      : AllocationTest({.redundancy = 2, .items = 6, .bytes = 300, .prefixes = 2}) {}
+
+  std::set<uint32_t> first_items() {
+    std::set<uint32_t> firsts;
+    for (uint64_t seed = 0; seed < 100; ++seed) firsts.insert(shard("a1", seed).front());
+    return firsts;
+  }
+};
+
+TEST_F(PrefixAllocationTest, ALoneMachineGetsAllItemsWithEachPrefixTogether) {
+  ready({"a1"});
+  measure("a1", 1 << 20);
+  for (uint32_t i = 0; i < 6; ++i) vote(i, "b1");
+  Indices list = shard("a1");
+  std::rotate(list.begin(), std::find(list.begin(), list.end(), 0u), list.end());
+  EXPECT_EQ(list, (Indices{0, 2, 4, 1, 3, 5}));
+}
+
+TEST_F(PrefixAllocationTest, AMachineContinuesWithItsPrefixOnlyAsTheFirstVoter) {
+  ready({"a1", "b1"});
+  machines.note_last_item("a1", 0);
+  EXPECT_EQ(first_items(), std::set<uint32_t>{2});
+  for (const uint32_t last : {4u, 5u}) {
+    machines.note_last_item("a1", last);
+    EXPECT_EQ(first_items().size(), 6u) << "its prefix ends with item " << last;
+  }
+  machines.note_last_item("a1", 0);
+  const LeaseId other = hold("b1", {2});
+  EXPECT_EQ(first_items().size(), 6u) << "it could follow an accomplice";
+  (void)leases.end(other);
+  vote(2, "b1");
+  EXPECT_EQ(first_items().size(), 6u);
+}
+
 TEST_F(AllocationTest, AListIsALeaseOfTheMachineThatBeginsNow) {
   ready({"a1"});
   measure("a1", 10);
@@ -156,7 +206,7 @@ TEST_F(AllocationTest, AListBeginsWithWhatTheMachineWasDrawnFor) {
   machines.leave("b1");
   for (uint64_t seed = 0; seed < 20; ++seed) {
     const Indices list = shard("c1", seed);
-    EXPECT_EQ(list.size(), 3u);
+    EXPECT_EQ(list.size(), 4u);
     EXPECT_EQ(list.front(), 2u);
     EXPECT_EQ(std::count(list.begin(), list.end(), 2u), 1);
   }

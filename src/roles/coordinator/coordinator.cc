@@ -143,8 +143,9 @@ void Coordinator::on_assign(Instant now, const pb::Assign& assign, Effects& effe
   const bool is_wary = found != jobs_.end() && found->second.is_wary() &&
                        found->second.key().run() == row.run() && assigned_[row.job()] > 0;
   if (found != jobs_.end()) jobs_.erase(found);
-  effects.note("job " + short_id(row.job()) + " is mine: " + row.model().name(),
-               {.job = row.job()});
+  effects.note(
+      "job " + short_id(row.job()) + " is assigned to this coordinator: " + row.model().name(),
+      {.job = row.job()});
   const Rng rng = rng_.fork(row.job() + std::to_string(row.epoch()));
   Job& job = jobs_.try_emplace(row.job(), row, keys_, rng, now).first->second;
   assigned_[row.job()] = assign.revision();
@@ -177,7 +178,8 @@ void Coordinator::drop_lost_jobs(Effects& effects) {
     if (intake_.revision() < assigned_[entry.first]) return false;
     const bool still_mine = is_live(mine);
     if (!still_mine)
-      effects.note("job " + short_id(entry.first) + " is no longer mine", {.job = entry.first});
+      effects.note("job " + short_id(entry.first) + " is no longer assigned to this coordinator",
+                   {.job = entry.first});
     return !still_mine;
   });
 }

@@ -68,10 +68,10 @@ bool Feeds::take_batch(Instant now, const std::string& member, const pb::Feed& f
   reader.records += static_cast<size_t>(feed.records_size());
   const size_t explained = 2 * reader.fed.size() + reader.strangers + feed.records_size();
   if (reader.records > kMostUnexplained + explained) {
-    on_nonsense(member, "the same again and again");
+    on_nonsense(member, "the same records repeatedly");
   }
   if (!feed.at_end() && feed.next() <= feed.from()) {
-    on_nonsense(member, "nothing, and says it has more");
+    on_nonsense(member, "no records but reports that it has more");
   }
   reader.heard = feed.at_end() ? now : std::min(now, reader.heard + batch_worth(feed));
   reader.feed.advance(now, feed);
@@ -101,7 +101,7 @@ void Feeds::on_strangers(const std::string& member) {
 }
 
 void Feeds::on_nonsense(const std::string& member, const std::string& what) {
-  blame(member, "feeds " + what);
+  blame(member, "delivers " + what);
 }
 
 void Feeds::blame(const std::string& member, const std::string& what) {
@@ -165,7 +165,7 @@ std::map<std::string, std::string> Feeds::neglectful(Instant now) {
   look_for_withheld(now);
   std::map<std::string, std::string> found;
   for (const auto& [member, reader] : readers_) {
-    if (asking_ && now - reader.heard >= kPatience) found[member] = "has fed nothing for 8 s";
+    if (asking_ && now - reader.heard >= kPatience) found[member] = "has delivered nothing for 8 s";
     if (!reader.wrong.empty()) found[member] = reader.wrong;
   }
   return found;
@@ -190,7 +190,7 @@ void Feeds::look_for_withheld(Instant now) {
       if (!had_time || reader.fed.contains(short_name(record))) continue;
       MUSTER_PROBE("a store withholds what another feeds");
       if (incomplete.acknowledged_by.contains(member)) {
-        return blame(member, "does not feed what it acknowledged");
+        return blame(member, "does not deliver records that it acknowledged");
       }
       return settle_dispute(member, record);
     }
@@ -211,8 +211,9 @@ void Feeds::settle_dispute(const std::string& lacks, const Digest& record) {
   const bool is_recurrent = disputes_[has] > disputes_[lacks];
   ++disputes_[has];
   ++disputes_[lacks];
-  if (is_recurrent) return blame(has, "feeds what no other store gets from it");
-  blame(lacks, "lacks what another store feeds");
+  if (is_recurrent)
+    return blame(has, "delivers records that it withholds from other storage nodes");
+  blame(lacks, "lacks records that another storage node delivers");
 }
 
 void Feeds::check() const {

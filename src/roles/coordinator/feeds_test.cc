@@ -70,7 +70,7 @@ TEST_F(FeedsTest, NobodyIsSilentBeforeItIsAsked) {
   fresh.begin(now + seconds(100), 10);
   EXPECT_THAT(fresh.neglectful(now + seconds(107)), IsEmpty());
   EXPECT_THAT(fresh.neglectful(now + seconds(108)),
-              UnorderedElementsAre(Pair("a", "has fed nothing for 8 s")));
+              UnorderedElementsAre(Pair("a", "has delivered nothing for 8 s")));
 }
 
 TEST_F(FeedsTest, ATrickleIsSilence) {
@@ -79,7 +79,8 @@ TEST_F(FeedsTest, ATrickleIsSilence) {
     EXPECT_TRUE(feed("a", {n}, false));
     EXPECT_TRUE(feed("b", {n}, true));
   }
-  EXPECT_THAT(feeds.neglectful(now), UnorderedElementsAre(Pair("a", "has fed nothing for 8 s")));
+  EXPECT_THAT(feeds.neglectful(now),
+              UnorderedElementsAre(Pair("a", "has delivered nothing for 8 s")));
 }
 
 TEST_F(FeedsTest, FullBatchesAreNotHoweverManyThereAre) {
@@ -98,7 +99,7 @@ TEST_F(FeedsTest, NothingNewWithoutEndIsNonsense) {
     EXPECT_TRUE(feed("a", std::vector<int>(100, 7), false));
   }
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "feeds the same again and again")));
+              UnorderedElementsAre(Pair("a", "delivers the same records repeatedly")));
   EXPECT_TRUE(feed("b", {}, false));
   EXPECT_TRUE(feeds.neglectful(now).contains("b")) << "nothing, and more of it";
 }
@@ -109,7 +110,7 @@ TEST_F(FeedsTest, WhoLacksWhatAnotherFeedsIsBlamedOnce) {
   EXPECT_THAT(feeds.neglectful(now), IsEmpty());
   pass(seconds(2));
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("b", "lacks what another store feeds")));
+              UnorderedElementsAre(Pair("b", "lacks records that another storage node delivers")));
 }
 
 // They may all have been away, and compare when they are back.
@@ -136,7 +137,8 @@ TEST_F(FeedsTest, WhoIsInEveryDisputeIsTheCause) {
     feed("c", {}, true);
   }
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "feeds what no other store gets from it")));
+              UnorderedElementsAre(
+                  Pair("a", "delivers records that it withholds from other storage nodes")));
 }
 
 TEST_F(FeedsTest, WhatBothHaveOrNobodyHasIsNoDispute) {
@@ -158,7 +160,7 @@ TEST_F(FeedsTest, WhatWasAcknowledgedIsFed) {
     feed("a", {}, true);
   }
   EXPECT_THAT(feeds.neglectful(now),
-              UnorderedElementsAre(Pair("a", "does not feed what it acknowledged")));
+              UnorderedElementsAre(Pair("a", "does not deliver records that it acknowledged")));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "roles/coordinator/items.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "base/check.h"
 #include "wire/generation_limits.h"
@@ -13,10 +14,13 @@ constexpr size_t kMostItems = 1'000'000;
 constexpr size_t kMostRequestBytes = 256u << 10;  // Of one item: a grant has room for two.
 constexpr uint64_t kOneInChecked = 20;  // Items of a trusted machine that others answer too.
 
-pb::ItemRequests to_requests(uint32_t index, const eval::Item& item) {
+// Contexts that are equal this far probably share their few-shot examples.
+constexpr size_t kSharedPrefixBytes = 256;
+
+pb::ItemRequests to_requests(uint32_t index, const eval::Item& item, const Digest& digest) {
   pb::ItemRequests out;
   out.set_item(index);
-  out.set_digest(std::string(eval::request_digest(item.requests).view()));
+  out.set_digest(std::string(digest.view()));
   pack_requests(item.requests, *out.mutable_requests());
   return out;
 }
@@ -82,17 +86,35 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
     const size_t first = digests.size();
     for (const eval::Item& item : (*tasks_)[task].items) {
       Item state{.item = &item, .task = task};
-      state.requests = to_requests(static_cast<uint32_t>(items_.size()), item);
+      digests.push_back(eval::request_digest(item.requests));
+      state.requests = to_requests(static_cast<uint32_t>(items_.size()), item, digests.back());
       measure_work(state);
       state.is_check = rng.below(kOneInChecked) == 0;
-      digests.push_back(eval::request_digest(item.requests));
       items_.push_back(std::move(state));
     }
     const std::vector<Digest> own(digests.begin() + static_cast<int64_t>(first), digests.end());
     task_digests_.emplace_back(eval::frozen_digest(own).view());
   }
+  order_by_prefix();
   for (Item& item : items_) refresh(item);
   digest_ = std::string(eval::frozen_digest(digests).view());
+}
+
+// An engine computes a shared prefix once, as long as it stays in its cache.
+void Items::order_by_prefix() {
+  std::map<std::string_view, uint32_t> first_with;
+  for (Item& item : items_) {
+    item.prefix = item.index();
+    lease_order_.push_back(item.index());
+    if (item.item->requests.empty()) continue;
+    const std::string_view context = item.item->requests.front().context;
+    if (context.size() < kSharedPrefixBytes) continue;
+    const std::string_view start = context.substr(0, kSharedPrefixBytes);
+    item.prefix = first_with.try_emplace(start, item.index()).first->second;
+  }
+  std::stable_sort(lease_order_.begin(), lease_order_.end(),
+                   [this](uint32_t a, uint32_t b) { return items_[a].prefix < items_[b].prefix; });
+  for (uint32_t i = 0; i < lease_order_.size(); ++i) items_[lease_order_[i]].position = i;
 }
 
 std::string Items::too_large() const {
@@ -210,6 +232,7 @@ void Items::refresh(Item& item) {
   item.provisional = provisional;
   const bool touched = item.votes.size() > 0 || !item.failures.empty();
   put(wanting_, item.index(), wants > 0);
+  put(wanting_positions_, item.position, wants > 0);
   put(tried_, item.index(), wants > 0 && touched && item.votes.lacks_candidate());
   put(by_lot_, item.index(), wants > 0 && item.needs_lot());
   put(outvoted_, item.index(), !item.is_settled() && item.votes.outvotes_candidates());
@@ -219,7 +242,8 @@ void Items::check() const {
   Indices wanting, by_lot, tried, outvoted;
   size_t votes_wanted = 0, settled = 0, acknowledged = 0, provisional = 0;
   for (const Item& item : items_) {
-    MUSTER_CHECK(&item == &items_[item.index()]);
+    MUSTER_CHECK(&item == &items_[item.index()] && &item == &at_position(item.position));
+    MUSTER_CHECK(wanting_positions_.contains(item.position) == (item.needed > 0));
     if (!item.is_settled()) item.votes.check(rules_of(item));
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
     MUSTER_CHECK(!item.provisional || (!item.is_settled() && item.needed == 0));

@@ -36,6 +36,8 @@ struct Item {
 
   const eval::Item* item = nullptr;
   size_t task = 0;
+  uint32_t prefix = 0;    // The first item whose context begins like this one's; at most index().
+  uint32_t position = 0;  // In lease order, where the items of one prefix follow each other.
   pb::ItemRequests requests;
   size_t bytes = 0;  // The measure of work: its text, plus 64 per token that may be generated.
   uint32_t max_tokens = 0;  // That may be generated.
@@ -137,6 +139,11 @@ class Items {
   [[nodiscard]] const std::set<std::string>& answered_classes() const { return classes_; }
 
   [[nodiscard]] const Indices& wanting() const { return wanting_; }
+  // The positions of those items, and the item at a position.
+  [[nodiscard]] const std::set<uint32_t>& wanting_positions() const { return wanting_positions_; }
+  [[nodiscard]] const Item& at_position(uint32_t position) const {
+    return items_[lease_order_[position]];
+  }
   [[nodiscard]] const Indices& by_lot() const { return by_lot_; }  // Of those: needs_lot().
   // Of those: tried already, and no answer gives a value.
   [[nodiscard]] const Indices& tried_without_candidate() const { return tried_; }
@@ -156,6 +163,7 @@ class Items {
   void check() const;
 
  private:
+  void order_by_prefix();
   void refresh(Item& item);
   [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
 
@@ -164,6 +172,8 @@ class Items {
   VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
   std::shared_ptr<const FrozenTasks> tasks_;
   std::vector<Item> items_;
+  std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
+  std::set<uint32_t> wanting_positions_;
   std::string digest_;
   std::vector<std::string> task_digests_;  // Of each task's requests.
   std::set<std::string> classes_;

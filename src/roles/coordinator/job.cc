@@ -93,9 +93,9 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   }
   chunks_.cut(items_);
   if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.digest()) {
-    return give_up(
-        {Code::kFailed, "data set changed: the requests are not those the job began with"},
-        effects);
+    return give_up({Code::kFailed,
+                    "data set changed: the requests differ from those that the job started with"},
+                   effects);
   }
   effects.note("job " + short_id(key_.job()) + ": " + std::to_string(items_.size()) + " items of " +
                    std::to_string(items_.tasks().size()) + " tasks",
@@ -274,7 +274,7 @@ void Job::on_answer(Instant now, const OpenedRecord& opened, const std::string& 
   if (settling_.take_answer(now, opened, owner, effects)) return;
   report_.note_event(now, opened.machine,
                      "an answer to " + items_.name_of(items_[opened.record.answer().item()]) +
-                         " does not fit its requests; it does not count");
+                         " does not match its requests and is ignored");
 }
 
 // Once all that is stored has been read, what was settled before is adopted and work begins.
@@ -411,11 +411,11 @@ void Job::ask_for_workers(Instant now, Effects& effects) const {
 
 std::string Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing) return retry_.reason();
-  if (!journal_.has_stores()) return "no storage node is there to keep the answers";
-  if (journal_.is_cut_off(now)) return "no storage node answers";
+  if (!journal_.has_stores()) return "no storage node is available to store the answers";
+  if (journal_.is_cut_off(now)) return "no storage node is responding";
   if (phase_ == Phase::kSealing) return "waiting for the storage nodes to seal the run";
-  if (phase_ == Phase::kReading) return "reading what the storage nodes hold";
-  if (chunks_.is_unheard()) return "waiting until the server has kept what came of the items";
+  if (phase_ == Phase::kReading) return "reading the run's records from the storage nodes";
+  if (chunks_.is_unheard()) return "waiting for the server to store the item results";
   return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());
 }
 

@@ -39,7 +39,9 @@ void Journal::seal(uint64_t life) {
 void Journal::write(const pb::Settled& settled) {
   pb::Record record = begin_record(key_);
   *record.mutable_settled() = settled;
-  outbox_.add(sign_record(record, keys_), settled.item());
+  const pb::SignedRecord signed_record = sign_record(record, keys_);
+  unfed_.insert(record_digest(signed_record));
+  outbox_.add(signed_record, settled.item());
 }
 
 Journal::Acknowledged Journal::acknowledge(Instant now, const std::string& store,
@@ -72,7 +74,8 @@ std::optional<Journal::Taken> Journal::take(Instant now, const std::string& stor
                                             const pb::SignedRecord& record,
                                             const Assignments& assignments, Grants& grants) {
   const Digest digest = record_digest(record);
-  if (feeds_.knows(digest)) {
+  // Verifying a signature is most of what a record costs, and its own records need none.
+  if (unfed_.erase(digest) > 0 || feeds_.knows(digest)) {
     feeds_.on_genuine(now, store, digest);
     return std::nullopt;
   }
@@ -82,7 +85,7 @@ std::optional<Journal::Taken> Journal::take(Instant now, const std::string& stor
     return std::nullopt;
   };
   auto opened = open_record(record, digest, keys_);
-  if (!opened) return blame("what nobody signed");
+  if (!opened) return blame("records with an invalid signature");
   if (!same_run(opened->record, key_)) return blame("records of another run");
   // Who answers for the record.
   Grants::Asked asked{opened->machine, ""};
@@ -104,7 +107,7 @@ std::optional<Journal::Taken> Journal::take(Instant now, const std::string& stor
     return std::nullopt;
   }
   MUSTER_PROBE("a store feeds what nobody asked for");
-  return blame("what nobody asked for");
+  return blame("records that were not requested");
 }
 
 std::optional<uint64_t> Journal::sealed_over(const std::string& store, const pb::SignedRecord& seal,

@@ -106,6 +106,7 @@ class Journal {
   const Keys& keys_;
   Outbox outbox_;  // Tag = item index for settled records; kSealTag.
   Feeds feeds_;
+  std::set<Digest> unfed_;  // Settled records that it wrote and no store has fed back yet.
   std::set<std::string> coordinators_;      // Of the pool.
   Digest seal_;                             // This epoch's.
   std::map<std::string, uint64_t> sealed_;  // By store: the highest epoch of a stranger's seal.

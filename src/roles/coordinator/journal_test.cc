@@ -182,13 +182,14 @@ TEST_F(JournalTest, NonsenseIsHeldAgainstTheStoreThatFeedsIt) {
     const char* what;
   };
   const Case cases[] = {
-      {"a signature that does not fit", forged, "feeds what nobody signed"},
-      {"another run", sign_record(elsewhere, me), "feeds records of another run"},
-      {"a stranger's verdict", settled("stranger", 3), "feeds what nobody asked for"},
+      {"a signature that does not fit", forged, "delivers records with an invalid signature"},
+      {"another run", sign_record(elsewhere, me), "delivers records of another run"},
+      {"a stranger's verdict", settled("stranger", 3), "delivers records that were not requested"},
       {"a verdict under an epoch that was another's", settled("before", 3),
-       "feeds what nobody asked for"},
-      {"an answer that a stranger asked for", answer("stranger", 3), "feeds what nobody asked for"},
-      {"an answer to another item", answer("me", 3, 1), "feeds what nobody asked for"},
+       "delivers records that were not requested"},
+      {"an answer that a stranger asked for", answer("stranger", 3),
+       "delivers records that were not requested"},
+      {"an answer to another item", answer("me", 3, 1), "delivers records that were not requested"},
   };
   for (const Case& c : cases) {
     set_stores({"t"});
@@ -235,7 +236,7 @@ TEST_F(JournalTest, StrangersLeaveOnlySoMuch) {
   feed_strangers(4096 + 8 * kItems);
   EXPECT_THAT(named(), IsEmpty());
   feed_strangers(2);
-  EXPECT_THAT(named(), ElementsAre(Pair("s", "feeds the same again and again")));
+  EXPECT_THAT(named(), ElementsAre(Pair("s", "delivers the same records repeatedly")));
 }
 
 TEST_F(JournalTest, WhatCountsEveryStoreShouldFeed) {
@@ -243,7 +244,7 @@ TEST_F(JournalTest, WhatCountsEveryStoreShouldFeed) {
   pass(seconds(59));
   EXPECT_THAT(named(), IsEmpty());
   pass(seconds(2));
-  EXPECT_THAT(named(), ElementsAre(Pair("t", "lacks what another store feeds")));
+  EXPECT_THAT(named(), ElementsAre(Pair("t", "lacks records that another storage node delivers")));
 }
 
 TEST_F(JournalTest, ABatchIsOfThisEpochTheNextOneAndOfAStore) {
@@ -304,7 +305,7 @@ TEST_F(JournalTest, AStoreThatHasAcknowledgedTheSealFeedsIt) {
   (void)acknowledge("t");
   EXPECT_TRUE(take("s", put["s"][0]));
   pass(seconds(61));
-  EXPECT_THAT(named(), ElementsAre(Pair("t", "does not feed what it acknowledged")));
+  EXPECT_THAT(named(), ElementsAre(Pair("t", "does not deliver records that it acknowledged")));
 }
 
 TEST_F(JournalTest, KnowsASealOverItsOwn) {
@@ -378,7 +379,7 @@ TEST_F(JournalTest, WhoFeedsNothingIsNamedAgainAndAgain) {
     journal.on_server_heard(now);
     (void)feed("s");
   }
-  const auto silent = ElementsAre(Pair("t", "has fed nothing for 8 s"));
+  const auto silent = ElementsAre(Pair("t", "has delivered nothing for 8 s"));
   EXPECT_THAT(named(), silent);
   EXPECT_EQ(wake_at, now + kRepeatEvery);
   EXPECT_THAT(named(), IsEmpty());
@@ -414,7 +415,7 @@ TEST_F(JournalTest, NobodyWasSilentWhileThisProcessStoodStill) {
 TEST_F(JournalTest, NonsenseIsNamedAtOnce) {
   EXPECT_THAT(named(), IsEmpty());
   EXPECT_FALSE(take("s", settled("stranger", 3)));
-  EXPECT_THAT(named(), ElementsAre(Pair("s", "feeds what nobody asked for")));
+  EXPECT_THAT(named(), ElementsAre(Pair("s", "delivers records that were not requested")));
 }
 
 TEST_F(JournalTest, TheOnlyStoreIsBlamedForWhatNobodySees) {
@@ -422,7 +423,7 @@ TEST_F(JournalTest, TheOnlyStoreIsBlamedForWhatNobodySees) {
     now += later;
     journal.on_resumed(now);
     journal.on_server_heard(now);
-    journal.blame_the_only(now, "feeds nothing of what machines answer");
+    journal.blame_the_only(now, "delivers none of the workers' answers");
     return named();
   };
   EXPECT_THAT(blame_after(Feeds::kFruitless), IsEmpty()) << "there are two";
@@ -431,7 +432,7 @@ TEST_F(JournalTest, TheOnlyStoreIsBlamedForWhatNobodySees) {
   journal.set_view(now, state);
   EXPECT_THAT(blame_after(kRepeatEvery), IsEmpty()) << "it was not there yet";
   EXPECT_THAT(blame_after(Feeds::kFruitless),
-              ElementsAre(Pair("new", "feeds nothing of what machines answer")));
+              ElementsAre(Pair("new", "delivers none of the workers' answers")));
 }
 
 TEST_F(JournalTest, RemembersWhoWasAStore) {

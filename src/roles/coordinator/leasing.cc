@@ -132,7 +132,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
   lease.latest = machines_.latest_end(now, name, lease.bytes);
   lease.is_measured = false;  // It began before.
   effects.note("lease " + std::to_string(id.number) + " of " + short_id(name) +
-                   " goes on: " + describe(lease.items),
+                   " continues: " + describe(lease.items),
                {.job = key_.job(), .machine = name, .lease = name_of(id)});
   leases_.adopt(id, std::move(lease));
 }
@@ -140,9 +140,11 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
 void Leasing::close_answered(Instant now, const std::string& machine) {
   for (const LeaseId& id : std::set(leases_.of(machine))) {
     const Lease& lease = *leases_.find(id);
-    const bool all_in = std::all_of(lease.items.begin(), lease.items.end(),
+    // From the end, where an open item is found soonest.
+    const bool all_in = std::all_of(lease.items.rbegin(), lease.items.rend(),
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
     if (!all_in) continue;
+    if (!lease.items.empty()) machines_.note_last_item(machine, lease.items.back());
     const auto ended = end(id);
     if (!ended || !ended->is_measured) continue;
     machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);
@@ -159,12 +161,13 @@ void Leasing::stop_settled(const Item& item, Effects& effects) {
   for (const std::string& name : std::set(leases_.holders(item.index()))) {
     for (const LeaseId& id : std::set(leases_.of(name))) {
       const Lease& lease = *leases_.find(id);
-      const bool in_vain = std::all_of(lease.items.begin(), lease.items.end(), [&](uint32_t i) {
+      const bool in_vain = std::all_of(lease.items.rbegin(), lease.items.rend(), [&](uint32_t i) {
         return items_[i].is_settled() || items_[i].votes.has(name);
       });
+      if (!in_vain) continue;
       const bool all_in = std::all_of(lease.items.begin(), lease.items.end(),
                                       [&](uint32_t i) { return items_[i].votes.has(name); });
-      if (!in_vain || all_in) continue;
+      if (all_in) continue;
       // A copy has overtaken it, so other machines stop leaving checks to it until it answers.
       if (item.generates() && !lease.is_exclusive) (void)machines_.note_fruitless(name);
       withdraw(id, effects);
@@ -192,7 +195,8 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
     const Lease& lease = *leases_.find(id);
     const bool stood = lease.deadline <= now;
     effects.warn("lease " + std::to_string(id.number) + " of " + short_id(lease.machine) +
-                     (stood ? " made no progress" : " takes too long") + "; it goes to others",
+                     (stood ? " made no progress" : " is taking too long") +
+                     "; its items will be reassigned",
                  {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
     effects.count(Count::What::kLeaseExpired, stood ? "no_progress" : "too_slow");
     expired.push_back({lease, stood});

@@ -39,7 +39,6 @@ bool Machines::hear(const pb::Lend& lend) {
   revision_ = lend.revision();
   heard_ = true;
   elsewhere_ = lend.elsewhere();
-  has_transformers_ = lend.has_transformers();
   nobody_can_ = lend.nobody_can();
   retiring_ = {lend.retiring().begin(), lend.retiring().end()};
   return true;
@@ -61,8 +60,8 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     const bool is_new = lent_.try_emplace(name).second;
     if (is_new) known_.try_emplace(name, Known{.owner = owner_of(name, loan.owner())});
     if (loan.reads_answers()) known_.at(name).reads_answers = true;
+    known_.at(name).is_outclassed = lend.has_transformers() && loan.native_only();
     if (!is_new) continue;
-    known_.at(name).native_only = loan.native_only();
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
   }
@@ -203,6 +202,10 @@ void Machines::back_off(Instant now, const std::string& name) {
 }
 
 void Machines::forget_failures(const std::string& name) { lent_.at(name).failures = 0; }
+
+void Machines::note_last_item(const std::string& name, uint32_t item) {
+  if (const auto found = lent_.find(name); found != lent_.end()) found->second.last_item = item;
+}
 
 void Machines::note_speed(const std::string& name, size_t bytes, Duration elapsed) {
   const auto machine = lent_.find(name);

@@ -29,12 +29,13 @@ class Machines {
  public:
   struct Lent {
     bool ready = false;
-    std::string unable;           // Why it cannot; empty while it may.
-    std::string preparing;        // What it does before it is ready: "fetching 12 of 98 MB".
-    Repeat prepare;               // The question whether it has the model.
-    Instant not_before{};         // After a failed attempt.
-    int failures = 0;             // Attempts that failed, since the last that did not.
-    double bytes_per_second = 0;  // Measured; 0: not yet.
+    std::string unable;                 // Why it cannot; empty while it may.
+    std::string preparing;              // What it does before it is ready: "fetching 12 of 98 MB".
+    Repeat prepare;                     // The question whether it has the model.
+    Instant not_before{};               // After a failed attempt.
+    int failures = 0;                   // Attempts that failed, since the last that did not.
+    double bytes_per_second = 0;        // Measured; 0: not yet.
+    std::optional<uint32_t> last_item;  // Of the last lease that it answered.
   };
   // Lent to the job now or before.
   struct Known {
@@ -47,7 +48,7 @@ class Machines {
       Instant watched{};
     };
     std::optional<Patience> patience;
-    bool native_only = false;    // It lacks the transformers engine.
+    bool is_outclassed = false;  // See has_abler_peer().
     bool reads_answers = false;  // It is or was a storage node, or its owner has or had one.
     int fruitless = 0;           // Leases that came to nothing, since an answer.
   };
@@ -96,6 +97,7 @@ class Machines {
   // at once.
   void back_off(Instant now, const std::string& machine);
   void forget_failures(const std::string& machine);
+  void note_last_item(const std::string& machine, uint32_t item);
   // It has answered so much in that time.
   void note_speed(const std::string& machine, size_t bytes, Duration elapsed);
   // When it must have answered so much, begun at `from`, however much it says: five times what it
@@ -128,9 +130,9 @@ class Machines {
   }
   // Lent ones that have been getting ready for long.
   [[nodiscard]] size_t loading_long(Instant now) const;
-  // It lacks the transformers engine, and another machine that could run the job has it.
+  // Another machine that could run the job has an engine that reads more models.
   [[nodiscard]] bool has_abler_peer(const std::string& machine) const {
-    return has_transformers_ && known_.at(machine).native_only;
+    return known_.at(machine).is_outclassed;
   }
   // Why no connected machine can run the job, as the server reports it; empty if one can.
   [[nodiscard]] const std::string& nobody_can() const { return nobody_can_; }
@@ -154,7 +156,6 @@ class Machines {
   uint64_t epoch_;
   uint64_t changes_ = 0;
   bool heard_ = false, line_up_ = true;
-  bool has_transformers_ = false;
   std::string nobody_can_;
   uint64_t revision_ = 0;
   uint32_t elsewhere_ = 0;  // Others that could be lent, were they not at work.

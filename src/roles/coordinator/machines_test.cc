@@ -8,7 +8,7 @@ namespace {
 using Names = std::vector<std::string>;
 
 const Error kNoModel{Code::kNotFound, "the model is not here"};
-const Error kFruitless{Code::kFailed, "takes leases and answers none"};
+const Error kFruitless{Code::kFailed, "accepts leases but returns no answers"};
 
 class MachinesTest : public ::testing::Test {
  protected:

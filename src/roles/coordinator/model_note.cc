@@ -31,8 +31,8 @@ std::string note_of_machines(const Situation& s) {
   const auto equals = std::count_if(notes.begin(), notes.end(), [&](const auto& note) {
     return note.second.voices.size() == most->second.voices.size();
   });
-  if (equals > 1) return "machines say different things of the model; muster why has each";
-  return "machine " + short_id(most->second.first) + " says of the model: " + most->first;
+  if (equals > 1) return "machines report different notes about the model; see 'muster why'";
+  return "machine " + short_id(most->second.first) + " reports about the model: " + most->first;
 }
 
 // Whether the item needed a vote that could have been copied from storage.

@@ -19,7 +19,7 @@ TEST_F(ModelNote, IsWhatMostMachinesSayAndNamesOne) {
   EXPECT_EQ(note(), "");
   says({"a1", "a2"}, "odd");
   says({"a3"}, "a lie");
-  EXPECT_EQ(note(), "machine a1 says of the model: odd");
+  EXPECT_EQ(note(), "machine a1 reports about the model: odd");
 }
 
 TEST_F(ModelNote, OneLiarAddsNothingAndTakesNothingAway) {
@@ -27,19 +27,19 @@ TEST_F(ModelNote, OneLiarAddsNothingAndTakesNothingAway) {
   says({"a2", "a3"}, "");
   EXPECT_EQ(note(), "");
   says({"a4", "a5", "a6"}, "odd");
-  EXPECT_EQ(note(), "machine a4 says of the model: odd");
+  EXPECT_EQ(note(), "machine a4 reports about the model: odd");
 }
 
 TEST_F(ModelNote, OfTwoMachinesTheOneThatSpeaksIsHeard) {
   says({"a1"}, "");
   says({"a2"}, "odd");
-  EXPECT_EQ(note(), "machine a2 says of the model: odd");
+  EXPECT_EQ(note(), "machine a2 reports about the model: odd");
 }
 
 TEST_F(ModelNote, IsNotWhatSortsFirstOfTwo) {
   says({"a1"}, "a lie");
   says({"a2"}, "odd");
-  EXPECT_EQ(note(), "machines say different things of the model; muster why has each");
+  EXPECT_EQ(note(), "machines report different notes about the model; see 'muster why'");
 }
 
 TEST_F(ModelNote, MachinesOfOneOwnerAreOneVoice) {

@@ -163,7 +163,7 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   next_look_ = now + time_between_looks(s.items);
   if (const std::string faster = none ? "" : much_faster_class(s); !faster.empty()) {
     MUSTER_PROBE("a much faster class becomes a reference class");
-    effects.note("class " + faster + " is much faster and now gives values too");
+    effects.note("class " + faster + " is much faster and is now a reference class too");
     return ask_for(now, faster, effects);
   }
   // Whoever gives the values may be at work elsewhere, though not for ever.
@@ -180,8 +180,8 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   if (!all_ready && now < due) return effects.wake_by(due);
   if (!none) {
     MUSTER_PROBE("another reference class is committed");
-    effects.warn("class " + rules.classes.back() + " does not give all values any more; " + next +
-                 " gives the values from here on, too");
+    effects.warn("class " + rules.classes.back() + " can no longer supply all values; " + next +
+                 " is now a reference class too");
   }
   ask_for(now, next, effects);
 }

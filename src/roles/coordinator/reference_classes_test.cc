@@ -252,10 +252,9 @@ TEST_F(LostTest, WhenNoMachineOfItHasBeenThereForTheQuorumWait) {
   EXPECT_TRUE(is_lost());
   EXPECT_EQ(wait(kQuorumWait - milliseconds(1)), "");
   EXPECT_EQ(wait(milliseconds(1)), "B");
-  EXPECT_EQ(
-      warnings,
-      (std::vector<std::string>{
-          "class A does not give all values any more; B gives the values from here on, too"}));
+  EXPECT_EQ(warnings,
+            (std::vector<std::string>{
+                "class A can no longer supply all values; B is now a reference class too"}));
   EXPECT_EQ(commit({"A", "B"}), (Classes{{"A", "B"}}));
   EXPECT_FALSE(classes.is_lost());
 }

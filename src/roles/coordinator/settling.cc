@@ -68,8 +68,9 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   const bool fits = answer.request_digest() == item.requests.digest() &&
                     answer.responses_size() == item.requests.requests_size() && is_finite(answer);
   if (!fits || !has_right_kind(item, answer)) {
-    effects.warn("an answer of " + short_id(opened.machine) + " does not fit its requests; dropped",
-                 {.job = key_.job(), .machine = opened.machine});
+    effects.warn(
+        "an answer of " + short_id(opened.machine) + " does not match its requests and is ignored",
+        {.job = key_.job(), .machine = opened.machine});
     return false;
   }
   const bool was_disputed = item.votes.disputed();

@@ -48,7 +48,7 @@ void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Ef
   for (const LeaseId& id : gone) {
     const std::string& machine = parts_.leases.find(id)->machine;
     effects.warn("machine " + short_id(machine) + " is gone; lease " + std::to_string(id.number) +
-                     " goes to others",
+                     " will be reassigned",
                  {.job = key_.job(), .machine = machine, .lease = name_of(id)});
     effects.count(Count::What::kLeaseExpired, "machine_gone");
     came_to_nothing(now, machine, effects);
@@ -70,13 +70,14 @@ void Supervising::on_ready(Instant now, const std::string& name, const pb::Ready
                            Effects& effects) {
   const Machines::Lent* machine = parts_.machines.find(name);
   if (machine == nullptr || machine->ready) return;
-  if (ready.numeric_class().empty()) return refusals_.note(name, "it is ready without a class");
+  if (ready.numeric_class().empty())
+    return refusals_.note(name, "it reported ready without a numeric class");
   for (const auto& held : ready.leases()) adopt_lease(now, name, held, effects);
   parts_.machines.on_ready(name, ready.numeric_class());
   parts_.failing.withdraw(name);
   const std::string note = printable(ready.note(), kMostNoteBytes);
   if (parts_.machines.hear_note(name, note)) {
-    parts_.report.note_event(now, name, "says of the model: " + note);
+    parts_.report.note_event(now, name, "reports about the model: " + note);
   }
 }
 
@@ -85,16 +86,16 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
   const Machines::Lent* machine = parts_.machines.find(name);
   if (machine == nullptr) return std::nullopt;
   Error error = to_error(unable.failure());
-  if (error.message.empty()) error.message = "it does not say why";
+  if (error.message.empty()) error.message = "no reason was given";
   if (machine->unable.empty()) {
-    effects.warn("machine " + short_id(name) + " cannot: " + error.message,
+    effects.warn("machine " + short_id(name) + " cannot load the model: " + error.message,
                  {.job = key_.job(), .machine = name});
-    parts_.report.note_event(now, name, "cannot have the model ready: " + error.message);
+    parts_.report.note_event(now, name, "cannot load the model: " + error.message);
   }
   // What it says once more before it was asked again changes nothing.
   if (!parts_.machines.backoffs().waits(now, name)) give_back(now, name, error, effects);
   if (!is_users_fault(error.code)) return std::nullopt;
-  // What the native engine cannot read, the transformers engine may.
+  // Another engine, or a newer release, may read what this one cannot.
   if (error.code == Code::kUnsupported && parts_.machines.has_abler_peer(name)) return std::nullopt;
   return parts_.failing.object(name, Objections::kModel, error);
 }
@@ -102,8 +103,8 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
 // Who does not get ready is asked again later; what it has begun goes on.
 void Supervising::prepare_machines(Instant now, Effects& effects) {
   for (const std::string& name : parts_.machines.overdue(now)) {
-    parts_.report.note_event(now, name, "does not get the model ready");
-    give_back(now, name, {Code::kFailed, "does not get the model ready"}, effects);
+    parts_.report.note_event(now, name, "did not load the model in time");
+    give_back(now, name, {Code::kFailed, "did not load the model in time"}, effects);
   }
   parts_.machines.send_due(now, key_, effects);
 }
@@ -121,12 +122,12 @@ void Supervising::give_back(Instant now, const std::string& name, const Error& w
 void Supervising::adopt_lease(Instant now, const std::string& name, const pb::HeldLease& held,
                               Effects& effects) {
   const auto found = parts_.grants.open(held.terms(), assignments_);
-  if (!found) return refusals_.note(name, "it claims a lease that nobody granted");
+  if (!found) return refusals_.note(name, "it claims a lease that was not granted");
   const OpenedRecord* opened = *found;
   if (!same_run(opened->record, key_)) return;
   const pb::GrantTerms& terms = opened->record.grant();
   const LeaseId id{opened->record.epoch(), terms.lease()};
-  if (terms.machine() != name) return refusals_.note(name, "it claims another's lease");
+  if (terms.machine() != name) return refusals_.note(name, "it claims another machine's lease");
   if (parts_.leases.find(id) != nullptr) return;
   parts_.leasing.adopt(now, id, terms, held, effects);
 }
@@ -134,17 +135,18 @@ void Supervising::adopt_lease(Instant now, const std::string& name, const pb::He
 void Supervising::on_progress(Instant now, const std::string& name, const pb::LeaseId& id) {
   const Lease* lease = parts_.leases.find(to_lease_id(id));
   if (lease == nullptr) return;
-  if (lease->machine != name) return refusals_.note(name, "progress of another's lease");
+  if (lease->machine != name)
+    return refusals_.note(name, "it reported progress on another machine's lease");
   parts_.leases.renew(to_lease_id(id), now + Lease::kWithoutProgress);
 }
 
 void Supervising::expire_leases(Instant now, Effects& effects) {
   for (const Leasing::Expired& expired : parts_.leasing.expire(now, effects)) {
     const std::string& name = expired.lease.machine;
-    parts_.report.note_event(
-        now, name,
-        "lost a lease of " + describe(expired.lease.items) +
-            (expired.stood ? ": no progress for 10 s" : ": five times the time it should take"));
+    parts_.report.note_event(now, name,
+                             "lost a lease of " + describe(expired.lease.items) +
+                                 (expired.stood ? ": no progress for 10 s"
+                                                : ": it took five times as long as expected"));
     parts_.machines.ask_again(name);
     parts_.machines.back_off(now, name);
     if (!expired.stood) parts_.machines.note_hopeless(name);
@@ -155,10 +157,10 @@ void Supervising::expire_leases(Instant now, Effects& effects) {
 // One of its leases did. Whoever takes leases and answers none waits, if it comes and goes as well.
 void Supervising::came_to_nothing(Instant now, const std::string& name, Effects& effects) {
   if (!parts_.machines.note_fruitless(name)) return;
-  give_back(now, name, {Code::kFailed, "takes leases and answers none"}, effects);
+  give_back(now, name, {Code::kFailed, "accepts leases but returns no answers"}, effects);
   const bool is_not_the_machines = parts_.machines.note_barren(name);
   if (is_not_the_machines) {
-    parts_.journal.blame_the_only(now, "feeds nothing of what machines answer");
+    parts_.journal.blame_the_only(now, "delivers none of the workers' answers");
   }
 }
 
@@ -171,7 +173,7 @@ std::optional<Error> Supervising::on_lease_failed(Instant now, const std::string
   const Lease* lease = parts_.leases.find(id);
   if (lease == nullptr) return std::nullopt;
   if (lease->machine != name) {
-    refusals_.note(name, "the failure of another's lease");
+    refusals_.note(name, "it reported a failure of another machine's lease");
     return std::nullopt;
   }
   const auto& items = lease->items;

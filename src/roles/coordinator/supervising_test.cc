@@ -81,7 +81,7 @@ TEST_F(SupervisingTest, ProgressIsThatOfOnesOwnLease) {
   EXPECT_EQ(leases.find(id)->deadline, deadline);
   supervising.on_progress(now, "a1", to_message(id));
   EXPECT_EQ(leases.find(id)->deadline, deadline + seconds(5));
-  EXPECT_EQ(refusals(), Refusals{"progress of another's lease"});
+  EXPECT_EQ(refusals(), Refusals{"it reported progress on another machine's lease"});
 }
 
 TEST_F(SupervisingTest, AFailureIsOfAnItemOfOnesOwnLease) {
@@ -90,7 +90,7 @@ TEST_F(SupervisingTest, AFailureIsOfAnItemOfOnesOwnLease) {
   EXPECT_EQ(fails("b1", id, 0), "");
   EXPECT_EQ(fails("a1", id, 1), "");
   EXPECT_NE(leases.find(id), nullptr);
-  EXPECT_EQ(refusals(), Refusals{"the failure of another's lease"});
+  EXPECT_EQ(refusals(), Refusals{"it reported a failure of another machine's lease"});
   EXPECT_EQ(fails("a1", id, 0), "");
   EXPECT_EQ(leases.find(id), nullptr);
   EXPECT_EQ(items[0].failures.size(), 1u);
@@ -121,7 +121,7 @@ TEST_F(SupervisingTest, WhoTakesLeasesAndAnswersNoneIsGivenBack) {
     supervising.expire_leases(now, effects);
     EXPECT_TRUE(leases.empty());
   }
-  EXPECT_EQ(machines.find("a1")->unable, "takes leases and answers none");
+  EXPECT_EQ(machines.find("a1")->unable, "accepts leases but returns no answers");
 }
 
 TEST_F(SupervisingTest, AMachineThatIsGoneMayBeBackWithItsLease) {
@@ -153,7 +153,7 @@ TEST_F(SupervisingTest, WhatMachinesSayOfTheModelIsNotedOnceByWhoseWordItIs) {
   report.add_events(now, told);
   ASSERT_EQ(told.events_size(), 2);
   EXPECT_EQ(told.events(0).machine(), "b1");
-  EXPECT_EQ(told.events(0).text(), "says of the model: odd");
+  EXPECT_EQ(told.events(0).text(), "reports about the model: odd");
   EXPECT_EQ(told.events(1).machine(), "d1");
   EXPECT_EQ(told.events(1).text().find('\x1b'), std::string::npos);
   EXPECT_LT(told.events(1).text().size(), 400u);
@@ -172,7 +172,7 @@ TEST_F(SupervisingTest, ALeaseFromBeforeGoesOnWithWhomItWasGrantedTo) {
   held.add_items(0);
   supervising.on_ready(now, "b1", says, effects);
   EXPECT_TRUE(leases.empty());
-  EXPECT_EQ(refusals(), Refusals{"it claims another's lease"});
+  EXPECT_EQ(refusals(), Refusals{"it claims another machine's lease"});
   supervising.on_ready(now, "a1", says, effects);
   EXPECT_NE(leases.find({key.epoch(), 7}), nullptr);
 }

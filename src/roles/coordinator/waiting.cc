@@ -21,7 +21,8 @@ std::string waiting_for_the_model(const Situation& s) {
     if (!machine.ready && !machine.preparing.empty()) preparing = ": " + machine.preparing;
     if (!machine.unable.empty()) unable = "machine " + short_id(name) + ": " + machine.unable;
   }
-  if (all_ready) return "machines pause after an attempt that failed";
+  if (all_ready && s.items.rules().classes.empty()) return "choosing the reference class";
+  if (all_ready) return "machines are pausing after a failed attempt";
   return unable.empty() ? "machines are loading the model" + preparing : unable;
 }
 
@@ -103,19 +104,19 @@ std::string waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (lent.empty() && !s.machines.nobody_can().empty()) return s.machines.nobody_can();
   if (lent.empty() && !backoffs.empty()) {
     const auto& [name, entry] = *backoffs.begin();
-    return "machine " + short_id(name) + ": " + entry.why.message + "; it is asked again later";
+    return "machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later";
   }
   if (lent.empty()) return "no machine is free to compute";
   if (class_is_lost) {
     return "waiting for a machine of class " + s.items.rules().classes.back() +
-           ", which gives the values";
+           ", which is the reference class";
   }
   if (!s.leases.empty()) return "";
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
   if (some_cannot) return waiting_for_the_model(s);
   if (s.items.settled() == s.items.size()) {
-    return "waiting for the storage nodes to keep what is settled";
+    return "waiting for the storage nodes to store the settled items";
   }
   if (stuck) return "too few machines can vote; waiting for another";
   return waiting_for_the_model(s);

@@ -159,14 +159,14 @@ TEST_F(WaitingTest, ForAMachine) {
   EXPECT_EQ(reason(true), "no machine is free to compute");
   says("a1234567890", Code::kNotFound, "not here");
   machines.leave("a1234567890");
-  EXPECT_EQ(reason(true), "machine a1234567: not here; it is asked again later");
+  EXPECT_EQ(reason(true), "machine a1234567: not here; it will be retried later");
 }
 
 TEST_F(WaitingTest, ForAMachineOfTheClassThatGivesTheValues) {
   set_classes({"A", "B"});
   ready({"c1"}, "C");
   hold("c1", {0});
-  EXPECT_EQ(reason(true), "waiting for a machine of class B, which gives the values");
+  EXPECT_EQ(reason(true), "waiting for a machine of class B, which is the reference class");
 }
 
 TEST_F(WaitingTest, ForTheModel) {
@@ -181,7 +181,7 @@ TEST_F(WaitingTest, ForTheModel) {
 TEST_F(WaitingTest, ForAPauseAfterAFailure) {
   ready({"a1"});
   machines.back_off(now, "a1");
-  EXPECT_EQ(reason(), "machines pause after an attempt that failed");
+  EXPECT_EQ(reason(), "machines are pausing after a failed attempt");
   arrive({"b1"});
   EXPECT_EQ(reason(), "machines are loading the model");
 }
@@ -189,9 +189,9 @@ TEST_F(WaitingTest, ForAPauseAfterAFailure) {
 TEST_F(WaitingTest, ForTheStorageNodes) {
   ready({"a1"});
   settle(0);
-  EXPECT_NE(reason(), "waiting for the storage nodes to keep what is settled");
+  EXPECT_NE(reason(), "waiting for the storage nodes to store the settled items");
   settle(1);
-  EXPECT_EQ(reason(), "waiting for the storage nodes to keep what is settled");
+  EXPECT_EQ(reason(), "waiting for the storage nodes to store the settled items");
 }
 
 TEST_F(WaitingTest, ForMoreVoters) {

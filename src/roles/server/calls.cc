@@ -165,7 +165,7 @@ void Calls::on_revoked(const std::string& token, const std::string& why, Effects
 void Calls::expire(Instant now, Effects& effects) {
   submissions_.expire(now, effects);
   for (const pb::Envelope& call : searches_.expire(now, effects)) {
-    answer(now, call, fail(Code::kTryLater, "it has not answered in 6 s; try again"), effects);
+    answer(now, call, fail(Code::kTryLater, "it did not respond within 6 s; try again"), effects);
   }
 }
 
@@ -193,8 +193,9 @@ void Calls::on_remove(Instant now, const pb::Envelope& call, Effects& effects) {
     return parts_.standings.remove(client, *machines.begin(), start_.unix_ms(now), effects);
   }
   const Error error = machines.empty()
-                          ? Error{Code::kNotFound, "no machine is called '" + named + "'"}
-                          : Error{Code::kInvalidArgument, "several machines begin so; say more"};
+                          ? Error{Code::kNotFound, "there is no machine named '" + named + "'"}
+                          : Error{Code::kInvalidArgument,
+                                  "this prefix matches several machines; give more characters"};
   effects.send.push_back({failed(call, error)});
 }
 
@@ -216,7 +217,7 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
   const std::string& client = call.from().machine();
   const pb::JobRequest& request = call.submit().request();
   if (call.submit().idempotency_key().size() > kMostKeyBytes) {
-    const Error error{Code::kInvalidArgument, "an idempotency key has 64 bytes at most"};
+    const Error error{Code::kInvalidArgument, "an idempotency key must have at most 64 bytes"};
     effects.send.push_back({submit_failure(client, error)});
     return;
   }
@@ -306,8 +307,9 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
 // The call goes on with answer().
 void Calls::search(Instant now, const pb::Envelope& call, FindJobs what, Effects& effects) {
   if (searches_.ask(now, call, std::move(what), effects)) return;
-  effects.send.push_back({failed(
-      call, {Code::kTryLater, "a thousand calls wait for the database already; try again later"})});
+  effects.send.push_back(
+      {failed(call, {Code::kTryLater,
+                     "1,000 calls are already waiting for the database; try again later"})});
 }
 
 void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs>& found,
@@ -339,7 +341,7 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
   pb::Envelope update = to_client(client);
   const JobTable::Job* job = parts_.jobs.find(id);
   if (job != nullptr && !parts_.watchers.has_room()) {
-    const Error full{Code::kTryLater, "ten thousand calls watch jobs already; try again later"};
+    const Error full{Code::kTryLater, "10,000 calls are already watching jobs; try again later"};
     return effects.send.push_back({failed(call, full)});
   }
   if (job != nullptr && job->row.run() > 0) {
@@ -354,7 +356,7 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
   }
   if (row == nullptr) {
     return effects.send.push_back(
-        {failed(call, {Code::kNotFound, "no job is called '" + id + "'"})});
+        {failed(call, {Code::kNotFound, "there is no job named '" + id + "'"})});
   }
   *update.mutable_job_update()->mutable_row() = *row;
   effects.send.push_back({std::move(update)});
@@ -374,20 +376,21 @@ void Calls::on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* fo
   const auto matching = is_whole           ? std::set{named}
                         : found == nullptr ? std::set<std::string>()
                                            : jobs_named(parts_.jobs, *found, named);
-  if (matching.empty()) return refuse(Code::kNotFound, "no job is called '" + named + "'");
-  if (matching.size() > 1) return refuse(Code::kInvalidArgument, "several jobs begin so; say more");
+  if (matching.empty()) return refuse(Code::kNotFound, "there is no job named '" + named + "'");
+  if (matching.size() > 1)
+    return refuse(Code::kInvalidArgument, "this prefix matches several jobs; give more characters");
   const JobTable::Job* job = parts_.jobs.find(*matching.begin());
   if (job == nullptr && is_cancelled_for(call, row_of(*found, *matching.begin()))) {
     return effects.send.push_back({cancelled(call)});
   }
-  if (job == nullptr) return refuse(Code::kFailed, "that job is over already");
+  if (job == nullptr) return refuse(Code::kFailed, "that job has already ended");
   if (const Status may = may_cancel(acting_holder(call), job->row); !may) {
     return refuse(may.error().code, may.error().message);
   }
-  if (job->is_writing) return refuse(Code::kTryLater, "that job is just changing; try again");
+  if (job->is_writing) return refuse(Code::kTryLater, "that job is being updated; try again");
   if (run != 0 && run != job->row.run()) {
     return refuse(Code::kFailed, "run " + std::to_string(job->row.run()) +
-                                     " of that job goes on now, not run " + std::to_string(run));
+                                     " of that job is running now, not run " + std::to_string(run));
   }
   pb::JobRow row = ended(job->row, pb::JOB_STATE_CANCELLED, "cancelled", start_.unix_ms(now));
   parts_.jobs.write({std::move(row), {cancelled(call)}, failed(call, cannot_write()), {}}, effects);
@@ -414,7 +417,7 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
     return refuse(Code::kNotFound, "no " + run + asked.job() + "' is in this pool");
   }
   if (found->rows.size() > 1) {
-    return refuse(Code::kInvalidArgument, "several jobs begin so; say more");
+    return refuse(Code::kInvalidArgument, "this prefix matches several jobs; give more characters");
   }
   if (const Status may = may_read_items(call.holder(), found->rows.front()); !may) {
     return refuse(may.error().code, may.error().message);
@@ -424,7 +427,7 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
   for (const pb::TaskMarks& marks : found->marks) *reply.mutable_items_reply()->add_tasks() = marks;
   if (!found->chunk.task().empty()) *reply.mutable_items_reply()->mutable_chunk() = found->chunk;
   if (reply.ByteSizeLong() > kMostFound) {
-    return refuse(Code::kUnsupported, "that run has more items than a message has room for");
+    return refuse(Code::kUnsupported, "that run's items do not fit into one message");
   }
   effects.send.push_back({std::move(reply)});
 }

@@ -92,8 +92,7 @@ class CallsTest : public testing::Test {
 TEST_F(CallsTest, WhichBytesAModelOfTheHubHasIsNotForTheClientToSay) {
   pb::JobRequest sly = request();
   *sly.mutable_directory_pin() = pin_of("any/model");
-  EXPECT_EQ(refusal_in(submit(sly)),
-            "a model that is no directory is looked up by the pool itself");
+  EXPECT_EQ(refusal_in(submit(sly)), "a client may pin only a directory; the pool pins Hub models");
 }
 
 TEST_F(CallsTest, ARevokedTokenOrARemovedCoordinatorGetsNoPages) {
@@ -123,7 +122,7 @@ TEST_F(CallsTest, ARevokedTokenOrARemovedCoordinatorGetsNoPages) {
 
 TEST_F(CallsTest, WhatACoordinatorFoundIsWhatWasAskedFor) {
   EXPECT_EQ(refusal_in(find(submit(request()), pin_of("any/model"))),
-            "the coordinator found another model than EleutherAI/pythia-14m");
+            "the coordinator returned a model other than EleutherAI/pythia-14m");
   const Effects found = find(submit(request()), pin_of("EleutherAI/pythia-14m"));
   EXPECT_EQ(refusal_in(found), "");
   EXPECT_EQ(found.run.size(), 1u) << "it is looked for in the database";
@@ -165,7 +164,7 @@ TEST_F(CallsTest, WhoMeansARunThatIsOverCancelsNoLaterOne) {
   EXPECT_TRUE(refused.commits.empty());
   ASSERT_EQ(refused.send.size(), 1u);
   EXPECT_EQ(refused.send[0].envelope.cancel_reply().failure().message(),
-            "run 2 of that job goes on now, not run 1");
+            "run 2 of that job is running now, not run 1");
   EXPECT_EQ(cancel("j", 2).commits.size(), 1u);
 }
 
@@ -179,7 +178,7 @@ TEST_F(CallsTest, WhoCancelsWhatIsCancelledIsAnsweredAsTheFirstTime) {
   const auto ada = make_holder(pb::POOL_ROLE_RESEARCHER, "ada");
   const auto bob = make_holder(pb::POOL_ROLE_RESEARCHER, "bob");
   const auto olga = make_holder(pb::POOL_ROLE_OPERATOR);
-  const std::string over = "that job is over already";
+  const std::string over = "that job has already ended";
   const struct {
     const char* what;
     pb::JobState state;

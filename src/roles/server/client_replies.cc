@@ -37,7 +37,7 @@ Error cannot_write() { return {Code::kTryLater, "the database cannot be written"
 
 pb::Envelope too_many_jobs(const std::string& client) {
   return submit_failure(client,
-                        {Code::kTryLater, "a thousand jobs are waiting already; try again later"});
+                        {Code::kTryLater, "1,000 jobs are already waiting; try again later"});
 }
 
 pb::Envelope submit_reply(const std::string& client, const pb::JobRow& row, bool attached) {

@@ -42,7 +42,7 @@ std::string Coordinators::admit(const std::string& machine, const std::set<std::
   const auto away = std::find_if(known.begin(), known.end(),
                                  [&](const std::string& name) { return !here.contains(name); });
   if (known.size() >= kMost) {
-    if (away == known.end()) return "as many coordinators as a pool has are here already";
+    if (away == known.end()) return "the pool already has the maximum number of coordinators";
     known.erase(away);
   }
   *known.Add() = machine;

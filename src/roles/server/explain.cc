@@ -22,7 +22,7 @@ std::string items_of(const pb::JobRow& row) {
 
 std::string explain_running(const Situation& pool, const JobTable::Job& job) {
   const pb::JobRow& row = job.row;
-  if (row.run() == 0) return "waits for the database: it is accepted when its row is there";
+  if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
   if (!job.cannot_write.empty()) return "waits: " + job.cannot_write;
   if (row.coordinator().empty()) return "waits for a coordinator: none is connected";
   if (!row.reason().empty()) return "waits: " + row.reason();
@@ -72,7 +72,7 @@ std::string cannot_read(const Error& error) {
 
 pb::WhyReply nothing_named(const std::string& what, const Result<FoundJobs>& found) {
   if (!found) return failure(found.error().code, cannot_read(found.error()));
-  return failure(Code::kNotFound, "no job and no machine is called '" + what + "'");
+  return failure(Code::kNotFound, "there is no job or machine named '" + what + "'");
 }
 
 }  // namespace
@@ -96,8 +96,8 @@ std::string WhyIdle::without_work(const std::string& machine, const Nodes::Node&
   if (pool_.standings.is_quarantined(machine) || is_busy) return "";
   if (node.hello.role_flag() == pb::ROLE_FLAG_COORDINATOR) return "";
   if (!may_compute(pool_, machine, node)) return "it never computes (--role storage)";
-  if (is_leaving(pool_.nodes, pool_.standings, machine)) return "it is given nothing new";
-  if (!pool_.loans.is_known(machine)) return "it has not said yet what it works for";
+  if (is_leaving(pool_.nodes, pool_.standings, machine)) return "it gets no new work";
+  if (!pool_.loans.is_known(machine)) return "it has not yet reported which job it is working on";
   return why_not_lent(machine, node);
 }
 
@@ -112,16 +112,16 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
     return "it cannot run " + job + ": it " + can.error().message;
   }
   if (pool_.loans.has_released(id, machine) && is_too_small(node)) {
-    return "its " + gib(node.hello.hardware().memory_bytes()) + " are too few for the " +
-           (live.size() == 1 ? "job" : std::to_string(live.size()) + " jobs") + " there " +
-           (live.size() == 1 ? "is" : "are");
+    return "its " + gib(node.hello.hardware().memory_bytes()) + " of memory are not enough for " +
+           (live.size() == 1 ? "the job" : "any of the " + std::to_string(live.size()) + " jobs");
   }
   if (pool_.loans.has_released(id, machine)) {
     return job +
-           " has no use for it now: it has voted, or failed, on all that is left, or cannot serve";
+           " cannot use it now: it voted or failed on all remaining items, or cannot load the "
+           "model";
   }
   if (pool_.view.contains(machine)) return "storage nodes are lent last";
-  return job + " wants no more machines";
+  return job + " needs no more machines";
 }
 
 // For every job. What a machine says of its memory is believed only once it was of no use.
@@ -165,7 +165,8 @@ pb::WhyReply explain(const Situation& pool, const Reasons& reasons, const std::s
   const auto jobs = jobs_named(pool.jobs, before, what);
   const auto machines = machines_named(pool, what);
   if (jobs.size() + machines.size() > 1) {
-    return failure(Code::kInvalidArgument, "several jobs or machines begin so; say more");
+    return failure(Code::kInvalidArgument,
+                   "this prefix matches several jobs or machines; give more characters");
   }
   pb::WhyReply reply;
   if (machines.size() == 1) {

@@ -24,29 +24,28 @@ TEST(Explain, WhyAMachineHasNoWork) {
   const auto nothing = [](pb::JobRow&) {};
   for (const Case& c : std::vector<Case>{
            {"not there", [](auto& pool) { pool.nodes.leave("m"), pool.loans.leave({}, "m"); },
-            "! no job and no machine is called 'm'"},
+            "! there is no job or machine named 'm'"},
            {"no job", [](auto&) {}, "idle; no job is running"},
            {"at work", [](auto& pool) { pool.loans.lend("m", "j"); }, "lent to j"},
            {"no coordinator",
             [](auto& pool) { pool.commit("j", [](auto& row) { row.clear_coordinator(); }); },
             "idle; job j has no coordinator"},
            {"enough", [&](auto& pool) { pool.commit("j", nothing); },
-            "idle; job j wants no more machines"},
+            "idle; job j needs no more machines"},
            {"released",
             [&](auto& pool) {
               pool.commit("j", nothing);
               pool.want("j", 3, {"m"});
             },
-            "idle; job j has no use for it now: it has voted, or failed, on all that is left, or "
-            "cannot serve"},
+            "idle; job j cannot use it now: it voted or failed on all remaining items, or cannot "
+            "load the model"},
            {"unknown", [](auto& pool) { pool.loans.join("m", false); },
-            "idle; it has not said yet what it works for"},
+            "idle; it has not yet reported which job it is working on"},
            {"quarantined", [](auto& pool) { pool.quarantine("m"); },
-            "quarantined: it was outvoted 3 times; 'muster pardon m' lets it in again"},
+            "quarantined: it was outvoted 3 times; 'muster pardon m' readmits it"},
            {"banished", [](auto& pool) { pool.standings.banish("m", "a lie", pool.effects); },
-            "quarantined: it said what it may not, ten times in a minute (a lie); 'muster pardon "
-            "m' "
-            "lets it in again"},
+            "quarantined: it sent 10 unauthorized messages in a minute (a lie); 'muster pardon "
+            "m' readmits it"},
            {"full",
             [](auto& pool) {
               pb::StoreState state;
@@ -77,13 +76,14 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
     pool.want(job, 3, {"m"});
   };
   needs("j1", 500'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1.0 GiB are too few for the job there is");
+  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1.0 GiB of memory are not enough for the job");
   needs("j2", 800'000'000);
-  EXPECT_EQ(why(pool, reasons, "m"), "idle; its 1.0 GiB are too few for the 2 jobs there are");
+  EXPECT_EQ(why(pool, reasons, "m"),
+            "idle; its 1.0 GiB of memory are not enough for any of the 2 jobs");
   needs("j3", 1000);
   EXPECT_EQ(why(pool, reasons, "m"),
-            "idle; job j1 has no use for it now: it has voted, or failed, on all that is left, or "
-            "cannot serve");
+            "idle; job j1 cannot use it now: it voted or failed on all remaining items, or cannot "
+            "load the model");
 }
 
 TEST(Explain, WhatAMachineIsFor) {
@@ -168,8 +168,9 @@ TEST(Explain, WhatHappenedToOneThatIsNamed) {
   EXPECT_EQ(count("ma"), 0);
   EXPECT_EQ(count("mb"), 1);
   EXPECT_EQ(why(pool, reasons, "mb"), "not connected");
-  EXPECT_EQ(why(pool, reasons, "m"), "! several jobs or machines begin so; say more");
-  EXPECT_EQ(why(pool, reasons, ""), "! no job and no machine is called ''");
+  EXPECT_EQ(why(pool, reasons, "m"),
+            "! this prefix matches several jobs or machines; give more characters");
+  EXPECT_EQ(why(pool, reasons, ""), "! there is no job or machine named ''");
 }
 
 TEST(Explain, WhatHappenedToOneThatIsOverIsWhatTheDatabaseHas) {
@@ -185,7 +186,8 @@ TEST(Explain, WhatHappenedToOneThatIsOverIsWhatTheDatabaseHas) {
   EXPECT_EQ(over.now(), "cancelled");
   EXPECT_EQ(over.reasons_size(), 3);
   EXPECT_EQ(explain(pool.situation(), reasons, "m", pool.found).reasons_size(), 2);
-  EXPECT_EQ(why(pool, reasons, "j"), "! several jobs or machines begin so; say more");
+  EXPECT_EQ(why(pool, reasons, "j"),
+            "! this prefix matches several jobs or machines; give more characters");
 }
 
 TEST(Explain, TheDatabaseIsAskedOnlyWhereItIsNeeded) {
@@ -214,7 +216,7 @@ TEST(Explain, SaysWhatItCanWhereTheDatabaseCannotBeRead) {
             "running: 0 of 0 items settled, 0 machines lent; the database cannot be read: it is "
             "away");
   EXPECT_EQ(words("m"),
-            "idle; job job wants no more machines; the database cannot be read: it is away");
+            "idle; job job needs no more machines; the database cannot be read: it is away");
   EXPECT_EQ(words("x"), "! the database cannot be read: it is away");
 }
 

@@ -10,6 +10,7 @@
 #include "wire/failure.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/release_1_obstacle.h"
 #include "wire/shared_weights.h"
 #include "wire/task_options.h"
 
@@ -30,11 +31,11 @@ bool is_text(const std::string& text, size_t most) {
 
 Status check_upload(const pb::JobRequest& request) {
   if (request.manifest().size() != kManifestDigestBytes) {
-    return refuse("a manifest's digest has 32 bytes");
+    return refuse("a manifest's digest must have 32 bytes");
   }
   for (const std::string& name : request.tasks()) {
     if (name.empty() || !is_text(name, kMaxTaskNameBytes)) {
-      return refuse("a task's name has 1 to 64 bytes, all of them printable");
+      return refuse("a task's name must have 1 to 64 printable bytes");
     }
   }
   const auto& kinds = request.kinds();
@@ -48,7 +49,7 @@ Status check_groups(const pb::JobRequest& request, const std::set<std::string>& 
   std::set<std::string> names;
   for (const std::string& name : request.groups()) {
     const eval::Group* group = eval::find_group(name);
-    if (group == nullptr) return fail(Code::kUnsupported, "no group is called '" + name + "'");
+    if (group == nullptr) return fail(Code::kUnsupported, "there is no group named '" + name + "'");
     if (!names.insert(name).second) return refuse("group " + name + " is named twice");
     const auto is_listed = [&](const std::string& task) { return tasks.contains(task); };
     if (!std::ranges::all_of(eval::tasks_of(*group), is_listed)) {
@@ -68,10 +69,10 @@ Status check_built_in(const std::string& name, const eval::TaskOptions& options)
 }
 
 Status check_tasks(const pb::JobRequest& request) {
-  if (request.tasks().empty()) return refuse("a job names at least one task");
-  if (request.tasks_size() > kMostTasks) return refuse("a job names 256 tasks at most");
+  if (request.tasks().empty()) return refuse("a job must have at least one task");
+  if (request.tasks_size() > kMostTasks) return refuse("a job may have at most 256 tasks");
   if (request.num_fewshot() < 0 || request.num_fewshot() > wire::kMostShots) {
-    return refuse("--num_fewshot is 0 to 100");
+    return refuse("--num_fewshot must be 0 to 100");
   }
   std::set<std::string> names;
   for (const std::string& name : request.tasks()) {
@@ -86,13 +87,13 @@ Status check_tasks(const pb::JobRequest& request) {
 // A directory is called as its last folder is, so that none passes for another model.
 Status check_directory(const pb::ModelPin& pin) {
   const std::string& path = pin.path();
-  if (path.empty()) return refuse("a model that is no directory is looked up by the pool itself");
+  if (path.empty()) return refuse("a client may pin only a directory; the pool pins Hub models");
   if (pin.name() != path.substr(path.rfind('/') + 1)) {
-    return refuse("a directory's name is the last part of its path");
+    return refuse("a directory's name must be the last part of its path");
   }
   for (const char* detour : {"//", "/./", "/../"}) {
     if ((path + "/").find(detour) != std::string::npos) {
-      return refuse("a directory's path has no '.', '..' or empty part");
+      return refuse("a directory's path must not have a '.', '..' or empty part");
     }
   }
   return {};
@@ -144,10 +145,9 @@ bool needs_look_up(const pb::JobRequest& request) {
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   pb::ModelPin pin = request.directory_pin();
   if (!pin.native_obstacle().empty()) return pin;
-  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
-    pin.set_native_obstacle("the job generates text");
-  } else if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) {
-    pin.set_native_obstacle("the job measures perplexity over whole texts");
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE) ||
+      wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) {
+    pin.set_native_obstacle(wire::kRelease1Obstacle);
   }
   return pin;
 }
@@ -173,16 +173,16 @@ Status check_request(const pb::JobRequest& request) {
   const bool limited = std::isfinite(limit) && limit > 0 && limit <= kMostLimit;
   if (request.has_limit() && !limited) return refuse("--limit must be more than 0");
   if (request.redundancy() > wire::kMostRedundancy)
-    return refuse("--redundancy is 1 to 5, or auto");
+    return refuse("--redundancy must be 1 to 5, or auto");
   if (request.quorum_wait_ms() > kLongestQuorumWaitMs) {
-    return refuse("--quorum_wait is a day at most");
+    return refuse("--quorum_wait must be at most one day");
   }
   if (!is_text(request.model(), 300) || request.model().empty()) {
-    return refuse("a model's name has 1 to 300 bytes, all of them printable");
+    return refuse("a model's name must have 1 to 300 printable bytes");
   }
   if (!is_text(request.typed_name(), 4096)) return refuse("a model's name must be printable");
   if (!is_text(request.username(), 64))
-    return refuse("a user's name has 64 printable bytes at most");
+    return refuse("a user's name must have at most 64 printable bytes");
   return request.has_directory_pin() ? check_directory(request.directory_pin()) : Status();
 }
 
@@ -190,14 +190,15 @@ Status check_pin(const pb::ModelPin& pin) {
   if (pin.has_shared()) MUSTER_TRY_STATUS(wire::check_shared(pin));
   if (!eval::is_commit(pin.commit()) && !eval::is_directory_digest(pin.commit())) {
     return refuse("'" + pin.commit().substr(0, 80) +
-                  "' is no commit and no digest: 40 or 64 hex digits");
+                  "' is not a commit (40 hex digits) or a digest (64 hex digits)");
   }
   if (eval::is_commit(pin.commit()) && !pin.path().empty()) {
-    return refuse("a model of the Hub has a commit and no path; a directory has its digest");
+    return refuse("a Hub model needs a commit and no path; a directory needs a digest");
   }
-  if (!is_text(pin.name(), 300)) return refuse("a model's name has 300 printable bytes at most");
+  if (!is_text(pin.name(), 300))
+    return refuse("a model's name must have at most 300 printable bytes");
   const bool is_path = pin.path().empty() || pin.path().front() == '/';
-  if (!is_path || !is_text(pin.path(), 4096)) return refuse("a model's path is an absolute one");
+  if (!is_path || !is_text(pin.path(), 4096)) return refuse("a model's path must be absolute");
   if (!wire::is_dtype(pin.dtype())) return refuse("dtype must be float32, bfloat16 or float16");
   if (!pin.revision().empty() && !eval::is_revision(pin.revision())) {
     return refuse("the model's revision is not a valid branch or tag name");
@@ -221,7 +222,7 @@ Status check_found(const std::string& model, const pb::Pinned& found) {
   const pb::ModelPin& pin = found.model();
   const auto asked = eval::parse_model_name(model);
   if (asked && pin.name() == asked->name && eval::is_commit(pin.commit())) return {};
-  return fail(Code::kFailed, "the coordinator found another model than " + model);
+  return fail(Code::kFailed, "the coordinator returned a model other than " + model);
 }
 
 }  // namespace muster::roles::server

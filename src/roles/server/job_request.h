@@ -23,8 +23,8 @@ Status check_found(const std::string& model, const pb::Pinned& found);
 // Whether a coordinator has to look something up on the Hub: the model, its tokenizer or adapter,
 // or the data of a task.
 bool needs_look_up(const pb::JobRequest& request);
-// The request's `directory_pin`, with a native_obstacle if only the transformers engine can answer
-// the job's kinds of request.
+// The request's `directory_pin`, with kRelease1Obstacle if the job has rolling or generate
+// requests and the pin has no other obstacle.
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request);
 // kUnsupported if the job generates text and the model cannot.
 Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin);

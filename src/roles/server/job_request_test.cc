@@ -6,6 +6,8 @@
 #include <functional>
 #include <limits>
 
+#include "wire/release_1_obstacle.h"
+
 namespace muster::roles::server {
 namespace {
 
@@ -185,7 +187,7 @@ TEST(JobRequest, TasksDecideTheLookUpAndTheEngine) {
   EXPECT_FALSE(needs_look_up(request));
   EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
   request.add_kinds(pb::REQUEST_KIND_GENERATE);
-  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "the job generates text");
+  EXPECT_EQ(pin_for_tasks(request).native_obstacle(), wire::kRelease1Obstacle);
 }
 
 }  // namespace

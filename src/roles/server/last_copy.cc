@@ -30,9 +30,9 @@ void LastCopy::begin(Instant now, Effects& effects) {
   until_ = now + patience;
   if (patience <= Duration{}) return;
   MUSTER_PROBE("stores that are all away are awaited");
-  effects.warn("all storage nodes are away, with every answer so far; for " +
+  effects.warn("all storage nodes are offline, with every answer so far; waiting " +
                std::to_string(patience / seconds(1)) +
-               " s they are awaited, before others begin with nothing");
+               " s for them before starting with empty ones");
 }
 
 void LastCopy::note_back(Instant now) {

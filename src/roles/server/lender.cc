@@ -27,7 +27,7 @@ void Lender::on_holding(Instant now, const std::string& machine, const pb::Holdi
   if ((!is_known && !start_.in_grace(now)) || !is_welcome) return;
   loans_.lend(machine, id);
   loans_.tell_soon(id);
-  effects.note("machine " + short_id(machine) + " works for job " + short_id(id) + " already",
+  effects.note("machine " + short_id(machine) + " is already working on job " + short_id(id),
                {.job = id, .machine = machine});
 }
 

@@ -108,6 +108,15 @@ Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector
   return chosen;
 }
 
+// Each of these reads models that the ones before it refuse.
+enum class BestEngine { kNativeOfRelease1, kNative, kTransformers };
+
+BestEngine best_engine_of(const pb::Hello& hello) {
+  if (!hello.has_abilities()) return BestEngine::kNativeOfRelease1;
+  return has_engine(hello.abilities(), kTransformersEngine) ? BestEngine::kTransformers
+                                                            : BestEngine::kNative;
+}
+
 // The owners of the storage nodes that are connected.
 std::set<std::string> storage_owners(const Situation& pool) {
   std::set<std::string> owners;
@@ -171,7 +180,6 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_machine(machine);
     const pb::Hello& hello = pool.nodes.find(machine)->hello;
     loan->set_owner(owner_of(machine, hello.owner()));
-    loan->set_native_only(!has_engine(hello.abilities(), kTransformersEngine));
     loan->set_reads_answers(storing.contains(loan->owner()));
     loan->set_agreed(pool.standings.agreed(machine));
   }
@@ -180,6 +188,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   }
   uint32_t elsewhere = 0;
   std::set<std::string> owners, others;
+  BestEngine best = BestEngine::kNativeOfRelease1;
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
@@ -188,12 +197,16 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     elsewhere += works_elsewhere && is_of_use ? 1 : 0;
     if (may_compute(pool, machine, node) && can_serve(node, job.model())) {
       owners.insert(owner);
-      if (has_engine(node.hello.abilities(), kTransformersEngine)) lend.set_has_transformers(true);
+      best = std::max(best, best_engine_of(node.hello));
     }
     if (!lent.contains(machine) && is_of_use) others.insert(owner);
   }
   for (const std::string& owner : others) {
     if (lend.other_owners_size() < kMostOwners) lend.add_other_owners(owner);
+  }
+  lend.set_has_transformers(best > BestEngine::kNativeOfRelease1);
+  for (pb::Loan& loan : *lend.mutable_loans()) {
+    loan.set_native_only(best_engine_of(pool.nodes.find(loan.machine())->hello) < best);
   }
   lend.set_many_owners(owners.size() > 1);
   lend.set_elsewhere(elsewhere);

@@ -52,7 +52,7 @@ Status Limits::may_begin(const pb::Holder& holder, const pb::JobRequest& request
   if (options_.running_jobs != 0 && running >= options_.running_jobs) {
     MUSTER_PROBE("a researcher has as many jobs as he may");
     return fail(Code::kTryLater, holder.owner() + " has " + std::to_string(running) +
-                                     " jobs running, as many as this pool allows; wait for one "
+                                     " jobs running, which is this pool's limit; wait for one "
                                      "to end, or cancel one");
   }
   std::string model = model_of(request);
@@ -67,7 +67,7 @@ Status Limits::may_begin(const pb::Holder& holder, const pb::JobRequest& request
   for (const std::string& pattern : options_.models) {
     allowed += (allowed.empty() ? "" : ", ") + pattern;
   }
-  return fail(Code::kPermission, "this pool evaluates " + allowed + ", and not " + model);
+  return fail(Code::kPermission, "this pool allows only " + allowed + ", not " + model);
 }
 
 bool Limits::allows(const std::string& model) const {
@@ -89,8 +89,9 @@ Status Limits::add(CountedRun run) {
   if (had + run.items > options_.items_a_day) {
     // Without his name: it becomes the run's reason, which everybody may read.
     return fail(Code::kTryLater, "it has " + std::to_string(run.items) +
-                                     " items, and its researcher has had " + std::to_string(had) +
-                                     " of the " + std::to_string(options_.items_a_day) +
+                                     " items, and its researcher has already used " +
+                                     std::to_string(had) + " of the " +
+                                     std::to_string(options_.items_a_day) +
                                      " that this pool allows in 24 hours");
   }
   count(std::move(run));

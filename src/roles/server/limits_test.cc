@@ -77,7 +77,8 @@ TEST(Limits, OfItemsAreOfADayWhoeverCounts) {
   const auto refused = limits.add(run_of("k", "alice", 1));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().message,
-            "it has 1 items, and its researcher has had 100 of the 100 that this pool allows in 24 "
+            "it has 1 items, and its researcher has already used 100 of the 100 that this pool "
+            "allows in 24 "
             "hours");
   EXPECT_TRUE(limits.add(run_of("k", "bob", 100)));
   EXPECT_TRUE(limits.add(run_of("k", "alice", 40, kNow + 1))) << "those of before are a day old";

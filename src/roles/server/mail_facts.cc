@@ -50,10 +50,10 @@ Json results_of(const pb::JobResult& result) {
 }
 
 std::string why_quarantined(const pb::MachineRow& row, bool is_outvoted) {
-  if (row.misbehaved()) return "it said what it may not, the last time: " + row.refusal();
+  if (row.misbehaved()) return "it sent unauthorized messages, most recently: " + row.refusal();
   const pb::Charge* last = last_charge(row);
   if (!is_outvoted || last == nullptr) return kAskedFor;
-  return "others outvoted it, the last time on " + last->difference();
+  return "it was outvoted, most recently on " + last->difference();
 }
 
 // Which quarantine it is. Not by the hour: a machine that was pardoned may be outvoted again in it.
@@ -121,20 +121,21 @@ PostMail mail_of_copies(size_t copies, size_t wanted, int64_t now_ms) {
   const std::string needs = "copies " + std::to_string(copies) + " of " + std::to_string(wanted);
   return post("operator_attention", "copies." + std::to_string(now_ms / kDayMs), "operators",
               {{"needs", needs},
-               {"text", needs + " of the answers of running jobs, for ten minutes now: another "
-                                "machine that may store is wanted."},
+               {"text", needs + " of the answers of running jobs, for 10 minutes. Add another "
+                                "machine that can be a storage node."},
                {"link", "/operator/health"}},
               now_ms);
 }
 
 PostMail mail_of_disk(uint32_t percent, int64_t now_ms) {
   const std::string needs = "disk " + std::to_string(percent) + " %";
-  return post("operator_attention", "disk." + std::to_string(now_ms / kDayMs), "operators",
-              {{"needs", needs},
-               {"text", needs + " full, where the server's state is. Once it is full no job is "
-                                "accepted and none ends."},
-               {"link", "/operator/health"}},
-              now_ms);
+  return post(
+      "operator_attention", "disk." + std::to_string(now_ms / kDayMs), "operators",
+      {{"needs", needs},
+       {"text", needs + " full. This disk holds the server's state. When it is full, no job "
+                        "can be accepted or finished."},
+       {"link", "/operator/health"}},
+      now_ms);
 }
 
 }  // namespace muster::roles::server

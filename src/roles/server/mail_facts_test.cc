@@ -61,7 +61,7 @@ TEST(MailFacts, AQuarantineSaysWhoseWordItIs) {
   };
   EXPECT_EQ(told(2)["reason"], "an operator asked for it");
   EXPECT_EQ(told(2)["outvoted"], 0);
-  EXPECT_EQ(told(3)["reason"], "others outvoted it, the last time on -7, others -5");
+  EXPECT_EQ(told(3)["reason"], "it was outvoted, most recently on -7, others -5");
   EXPECT_EQ(told(3)["outvoted"], 3);
 }
 

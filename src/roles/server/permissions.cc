@@ -37,7 +37,7 @@ Status may_ask(const pb::Envelope& call) {
   if (call.has_ask_pages() && role == pb::POOL_ROLE_COORDINATOR) return {};
   if (role != pb::POOL_ROLE_RESEARCHER) {
     return fail(Code::kPermission, "a " + std::string(wire::to_word(role)) +
-                                       "'s certificate asks for nothing: that needs a "
+                                       "'s certificate cannot make this request; use a "
                                        "researcher's token");
   }
   if (!is_for_operators(call)) return {};
@@ -63,8 +63,8 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
   if (!job.researcher().empty() && is_same_name(holder.owner(), job.researcher())) return {};
   if (job.researcher().empty())
     return fail(Code::kPermission, "only an operator may cancel that job");
-  return fail(Code::kPermission,
-              "that job is of " + job.researcher() + ": they or an operator may cancel it");
+  return fail(Code::kPermission, "that job belongs to " + job.researcher() +
+                                     "; only they or an operator may cancel it");
 }
 
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {

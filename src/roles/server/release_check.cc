@@ -17,7 +17,7 @@ Status may_work_together(const pb::Hello& hello, const Release& own) {
   const bool is_older = theirs < here;
   const std::string version = printable(hello.version(), kMostVersionBytes);
   return fail(Code::kUnsupported,
-              "it has muster " + version + ", the server " + own.version +
+              "it runs muster " + version + " and the server runs " + own.version +
                   ", which are more than one release apart: upgrade " +
                   (is_older ? "it" : "the server") +
                   " ('git pull && ./dev build'; in a container the image of version " +

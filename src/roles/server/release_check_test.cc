@@ -28,7 +28,7 @@ TEST(ReleaseCheck, OneOlderAndOneNewerWork) {
 TEST(ReleaseCheck, TheOlderOneIsToBeUpgraded) {
   const Status old = may_work_together(of_release("0.5.0", 5), kOwn);
   EXPECT_EQ(old.error().code, Code::kUnsupported);
-  EXPECT_THAT(old.error().message, HasSubstr("muster 0.5.0, the server 0.7.0"));
+  EXPECT_THAT(old.error().message, HasSubstr("muster 0.5.0 and the server runs 0.7.0"));
   EXPECT_THAT(old.error().message, HasSubstr("upgrade it "));
   EXPECT_THAT(old.error().message,
               HasSubstr("image of version 0.7.0, which 'docker-compose build'"));

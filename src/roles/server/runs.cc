@@ -71,8 +71,9 @@ std::string Runs::next_coordinator(Instant now, const JobTable::Job& job) const 
 void Runs::assign_to(Instant now, const JobTable::Job& job, const std::string& coordinator,
                      uint64_t epoch, Effects& effects) {
   pb::JobRow row = assigned(job.row, coordinator, epoch);
-  effects.note("job " + short_id(row.job()) + " goes to coordinator " + short_id(coordinator),
-               {.job = row.job(), .machine = coordinator});
+  effects.note(
+      "job " + short_id(row.job()) + " is assigned to coordinator " + short_id(coordinator),
+      {.job = row.job(), .machine = coordinator});
   if (row.assignments_size() > 1) {
     note_event(now, job.row, coordinator, "took the job over", effects);
   }
@@ -115,7 +116,7 @@ void Runs::lose_coordinator(Instant now, const std::string& id, const std::strin
   if (!job.tenure.is_hopeless() || job.is_writing) return;
   MUSTER_PROBE("a job that costs every coordinator fails");
   const std::string reason = std::to_string(job.tenure.ended_early()) +
-                             " coordinators in a row were lost as soon as they had this job";
+                             " coordinators in a row were lost right after they received this job";
   parts_.jobs.write({ended(job.row, pb::JOB_STATE_FAILED, reason, start_.unix_ms(now)), {}, {}, {}},
                     effects);
 }
@@ -230,7 +231,7 @@ void Runs::on_overtaken(Instant now, const std::string& from, const pb::Overtake
       job != nullptr && !job->is_writing && epoch >= job->row.epoch() && epoch < kHighest;
   if (!news) return;
   MUSTER_PROBE("a restored server goes on above the epochs that stores know");
-  note_event(now, job->row, from, "an assignment that this database does not know was there before",
+  note_event(now, job->row, from, "found an earlier assignment that is missing from this database",
              effects);
   assign_to(now, *job, from, epoch + 1, effects);
 }
@@ -248,7 +249,7 @@ std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Eff
   if (!settled) return std::nullopt;
   if (settled->outcome == Outcome::kUnknown) {
     if (stored.outcome == Outcome::kUnknown) {  // Each further attempt that fails is no news.
-      effects.warn("a job's row is written again, since it may be there or not: " + stored.why);
+      effects.warn("writing a job's row again, because the outcome is unknown: " + stored.why);
     }
     return std::nullopt;
   }

@@ -75,26 +75,27 @@ Effects Server::step(Instant now, const Event& event) {
   const bool was_in_grace = std::exchange(in_grace_, start_.in_grace(now));
   if (was_in_grace != in_grace_ || may_change_lending(event)) loans_.note_change();
   std::visit(
-      overloaded{
-          [&](const Received& received) { on_message(now, received.envelope, effects); },
-          [&](const Misspoken& said) { on_misspoken(now, said, effects); },
-          [&](const NodeJoined& joined) { on_joined(now, joined, effects); },
-          [&](const NodeLeft& left) { on_left(now, left.machine, "its line closed", effects); },
-          [&](const Stored& stored) { on_stored(now, stored, effects); },
-          [&](const JobsFound& found) { calls_.on_found(now, found, effects); },
-          [&](const DiskUse& disk) {
-            calls_.note_disk(disk.percent);
-            notices_.note_disk(now, start_.unix_ms(now), disk.percent, effects);
-          },
-          [&](const ClockSet& clock) { on_clock_set(now, clock.now_ms); },
-          [&](const Resumed&) {
-            nodes_.excuse(now);
-            view_.excuse(now);
-            calls_.excuse(now);
-          },
-          Ignores<Tick, LineUp, LineDown, ModelPinned, RequestsFrozen, Evaluated, ModelLoading,
-                  ModelLoaded, Scoring, ItemScored, RecordsRead, DigestsRead, MailsTaken,
-                  MailSent>{}},
+      overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
+                 [&](const Misspoken& said) { on_misspoken(now, said, effects); },
+                 [&](const NodeJoined& joined) { on_joined(now, joined, effects); },
+                 [&](const NodeLeft& left) {
+                   on_left(now, left.machine, "its connection closed", effects);
+                 },
+                 [&](const Stored& stored) { on_stored(now, stored, effects); },
+                 [&](const JobsFound& found) { calls_.on_found(now, found, effects); },
+                 [&](const DiskUse& disk) {
+                   calls_.note_disk(disk.percent);
+                   notices_.note_disk(now, start_.unix_ms(now), disk.percent, effects);
+                 },
+                 [&](const ClockSet& clock) { on_clock_set(now, clock.now_ms); },
+                 [&](const Resumed&) {
+                   nodes_.excuse(now);
+                   view_.excuse(now);
+                   calls_.excuse(now);
+                 },
+                 Ignores<Tick, LineUp, LineDown, ModelPinned, RequestsFrozen, Evaluated,
+                         ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead, DigestsRead,
+                         MailsTaken, MailSent>{}},
       event);
   const bool is_tick = std::holds_alternative<Tick>(event);
   if (is_tick) watch_nodes(now, effects);
@@ -148,7 +149,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
   const bool is_client = envelope.from().role() == pb::ROLE_CLIENT;
   if (!nodes_.hear(now, from) && !is_client) {  // Not admitted, or gone.
     if (!envelope.has_heartbeat()) return;
-    return effects.send.push_back({dismissal(from, "this line is heard no more; connect again")});
+    return effects.send.push_back(
+        {dismissal(from, "the server has dropped this connection; connect again")});
   }
   if (is_client) return calls_.on_call(now, envelope, effects);
   switch (envelope.body_case()) {
@@ -267,7 +269,7 @@ void Server::on_joined(Instant now, const NodeJoined& joined, Effects& effects) 
   const bool comes_back = start_.in_grace(now) && coordinators_.knows(machine);
   const std::string why =
       !fits          ? fits.error().message
-      : !known_flag  ? "this server does not know what such a node is for; upgrade the server"
+      : !known_flag  ? "this server does not know the node's role; upgrade the server"
       : !coordinates ? ""
       : is_certified ? coordinators_.admit(machine, nodes_.coordinators(), effects)
                      : coordinators_.refuse(machine, effects);
@@ -308,7 +310,7 @@ void Server::on_left(Instant now, const std::string& machine, const std::string&
     view_.note_gone(machine, node->heard);
   }
   if (const std::string id = loans_.leave(now, machine); !id.empty()) {
-    reasons_.note_event(jobs_.at(id).row, machine, "lost while it worked: " + why,
+    reasons_.note_event(jobs_.at(id).row, machine, "lost while working: " + why,
                         start_.unix_ms(now), effects);
     lender_.note_lost(id);
   }
@@ -359,7 +361,7 @@ void Server::end_drains(Instant now, Effects& effects) {
 
 // Whom it let in is in no more.
 void Server::on_revoked(Instant now, const std::string& token, Effects& effects) {
-  const std::string why = "the token that let it in was revoked";
+  const std::string why = "its token was revoked";
   calls_.on_revoked(token, why, effects);
   std::vector<std::string> machines;
   for (const auto& [machine, node] : nodes_.all()) {
@@ -414,8 +416,9 @@ void Server::on_refusals(Instant now, const std::string& from, const pb::Refusal
                          Effects& effects) {
   for (const pb::Refusal& refusal : refusals.refusals()) {
     if (!nodes_.contains(refusal.machine())) continue;
-    standings_.note_refusal(now, refusal.machine(), refusal.what() + ", says " + short_id(from),
-                            refusal.times(), effects);
+    standings_.note_refusal(now, refusal.machine(),
+                            refusal.what() + ", reported by " + short_id(from), refusal.times(),
+                            effects);
   }
 }
 
@@ -424,8 +427,8 @@ void Server::banish(Instant now, const std::string& machine, const std::string& 
                     Effects& effects) {
   standings_.banish(machine, what, effects);
   effects.send.push_back(
-      {dismissal(machine, "ten messages in a minute that had to be refused, the last: " + what)});
-  on_left(now, machine, "it said what it may not: " + what, effects);
+      {dismissal(machine, "10 messages were refused in a minute, most recently: " + what)});
+  on_left(now, machine, "it sent unauthorized messages: " + what, effects);
 }
 
 // Whoever it is lent to loses it, and no vote of it counts on what is open.
@@ -454,8 +457,8 @@ void Server::watch_nodes(Instant now, Effects& effects) {
       send_pool_state(now, machine, Nodes::Occasion::kAgain, effects);
       continue;
     }
-    effects.send.push_back({dismissal(machine, "nothing was heard for 8 s; connect again")});
-    on_left(now, machine, "nothing was heard for 8 s", effects);
+    effects.send.push_back({dismissal(machine, "nothing was received for 8 s; connect again")});
+    on_left(now, machine, "nothing was received for 8 s", effects);
   }
 }
 

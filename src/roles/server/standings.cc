@@ -87,7 +87,8 @@ void Standings::note_refusal(Instant now, const std::string& machine, const std:
                              uint32_t times, Effects& effects) {
   Standing& standing = standing_of(machine);
   if (standing.refused == 0 || standing.refusal != what) {
-    effects.warn("refused of machine " + short_id(machine) + ": " + what, {.machine = machine});
+    effects.warn("refused a message from machine " + short_id(machine) + ": " + what,
+                 {.machine = machine});
   }
   standing.refused += times;
   standing.refusal = what;
@@ -183,7 +184,7 @@ void Standings::add_charge(const std::string& from, const pb::ReportCharge& repo
   auto* charges = row.mutable_charges();
   if (charges->size() >= kMostCharges) charges->DeleteSubrange(0, 1);
   *charges->Add() = charge;
-  if (is_forgiven(charge)) charges->rbegin()->set_difference("nobody says in what");
+  if (is_forgiven(charge)) charges->rbegin()->set_difference("no details were reported");
   row.set_agreed(0);
   row.set_strikes(charge.agreed() >= kForgivenBy ? 1 : row.strikes() + 1);
   row.set_quarantined(row.quarantined() ||
@@ -216,13 +217,16 @@ void Standings::pardon(const std::string& client, const pb::Pardon& pardon, Effe
   };
   const auto matching = named(pardon.machine());
   if (matching.empty()) {
-    return refuse(Code::kNotFound, "nothing is held against a machine '" + pardon.machine() + "'");
+    return refuse(Code::kNotFound,
+                  "there is nothing to pardon for machine '" + pardon.machine() + "'");
   }
   if (matching.size() > 1) {
-    return refuse(Code::kInvalidArgument, "several machines begin so; say more");
+    return refuse(Code::kInvalidArgument,
+                  "this prefix matches several machines; give more characters");
   }
   Standing& standing = standings_.at(matching.front());
-  if (standing.write) return refuse(Code::kTryLater, "that machine is just being noted; try again");
+  if (standing.write)
+    return refuse(Code::kTryLater, "that machine's record is being updated; try again");
   pb::MachineRow row = standing.row;
   row.set_strikes(0);
   row.set_quarantined(false);
@@ -277,7 +281,7 @@ void Standings::ask_for(const std::string& client, pb::MachineRow row, Effects& 
                         row.quarantined() == standing.row.quarantined();
   if (is_there) return effects.send.push_back({std::move(reply)});
   if (standing.write) {
-    return effects.send.push_back({refused("that machine is just being noted; try again")});
+    return effects.send.push_back({refused("that machine's record is being updated; try again")});
   }
   standing.replies.push_back(
       {std::move(reply), refused("the database cannot be written; try again in a minute")});
@@ -297,8 +301,8 @@ void Standings::end_drain(Instant now, const std::string& machine, int64_t now_m
 Status Standings::may_be_here(const std::string& machine) const {
   const Standing* standing = find(machine);
   if (standing == nullptr || standing->row.removed_at_ms() == 0) return {};
-  return fail(Code::kPermission, "an operator has removed it; 'muster pardon " + short_id(machine) +
-                                     "' lets it in again");
+  return fail(Code::kPermission,
+              "an operator has removed it; 'muster pardon " + short_id(machine) + "' readmits it");
 }
 
 void Standings::write(Standing& standing, pb::MachineRow row, Effects& effects) {
@@ -347,9 +351,8 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   for (const Reply& reply : replies) effects.send.push_back({reply.when_done});
   const std::string name = short_id(settled.machine);
   if (settled.is_quarantined) {
-    effects.warn(
-        "machine " + name + " is quarantined; 'muster pardon " + name + "' lets it in again",
-        {.machine = settled.machine});
+    effects.warn("machine " + name + " is quarantined; 'muster pardon " + name + "' readmits it",
+                 {.machine = settled.machine});
   }
   if (settled.is_drained)
     effects.note("machine " + name + " is drained", {.machine = settled.machine});
@@ -442,10 +445,9 @@ std::vector<std::string> Standings::named(const std::string& prefix) const {
 std::string Standings::explain(const std::string& machine) const {
   const Standing* standing = find(machine);
   if (standing == nullptr) return "";
-  const std::string pardon = "'muster pardon " + short_id(machine) + "' lets it in again";
+  const std::string pardon = "'muster pardon " + short_id(machine) + "' readmits it";
   if (standing->banished) {
-    return ": it said what it may not, ten times in a minute (" + standing->refusal + "); " +
-           pardon;
+    return ": it sent 10 unauthorized messages in a minute (" + standing->refusal + "); " + pardon;
   }
   const std::string lapse = lapse_of(machine);
   std::string words = lapse.empty() ? "" : "; " + lapse;
@@ -465,7 +467,7 @@ std::string Standings::explain_refusals(const std::string& machine) const {
   const Standing* standing = find(machine);
   if (standing == nullptr || standing->refused == 0) return "";
   return "; refused: " + std::to_string(standing->refused) +
-         " messages, the last: " + standing->refusal;
+         " messages, most recently: " + standing->refusal;
 }
 
 void Standings::describe(pb::Machine& machine) const {

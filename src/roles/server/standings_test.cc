@@ -197,7 +197,7 @@ TEST_F(StandingsTest, OneThatIsRemovedIsLetInNoMoreOnceThatIsWritten) {
   standings_.remove("c", "m1", 1000, effects_);
   const pb::Failure busy = effects_.send.at(0).envelope.remove_machine_reply().failure();
   EXPECT_EQ(busy.code(), "try later");
-  EXPECT_EQ(busy.message(), "that machine is just being noted; try again");
+  EXPECT_EQ(busy.message(), "that machine's record is being updated; try again");
   answers();
   EXPECT_FALSE(settle(Outcome::kFailed)->is_removed);
   EXPECT_TRUE(effects_.send.at(0).envelope.remove_machine_reply().has_failure());
@@ -335,7 +335,7 @@ TEST_F(StandingsTest, RefusalsAreCountedAndWrittenNowAndThen) {
   settle();
   EXPECT_EQ(rows_.back().refused(), 6u);
   EXPECT_EQ(rows_.back().refusal(), "another");
-  EXPECT_EQ(standings_.explain_refusals("m1"), "; refused: 6 messages, the last: another");
+  EXPECT_EQ(standings_.explain_refusals("m1"), "; refused: 6 messages, most recently: another");
   EXPECT_FALSE(standings_.is_quarantined("m1")) << "held against nobody";
 }
 
@@ -385,8 +385,7 @@ TEST_F(StandingsTest, AreWhatTheServerBeforeHadWritten) {
 TEST_F(StandingsTest, WhomAnOperatorQuarantinesNobodyHasOutvoted) {
   standings_.quarantine("c", "m1", effects_);
   settle();
-  EXPECT_EQ(standings_.explain("m1"),
-            ": an operator asked for it; 'muster pardon m1' lets it in again");
+  EXPECT_EQ(standings_.explain("m1"), ": an operator asked for it; 'muster pardon m1' readmits it");
   pb::Machine described;
   described.set_machine("m1");
   standings_.describe(described);

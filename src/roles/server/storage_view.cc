@@ -234,7 +234,7 @@ std::string StorageView::keep(Instant now, Effects& effects) {
     } else {
       MUSTER_PROBE("a store is one too many");
       effects.note("storage node " + short_id(unneeded) +
-                   " is one more than is wanted; it may compute again");
+                   " is no longer needed; it may compute again");
     }
     remove(unneeded, next);
     write(std::move(next), effects);
@@ -283,7 +283,8 @@ void StorageView::watch_joiner(Instant now, Effects& effects) {
   const Duration for_runs = kCopyWaitOfRun * static_cast<int64_t>(pool_.kept.size());
   const Instant due = *joining_since_ + kCopyWait * (1 << doublings) + for_runs;
   if (now < due) return effects.wake_by(due);
-  pool_.standings.note_lapse(now, machine, "has not copied what the others hold", effects);
+  pool_.standings.note_lapse(now, machine, "has not copied the other storage nodes' records",
+                             effects);
 }
 
 void StorageView::on_silent_source(Instant now, const std::string& joiner,
@@ -294,7 +295,8 @@ void StorageView::on_silent_source(Instant now, const std::string& joiner,
   if (not_served_[member].size() < 2) return;
   MUSTER_PROBE("a member that lets nobody copy leaves the view");
   not_served_.erase(member);
-  pool_.standings.note_lapse(now, member, "lets no other store copy what it has", effects);
+  pool_.standings.note_lapse(now, member, "does not let other storage nodes copy its records",
+                             effects);
 }
 
 // No machine is idle: after a while one that is lent works off its leases and is idle then.
@@ -309,9 +311,8 @@ std::string StorageView::retire_one(Instant now, Effects& effects) {
   retiring_ = best(now, Among::kLent);
   if (retiring_.empty()) return "";
   MUSTER_PROBE("a lent machine is to become a storage node");
-  effects.note(
-      "machine " + short_id(retiring_) + " is to become a storage node once its leases end",
-      {.machine = retiring_});
+  effects.note("machine " + short_id(retiring_) + " will become a storage node when its leases end",
+               {.machine = retiring_});
   return retiring_;
 }
 

@@ -7,6 +7,7 @@
 #include "roles/server/least_busy.h"
 #include "roles/server/lending.h"
 #include "roles/server/pool_for_test.h"
+#include "wire/release_1_obstacle.h"
 
 namespace muster::roles::server {
 namespace {
@@ -65,7 +66,7 @@ TEST_F(SuitabilityTest, AJobOfRelease1GoesToEveryMachine) {
 
 TEST_F(SuitabilityTest, AnotherArchitectureNeedsTheTransformersEngine) {
   join_one_of_each();
-  model.set_native_obstacle("its model type is gpt2");
+  model.set_native_obstacle("its model type is mamba");
   EXPECT_THAT(lent(), ElementsAre("small", "large"));
 }
 
@@ -78,8 +79,34 @@ TEST_F(SuitabilityTest, AnOptionNeedsTheTransformersEngine) {
 TEST_F(SuitabilityTest, ALargeModelNeedsMemoryForTheEngineThatRunsIt) {
   join_one_of_each();
   model.set_parameters(5 * kBillion);
+  model.set_bytes(10 * kBillion);
   model.set_dtype("bfloat16");
   EXPECT_THAT(lent(), ElementsAre("native", "large"));
+}
+
+TEST_F(SuitabilityTest, WhatOnlyTheNewNativeEngineRunsAvoidsRelease1) {
+  join_one_of_each();
+  model.set_native_obstacle(kRelease1Obstacle);
+  EXPECT_THAT(lent(), ElementsAre("native", "small", "large"));
+}
+
+// The coordinator does not fail a job on such a machine's refusal of the model.
+TEST_F(SuitabilityTest, ALoanSaysWhetherAnotherMachineReadsMoreModels) {
+  const auto outclassed = [&] {
+    for (const std::string& machine : lent()) pool.loans.lend(machine, "job");
+    const pb::Lend lend = lend_message(pool.situation(), pool.jobs.at("job").row);
+    std::vector<std::string> machines;
+    for (const pb::Loan& loan : lend.loans()) {
+      if (lend.has_transformers() && loan.native_only()) machines.push_back(loan.machine());
+    }
+    return machines;
+  };
+  join("old");
+  EXPECT_THAT(outclassed(), ElementsAre());
+  join("native", {"native"});
+  EXPECT_THAT(outclassed(), ElementsAre("old"));
+  join("both", {"native", "transformers"});
+  EXPECT_THAT(outclassed(), ElementsAre("native", "old"));
 }
 
 TEST_F(SuitabilityTest, SharedWeightsGoToTheOwnersInTheCertificates) {
@@ -91,6 +118,7 @@ TEST_F(SuitabilityTest, SharedWeightsGoToTheOwnersInTheCertificates) {
 
 TEST_F(SuitabilityTest, SaysWhyNobodyCanWithBothNumbers) {
   model.set_parameters(70 * kBillion);
+  model.set_bytes(140 * kBillion);
   model.set_dtype("bfloat16");
   EXPECT_EQ(why_nobody_can(pool.situation(), model), "") << "no machine is connected";
   join("old");

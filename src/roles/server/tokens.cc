@@ -17,7 +17,7 @@ namespace muster::roles::server {
 namespace {
 
 constexpr size_t kIdDigits = 16;
-const Error kAway{Code::kTryLater, "the server's database does not answer; try again"};
+const Error kAway{Code::kTryLater, "the server's database is not responding; try again"};
 
 bool has_machine(const pb::TokenRow& row, const std::string& machine) {
   const auto& machines = row.machines();
@@ -47,11 +47,11 @@ Result<pb::Holder> holder_of(const pb::Holder& wanted, const pb::Holder& has) {
   if (wanted.role() == pb::POOL_ROLE_UNSPECIFIED) {
     if (!is_node(has.role())) return holder;
     return fail(Code::kPermission,
-                "this token is a " + word + "'s: it is for 'muster " + word + "'");
+                "this token is for the " + word + " role; use it with 'muster " + word + "'");
   }
   if (!may_become(wanted.role(), has.role())) {
-    return fail(Code::kPermission, "this token is a " + word + "'s, and not for a " +
-                                       std::string(to_word(wanted.role())));
+    return fail(Code::kPermission, "this token is for the " + word + " role, not for the " +
+                                       std::string(to_word(wanted.role())) + " role");
   }
   holder.set_role(wanted.role());
   const bool may_say = has.role() == pb::POOL_ROLE_OPERATOR && !wanted.owner().empty();
@@ -61,17 +61,18 @@ Result<pb::Holder> holder_of(const pb::Holder& wanted, const pb::Holder& has) {
 
 Status check_new(const pb::CreateToken& asked) {
   if (!is_hex(asked.id(), kIdDigits) || !Digest::from_bytes(asked.hash())) {
-    return fail(Code::kInvalidArgument, "a token has an id of 16 hex digits and a SHA-256");
+    return fail(Code::kInvalidArgument, "a token needs an id of 16 hex digits and a SHA-256");
   }
   if (to_word(asked.role()).empty()) {
-    return fail(Code::kInvalidArgument, "this server does not know what such a token is for");
+    return fail(Code::kInvalidArgument, "this server does not know the token's role");
   }
   if (asked.uses() > kMostTokenUses) {
-    return fail(Code::kInvalidArgument, "a token has " + std::to_string(kMostTokenUses) +
-                                            " uses at most, or any number (0)");
+    return fail(
+        Code::kInvalidArgument,
+        "a token may have at most " + std::to_string(kMostTokenUses) + " uses, or 0 for no limit");
   }
   if (asked.ttl_s() == 0 || asked.ttl_s() > Tokens::kMostSeconds) {
-    return fail(Code::kInvalidArgument, "a token is good for ten years at most");
+    return fail(Code::kInvalidArgument, "a token may be valid for at most 10 years");
   }
   return {};
 }
@@ -107,9 +108,9 @@ void Tokens::turn_away(int64_t now_ms, const pb::Envelope& call, const Error& wh
   warn_due_ms_ = now_ms + kWarnEveryMs;
   const std::string &machine = call.join().machine(), &token = call.join().holder().token();
   const uint64_t others = std::exchange(refused_, 0) - 1;
-  effects.warn("machine " + short_id(machine) + " is not let in" +
-                   (token.empty() ? "" : " by token " + short_id(token)) + ": " + why.message +
-                   (others == 0 ? "" : " (and " + std::to_string(others) + " others lately)"),
+  effects.warn("machine " + short_id(machine) + " was not admitted" +
+                   (token.empty() ? "" : " with token " + short_id(token)) + ": " + why.message +
+                   (others == 0 ? "" : " (and " + std::to_string(others) + " others recently)"),
                {.machine = machine});
 }
 
@@ -130,20 +131,20 @@ Result<Tokens::Entry> Tokens::find_entry(int64_t now_ms, const pb::Join& join) {
   }
   const auto found = rows_.find(has.token());
   if (found == rows_.end() || found->second.hash() != join.token_hash()) {
-    return fail(Code::kPermission, "the server does not know this token: ask for another one");
+    return fail(Code::kPermission, "the server does not know this token; ask for a new one");
   }
   pb::TokenRow& row = found->second;
   has.set_role(row.role());
   has.set_owner(row.owner());
   if (row.expires_at_ms() <= now_ms) {
-    return fail(Code::kPermission, "this token has expired: ask for another one");
+    return fail(Code::kPermission, "this token has expired; ask for a new one");
   }
   const bool is_spent = row.uses() != 0 && row.used() >= row.uses();
   if (is_spent && !has_machine(row, join.machine())) {
     MUSTER_PROBE("a token is spent");
-    return fail(Code::kPermission, "this token is spent, it was for " + std::to_string(row.uses()) +
+    return fail(Code::kPermission, "this token is spent; it allowed " + std::to_string(row.uses()) +
                                        (row.uses() == 1 ? " use" : " uses") +
-                                       ": ask for another one");
+                                       "; ask for a new one");
   }
   MUSTER_TRY(pb::Holder holder, holder_of(join.holder(), has));
   return Entry{std::move(holder), &row};
@@ -166,7 +167,7 @@ void Tokens::create(int64_t now_ms, const pb::Envelope& call, Effects& effects) 
     return write({asked.id(), std::move(reply), refuse(kAway)}, effects);
   }
   if (known != rows_.end()) {
-    return effects.send.push_back({refuse({Code::kFailed, "there is a token with this id"})});
+    return effects.send.push_back({refuse({Code::kFailed, "a token with this id already exists"})});
   }
   const auto dropped = make_room(now_ms);
   if (!dropped) return effects.send.push_back({refuse(dropped.error())});
@@ -195,8 +196,8 @@ Result<std::string> Tokens::make_room(int64_t now_ms) {
   std::string dropped = unused(now_ms);
   if (dropped.empty()) {
     return fail(Code::kFailed,
-                "there are a hundred thousand tokens that let somebody in, or may yet, and the "
-                "pool remembers each: use one of 'muster token ls'");
+                "the pool has reached its limit of 100,000 active or used tokens; "
+                "use one that 'muster token ls' lists");
   }
   rows_.erase(dropped);
   return dropped;
@@ -223,12 +224,12 @@ void Tokens::revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects) 
   const auto first = named.empty() ? rows_.end() : rows_.lower_bound(named);
   if (first == rows_.end() || !first->first.starts_with(named)) {
     const Error none{Code::kNotFound,
-                     "there is no such token; one that is not listed is named by all 16 digits"};
+                     "there is no such token; give all 16 digits for one that is not listed"};
     return effects.send.push_back({refuse(none)});
   }
   if (const auto next = std::next(first); next != rows_.end() && next->first.starts_with(named)) {
-    return effects.send.push_back(
-        {refuse({Code::kInvalidArgument, "two tokens begin so: say more of its name"})});
+    return effects.send.push_back({refuse(
+        {Code::kInvalidArgument, "this prefix matches several tokens; give more characters"})});
   }
   pb::TokenRow& row = first->second;
   if (row.revoked_at_ms() == 0) row.set_revoked_at_ms(now_ms);
@@ -237,8 +238,8 @@ void Tokens::revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects) 
   reply.mutable_revoke_token_reply()->mutable_row()->clear_machines();
   write({row.id(), std::move(reply),
          refuse({Code::kTryLater,
-                 "the database does not answer; until the server ends the token "
-                 "counts as revoked: revoke it again"}),
+                 "the database is not responding; the token is revoked only until the "
+                 "server stops, so revoke it again"}),
          true},
         effects, dropped);
 }
@@ -329,7 +330,7 @@ void Tokens::note_outcome(const std::string& id, bool done) {
 Status Tokens::may_be_here(const pb::Holder& holder) const {
   const auto found = rows_.find(holder.token());
   if (found == rows_.end() || found->second.revoked_at_ms() == 0) return {};
-  return fail(Code::kPermission, "the token that let it in was revoked");
+  return fail(Code::kPermission, "its token was revoked");
 }
 
 void Tokens::check() const {

@@ -133,13 +133,14 @@ TEST_F(TokensTest, OneIsGoodForWhatItWasMadeForAndItsOwner) {
   EXPECT_EQ(holder.token(), id_of(1));
   const auto refused = admit(join(id_of(1), "m", pb::POOL_ROLE_COORDINATOR));
   EXPECT_EQ(code_of(refused.failure()), Code::kPermission);
-  EXPECT_EQ(refused.failure().message(), "this token is a worker's, and not for a coordinator");
+  EXPECT_EQ(refused.failure().message(),
+            "this token is for the worker role, not for the coordinator role");
 }
 
 TEST_F(TokensTest, AMachinesIsNoPersonsAndNotSpentByOne) {
   create(making(1, pb::POOL_ROLE_WORKER, 1));
   EXPECT_EQ(admit(join(id_of(1), "p", pb::POOL_ROLE_UNSPECIFIED)).failure().message(),
-            "this token is a worker's: it is for 'muster worker'");
+            "this token is for the worker role; use it with 'muster worker'");
   EXPECT_FALSE(admit(join(id_of(1), "m")).has_failure());
   create(making(2, pb::POOL_ROLE_RESEARCHER));
   EXPECT_EQ(admit(join(id_of(2), "p", pb::POOL_ROLE_UNSPECIFIED)).holder().role(),
@@ -167,7 +168,7 @@ TEST_F(TokensTest, ItIsSpentWhenAsManyAreInAsItIsForAndTheyMayComeAgain) {
     EXPECT_FALSE(admit(join(id_of(1), machine)).has_failure()) << machine;
   }
   EXPECT_EQ(admit(join(id_of(1), "c")).failure().message(),
-            "this token is spent, it was for 2 uses: ask for another one");
+            "this token is spent; it allowed 2 uses; ask for a new one");
 }
 
 TEST_F(TokensTest, WhatCouldNotBeWrittenIsNotAnsweredAsIfItWere) {
@@ -227,11 +228,12 @@ TEST_F(TokensTest, WhoIsNotLetInIsInTheLogNowAndThen) {
   for (int i = 0; i < 5; ++i) admit(join("other", "m"), kNow + i);
   ASSERT_EQ(effects_.notes.size(), 1u);
   EXPECT_EQ(effects_.notes[0].text,
-            "machine m is not let in by token other: the server does not know this token: ask for "
-            "another one");
+            "machine m was not admitted with token other: the server does not know this token; ask "
+            "for a new one");
   admit(join("other", "m"), kNow + Tokens::kWarnEveryMs);
   ASSERT_EQ(effects_.notes.size(), 2u);
-  EXPECT_TRUE(effects_.notes[1].text.ends_with("(and 4 others lately)")) << effects_.notes[1].text;
+  EXPECT_TRUE(effects_.notes[1].text.ends_with("(and 4 others recently)"))
+      << effects_.notes[1].text;
   admit(join("other", "m"), kNow - kHourMs);
   EXPECT_EQ(effects_.notes.size(), 3u) << "the clock was set back";
 }

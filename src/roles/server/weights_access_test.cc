@@ -76,7 +76,7 @@ TEST_F(WeightsAccessTest, AnUploadIsCheckedLikeASubmitAndLearnsWhatRunningJobsNe
   run_job("j1", "bob", pin_, "m");
   EXPECT_THAT(ask(upload_call(pin_)).needed(), ElementsAre(wire::shared_file_key("bob", file_)));
   EXPECT_THAT(ask(upload_call(pin_), {.models = {"EleutherAI/*"}}).failure().message(),
-              HasSubstr("and not /nowhere/checkpoint"));
+              HasSubstr(", not /nowhere/checkpoint"));
   EXPECT_THAT(ask(upload_call(wire::shared_pin_for_test({{"model/a.py", ""}}))).failure().message(),
               HasSubstr("only safetensors"));
 }

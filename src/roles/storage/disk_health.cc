@@ -38,7 +38,7 @@ DiskHealth::Probed DiskHealth::settle(const Stored& stored, Effects& effects) {
   if (stored.id != probe_) return Probed::kNotMine;
   probe_ = 0;
   if (stored.outcome != Outcome::kDone) return Probed::kInVain;
-  effects.note("storage: it can be written again");
+  effects.note("storage: the disk is writable again");
   problem_.clear();
   ++number_;
   return Probed::kRecovered;

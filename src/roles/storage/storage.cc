@@ -142,7 +142,7 @@ void Storage::take_in(Effects& effects) {
   if (place_ == Place::kJoining && before != Place::kJoining) {
     effects.note(view_.members().empty()
                      ? "this machine is now a storage node, the first one"
-                     : "this machine is now a storage node; copying what the other one holds");
+                     : "this machine is now a storage node; copying the existing records");
   }
   if (place_ == Place::kMember && before != Place::kMember) {
     effects.note("storage: member of the view (" + std::to_string(view_.members().size()) +
@@ -159,7 +159,7 @@ void Storage::enter_pool(Effects& effects) {
   if (entering_ != 0) return;
   if (!state_.pool.empty()) {
     MUSTER_PROBE("a store enters another pool");
-    effects.warn("storage: this is another pool; what was kept for the one before is dropped");
+    effects.warn("storage: this is a different pool; the previous pool's records are deleted");
   }
   entering_ = next_write_++;
   entering_pool_ = pool_;
@@ -201,7 +201,7 @@ bool Storage::was_asked_for(const OpenedRecord& opened, const pb::LiveJob& run,
   const uint64_t latest = assignments.empty() ? 0 : assignments.rbegin()->epoch();
   const uint64_t oldest = assignments.empty() ? 0 : assignments.begin()->epoch();
   const bool may_be_late = opened.record.epoch() > latest || opened.record.epoch() < oldest;
-  if (!may_be_late) refusals_.note(source, "a record that nobody asked for");
+  if (!may_be_late) refusals_.note(source, "a record that was not requested");
   return false;
 }
 
@@ -236,7 +236,7 @@ Storage::Judged Storage::judge(const Records& records, const pb::Address* author
     if (run == nullptr || (author != nullptr && opened->machine != author->machine())) continue;
     if (!was_asked_for(*opened, *run, source)) continue;
     if (opened->record.has_answer() && !one_answers_.admit(*opened, author == nullptr)) {
-      refusals_.note(opened->machine, "another answer to a question that it has answered");
+      refusals_.note(opened->machine, "a second answer to the same item");
       continue;
     }
     if (const auto* seal = author == nullptr ? nullptr : seal_over(*opened)) {
@@ -353,7 +353,7 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
 void Storage::watch_disk(Instant now, Effects& effects) {
   const bool owes = !writes_.empty() || entering_ != 0 || dropping_ != 0;
   if (!health_.is_overdue(now, owes, effects)) return;
-  on_write_failed(now, "the disk has not answered for 10 s", effects);
+  on_write_failed(now, "the disk has not responded for 10 s", effects);
 }
 
 void Storage::on_write_failed(Instant now, const std::string& why, Effects& effects) {
@@ -381,9 +381,10 @@ void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request
       std::all_of(request.digests().begin(), request.digests().end(),
                   [](const std::string& digest) { return Digest::from_bytes(digest).has_value(); });
   const bool is_stranger = from.role() == pb::ROLE_STORAGE && !in_view(from.machine());
-  if (!well_formed) refusals_.note(from.machine(), "it asks for records that have no name");
+  if (!well_formed)
+    refusals_.note(from.machine(), "it requested records with an invalid digest or cursor");
   if (is_stranger)
-    refusals_.note(from.machine(), "it asks for records, and is no store of the view");
+    refusals_.note(from.machine(), "it requested records but is not a storage node of the view");
   if (!well_formed || !may_read(from, request)) return;
   const bool is_early =
       request.digests().empty() && request.copying() && request.view() > view_.number();
@@ -554,7 +555,7 @@ void Storage::watch_sources(Instant now, Effects& effects) {
     MUSTER_PROBE("a member lets a joiner copy nothing");
     pb::Envelope say = envelope_to_server();
     say.mutable_silent_store()->set_machine(source);
-    say.mutable_silent_store()->set_what("lets no other store copy what it has");
+    say.mutable_silent_store()->set_what("does not let other storage nodes copy its records");
     effects.send.push_back({std::move(say)});
     complain_at_ = now + kRepeatEvery;
   }

@@ -19,6 +19,7 @@ namespace muster::roles::worker {
 namespace {
 
 constexpr Duration kProgressEvery = seconds(1);
+constexpr Duration kPutEvery = milliseconds(100);  // At most, while the engine has work.
 
 // Names what was scored, whatever the grant called it.
 std::string digest_of(const pb::ItemRequests& item) {
@@ -43,8 +44,17 @@ Effects Worker::step(Instant now, const Event& event) {
                          JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
       event);
   score_next(effects);
-  outbox_.send_due(now, effects);
+  put_answers(now, effects);
   return effects;
+}
+
+// A message and a disk sync for each answer would cost more than a small model's item. The end of
+// the engine's work is never delayed.
+void Worker::put_answers(Instant now, Effects& effects) {
+  if (!in_engine_.empty() && now < put_due_) return effects.wake_by(put_due_);
+  const size_t before = effects.send.size();
+  outbox_.send_due(now, effects);
+  if (effects.send.size() > before && !in_engine_.empty()) put_due_ = now + kPutEvery;
 }
 
 size_t Worker::pending() const {
@@ -112,7 +122,7 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
     outbox_.drop(entry.first);
     return true;
   });
-  if (job_ && (other_pool || !is_live(*job_))) end_job("is over", effects);
+  if (job_ && (other_pool || !is_live(*job_))) end_job("has ended", effects);
   if (model_run_ && (other_pool || !is_live(*model_run_))) unload_if_shared(effects);
   state.lent_known() ? on_lent(state, effects) : say_holding(effects);
 }
@@ -151,7 +161,7 @@ pb::Envelope Worker::to_coordinator() const {
 
 void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   if (!state.has_lent()) {
-    if (job_) end_job("needs this machine no longer", effects);
+    if (job_) end_job("no longer needs this machine", effects);
     return;
   }
   const bool goes_on = job_ && same_run(*job_, state.lent());

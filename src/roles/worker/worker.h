@@ -80,6 +80,7 @@ class Worker final : public Role {
   void recall_leases(Effects& effects);
   void unload_if_shared(Effects& effects);
   void score_next(Effects& effects);
+  void put_answers(Instant now, Effects& effects);
   [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
   [[nodiscard]] bool is_mine(const pb::JobKey& key) const;
@@ -113,7 +114,7 @@ class Worker final : public Role {
   // A lease with items left to score is in exactly one of these two lists, oldest first.
   std::deque<LeaseId> queued_, in_engine_;
   uint64_t next_item_id_ = 1;
-  Instant progress_due_{};
+  Instant progress_due_{}, put_due_{};
 };
 
 }  // namespace muster::roles::worker

@@ -31,6 +31,7 @@ class WorkerTest : public testing::Test {
     state.mutable_model()->set_commit("commit");
     state.mutable_model()->set_path(path);
     state.mutable_model()->MergeFrom(more_of_model);
+    *state.mutable_view() = view;
     *state.mutable_lent() = key(epoch);
     state.add_live()->set_job("job");
     state.mutable_live(0)->set_run(1);
@@ -91,6 +92,7 @@ class WorkerTest : public testing::Test {
   Effects answer(uint64_t id) { return worker.step(Instant(), ItemScored{id, Scores{}}); }
 
   pb::ModelPin more_of_model;  // Merged into the pin that lend() sends.
+  pb::View view;
   NoKeys keys;
   Worker worker{keys};
 };
@@ -161,6 +163,28 @@ TEST_F(WorkerTest, HandsOverWholeLeasesAndTheNextBeforeTheLastIsFinished) {
   EXPECT_EQ(handed_over(answer(first[1])).size(), 4u);
 }
 
+TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {
+  const auto records_put = [](const Effects& effects) {
+    int records = 0;
+    for (const Send& send : effects.send) records += send.envelope.put().records_size();
+    return records;
+  };
+  view.set_number(1);
+  view.add_members()->set_machine("store");
+  lend(1, 4);
+  load();
+  const auto ids = handed_over(grant(1, 0, 5));
+  EXPECT_EQ(records_put(answer(ids[0])), 1);
+  EXPECT_EQ(records_put(answer(ids[1])), 0);
+  const Effects held = answer(ids[2]);
+  EXPECT_EQ(records_put(held), 0);
+  const Instant due = Instant() + milliseconds(100);
+  EXPECT_EQ(held.wake_at, due);
+  EXPECT_EQ(records_put(worker.step(due, Tick{})), 2);
+  EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[3], Scores{}})), 0);
+  EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[4], Scores{}})), 2);
+}
+
 TEST_F(WorkerTest, AFailedItemWithdrawsTheRestOfItsLeaseOnly) {
   lend(1, 4);
   load();
@@ -220,7 +244,7 @@ TEST_F(WorkerTest, LoadsTheModelAgainWhenTheNativeEngineCannotServeTheJob) {
   lend(1, 4);
   load();
   EXPECT_FALSE(runs<LoadModel>(prepare("coordinator", 4)));
-  more_of_model.set_native_obstacle("the job generates text");
+  more_of_model.set_native_obstacle("its weights are quantized");
   lend(2, 5);
   EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 5)));
 }

@@ -388,7 +388,7 @@ TEST_P(SpelledOtherwiseTest, TheRunThatAPageShowsIsCancelledAndNoOther) {
 // It was over before the database said so.
 TEST_P(SpelledOtherwiseTest, ARunThatHasJustEndedIsNotCancelled) {
   add("Ada");
-  server_says_ = "that job is over already";
+  server_says_ = "that job has already ended";
   server_code_ = Code::kFailed;
   const Said said = ask(sign_in("Ada"), "POST", "/jobs/0123456789abcdef/cancel");
   EXPECT_EQ(said.status, 409);
