@@ -75,7 +75,7 @@ class StopSignal {
     return sentence + "\n";
   };
   bool told_ = false;
-  std::atomic<const char*> waited_for_ = "what its loop was busy with";
+  std::atomic<const char*> waited_for_ = "the event loop";
   std::thread thread_;
 };
 

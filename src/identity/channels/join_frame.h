@@ -22,7 +22,7 @@ inline Result<std::optional<std::string>> take_frame(std::string& bytes) {
   if (bytes.size() < kLength) return std::nullopt;
   size_t size = 0;
   for (size_t i = 0; i < kLength; ++i) size = size << 8 | static_cast<unsigned char>(bytes[i]);
-  if (size > kMostJoinBytes) return fail(Code::kDataLoss, "a message that is too long");
+  if (size > kMostJoinBytes) return fail(Code::kDataLoss, "the message is too long");
   if (bytes.size() < kLength + size) return std::nullopt;
   std::string message = bytes.substr(kLength, size);
   bytes.erase(0, kLength + size);
