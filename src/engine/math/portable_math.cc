@@ -16,7 +16,8 @@ constexpr double kLn2High = 0x1.62e42feep-1, kLn2Low = 0x1.a39ef35793c76p-33;
 // pi / 2 in two parts.
 constexpr double kHalfPiHigh = std::numbers::pi / 2, kHalfPiLow = 0x1.1a62633145c07p-54;
 
-// 1 - x^2 / (n (n + 1)) (1 - x^2 / ((n + 2) (n + 3)) (...)): cos(x) for n = 1, sin(x) / x for n = 2.
+// 1 - x^2 / (n (n + 1)) (1 - x^2 / ((n + 2) (n + 3)) (...)): cos(x) for n = 1, sin(x) / x for n
+// = 2.
 double alternating_series(double x, int n) {
   double sum = 1;
   for (int k = n + 16; k >= n; k -= 2) sum = 1 - sum * (x * x) / (k * (k + 1));

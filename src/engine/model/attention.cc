@@ -115,6 +115,7 @@ void Attention::attend(const Input& input, Panels& out) {
   const std::vector<Tile> tiles = tiles_of(input.rows);
   const auto count = static_cast<int64_t>(tiles.size());
   compute_.pool.for_each(spec.kv_heads * count, [&](int64_t task) {
+    if (task % 16 == 0) compute_.progress();
     if (spec.float64_attention) {
       attend_tile<double>(input, tiles[task % count], task / count);
     } else {

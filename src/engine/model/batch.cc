@@ -11,7 +11,7 @@ Batch::Batch(const DecoderSpec& spec, const CacheLayout& layout, PrefixCache& ca
 
 bool Batch::add(const Sequence& sequence, size_t index) {
   const auto size = static_cast<int64_t>(sequence.tokens.size());
-  const bool is_long = spec_.long_rope_after > 0 && size > spec_.long_rope_after;
+  const bool is_long = uses_long_rope(spec_, sequence);
   const int64_t existing = cache_.add(sequence.tokens, is_long, path_);
   if (existing < 0) return false;
   for (int64_t i = first_to_compute(std::min(existing, sequence.first_output)); i < size; ++i) {
@@ -90,6 +90,7 @@ const float* Batch::snapshot_after(NodeId node) {
     rows_[row_of(node)].save = snapshot->data;
     cache_.keep_snapshot(node, snapshot);
   }
+  in_use_.push_back(snapshot);
   return snapshot->data;
 }
 

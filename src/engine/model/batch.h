@@ -33,6 +33,10 @@ struct Want {
   int32_t previous = -1;
 };
 
+inline bool uses_long_rope(const DecoderSpec& spec, const Sequence& sequence) {
+  return spec.long_rope_after > 0 && std::ssize(sequence.tokens) > spec.long_rope_after;
+}
+
 // The rows that some sequences need, given what the cache holds. A parent precedes its children.
 // Adding sequences in lexicographic order gives the longest chains.
 class Batch {
@@ -67,6 +71,7 @@ class Batch {
   std::vector<int32_t> row_of_;
   std::vector<NodeId> path_;                       // Of the sequence that is being added.
   std::vector<std::shared_ptr<Snapshot>> states_;  // One per chain.
+  std::vector<std::shared_ptr<Snapshot>> in_use_;  // The cache does not evict these.
   std::vector<NodeId> resumed_;                    // Nodes whose snapshots the batch reads.
   std::vector<int32_t> open_ends_;                 // Last rows of sequences that may grow.
 };

@@ -29,7 +29,7 @@ void BlockRunner::run(Pipeline& pipeline) {
   const auto blocks = static_cast<int64_t>(pipeline.layers_stored.size());
   try {
     while (!pipeline.has_failed && (block_ = pipeline.next_block++) < blocks) run_block(pipeline);
-    head_.flush(pipeline.call);
+    head_.finish(pipeline.call);
   } catch (...) {
     pipeline.has_failed = true;  // Other blocks must not wait for this one.
     compute_.pool.notify();
@@ -47,7 +47,6 @@ void BlockRunner::run_block(Pipeline& pipeline) {
     run_mixer(pipeline, layer);
     if (rows_.empty() || pipeline.has_failed) return;
     run_feed_forward(weights_.layers[layer]);
-    pipeline.progress();
   }
   compute_.normalize(weights_.final_norm, residual_, residual_);
   head_.add(pipeline.call, pipeline.batch, rows_, residual_);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <span>
 #include <vector>
 
@@ -20,7 +19,6 @@ struct Pipeline {
   const Batch& batch;
   int64_t block_rows;
   OutputHead::Call call;
-  std::function<void()> progress;
   std::vector<std::atomic<int64_t>> layers_stored;  // Per block, for its descendants.
   std::atomic<int64_t> next_block = 0;
   std::atomic<bool> has_failed = false;

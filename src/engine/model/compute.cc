@@ -94,6 +94,7 @@ void Compute::multiply_block(const Matrix& weight, std::span<const float> center
                              int64_t count, const Panels& in, float* out,
                              int64_t out_stride) const {
   thread_local LaneBuffer<float> buffer;
+  progress();
   float* const widened = buffer.reserve(kOutputBlock * kWeightStride / kLanes);
   const int64_t blocks = divide_up(weight.columns, kMaxDepthBlock);
   const int64_t step = divide_up(weight.columns, blocks * kLanes) * kLanes;

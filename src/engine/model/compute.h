@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <span>
 
 #include "engine/cores/thread_pool.h"
@@ -20,6 +21,8 @@ struct Compute {
   const Kernels& kernels;
   ThreadPool& pool;
   RoundingNoise noise;
+  // Called for every small piece of work, since one layer of a large model can take many seconds.
+  std::function<void()> progress;
 
   // Resizes `out`.
   void multiply(const Matrix& weight, const Panels& in, Panels& out) const;

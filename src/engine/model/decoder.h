@@ -39,9 +39,9 @@ class Decoder {
   void set_threads(int threads);
 
   // For each sequence, one Prediction per output. Common prefixes are computed once, and cached
-  // tokens only if they are outputs, so generation passes its whole sequence at each step. Sequences
-  // that do not fit into the cache together are computed in turn. kFailed, with both sizes, if a
-  // sequence alone exceeds max_cache_bytes.
+  // tokens only if they are outputs, so generation passes its whole sequence at each step.
+  // Sequences that do not fit into the cache together are computed in turn. kFailed, with both
+  // sizes, if a sequence alone exceeds max_cache_bytes.
   Result<std::vector<std::vector<Prediction>>> predict(std::span<const Sequence> sequences,
                                                        const Observer& observer = {});
 
@@ -55,8 +55,8 @@ class Decoder {
   [[nodiscard]] int64_t computed_tokens() const;
 
   // Estimates how far two honest machines differ on this model when they compute in `dtype`
-  // ("float32", "float16" or "bfloat16"), in nats per (1 + tokens); at least 1e-4. `probe` is two or
-  // more tokens of ordinary text. Costs two forward passes over them.
+  // ("float32", "float16" or "bfloat16"), in nats per (1 + tokens); at least 1e-4. `probe` is two
+  // or more tokens of ordinary text. Costs two forward passes over them.
   [[nodiscard]] double tolerance(std::span<const TokenId> probe, std::string_view dtype);
 
   // Of the names, types, shapes and bytes of the tensors. Reads all of them, on all threads.

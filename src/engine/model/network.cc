@@ -48,7 +48,7 @@ std::vector<size_t> lexicographic_order(std::span<const Sequence> sequences) {
 Network::Network(const DecoderSpec& spec, const DecoderWeights& weights, const Kernels& kernels,
                  ThreadPool& pool, const Options& options)
     : weights_(weights),
-      compute_{spec, kernels, pool, options.noise},
+      compute_{spec, kernels, pool, options.noise, [this] { report_progress(); }},
       layout_(spec),
       head_center_(head_center(spec, weights.head)),
       max_block_rows_(options.block_rows > 0 ? options.block_rows : efficient_block_rows(spec)),
@@ -63,6 +63,11 @@ std::vector<std::vector<Prediction>> Network::predict(std::span<const Sequence> 
     predictions.emplace_back(sequence.tokens.size() - sequence.first_output);
   }
   const std::vector<size_t> order = lexicographic_order(sequences);
+  observer_ = &observer;
+  // Otherwise an early sequence could evict the cached tokens of a later one.
+  for (const Sequence& sequence : sequences) {
+    cache_.refresh(sequence.tokens, uses_long_rope(compute_.spec, sequence));
+  }
   try {
     for (auto next = order.begin(); next != order.end();) {
       Batch batch(compute_.spec, layout_, cache_);
@@ -79,21 +84,33 @@ std::vector<std::vector<Prediction>> Network::predict(std::span<const Sequence> 
 
 int64_t Network::efficient_batch_tokens() const {
   // A small model gets more blocks, since a call's last block keeps only one thread fully busy.
-  const int64_t blocks = compute_.spec.parameters() < 100'000'000 ? 8 : 2;
-  return blocks * usable_runners() * max_block_rows_;
+  const int64_t parameters = compute_.spec.parameters();
+  const int64_t blocks = parameters < 100'000'000 ? 8 : parameters < 1'000'000'000 ? 2 : 1;
+  return blocks * usable_runners(0) * max_block_rows_;
+}
+
+void Network::report_progress() {
+  if (!observer_->progress) return;
+  const std::unique_lock lock(reporting_, std::try_to_lock);
+  if (lock) observer_->progress();
 }
 
 // Threads without a runner help with the products of the others.
-int64_t Network::usable_runners() const {
-  const int64_t affordable = kRunnerBytes / BlockRunner::bytes_for(compute_.spec, max_block_rows_);
-  return std::clamp<int64_t>(affordable, 1, compute_.pool.threads());
+int64_t Network::usable_runners(int64_t path_bytes) const {
+  const int64_t bytes = BlockRunner::bytes_for(compute_.spec, max_block_rows_) + path_bytes;
+  return std::clamp<int64_t>(kRunnerBytes / bytes, 1, compute_.pool.threads());
 }
 
 void Network::run(Batch& batch, const OutputHead::Call& call) {
-  for (const Row& row : batch.rows()) rotations_.extend(row.position + 1, row.is_long);
+  int64_t longest = 0;
+  for (const Row& row : batch.rows()) {
+    rotations_.extend(row.position + 1, row.is_long);
+    longest = std::max<int64_t>(longest, row.position + 1);
+  }
+  const int64_t chains = std::min<int64_t>(batch.rows().back().chain + 1, max_block_rows_);
   const int64_t rows = std::ssize(batch.rows());
-  const int64_t runners =
-      std::clamp<int64_t>(rows / std::min(kMinBlockRows, max_block_rows_), 1, usable_runners());
+  const int64_t runners = std::clamp<int64_t>(rows / std::min(kMinBlockRows, max_block_rows_), 1,
+                                              usable_runners(chains * longest * 8));
   while (std::ssize(runners_) < runners) {
     runners_.push_back(
         std::make_unique<BlockRunner>(compute_, weights_, layout_, rotations_, head_center_));
@@ -101,13 +118,9 @@ void Network::run(Batch& batch, const OutputHead::Call& call) {
   // Blocks of equal size, and equally many for each runner.
   const int64_t blocks = divide_up(rows, runners * max_block_rows_) * runners;
   const int64_t block_rows = std::min(max_block_rows_, divide_up(rows, blocks * kLanes) * kLanes);
-  std::mutex one_at_a_time;
-  const auto progress = [&] {
-    const std::lock_guard lock(one_at_a_time);
-    if (call.observer.progress) call.observer.progress();
-  };
-  Pipeline pipeline{batch, block_rows, call, progress,
+  Pipeline pipeline{batch, block_rows, call,
                     std::vector<std::atomic<int64_t>>(divide_up(rows, block_rows))};
+  pipeline.call.logit_bytes /= runners;
   compute_.pool.for_each(runners, [&](int64_t index) { runners_[index]->run(pipeline); });
   batch.finish();
   computed_tokens_ += rows;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <span>
 #include <vector>
 
@@ -32,7 +33,8 @@ class Network {
   [[nodiscard]] int64_t computed_tokens() const { return computed_tokens_; }
 
  private:
-  [[nodiscard]] int64_t usable_runners() const;
+  [[nodiscard]] int64_t usable_runners(int64_t path_bytes) const;
+  void report_progress();
   void run(Batch& batch, const OutputHead::Call& call);
 
   const DecoderWeights& weights_;
@@ -44,6 +46,8 @@ class Network {
   Rotations rotations_;
   std::vector<std::unique_ptr<BlockRunner>> runners_;
   int64_t computed_tokens_ = 0;
+  const Observer* observer_ = nullptr;  // Of the current call.
+  std::mutex reporting_;
 };
 
 }  // namespace muster::engine

@@ -207,6 +207,50 @@ TEST(PrefixCache, ARecurrentModelResumesWhereTwoTextsHaveParted) {
   EXPECT_EQ(rig.network.computed_tokens(), 55 + 55 + 5);
 }
 
+TEST(PrefixCache, SnapshotsAlongOneGrowingTextStayWithinTheLimit) {
+  const SyntheticModel model(3);
+  const CacheLayout layout(model.spec());
+  const int64_t bytes = PrefixCache::bytes_for(layout, 100);
+  Rig rig(model, 1, {.cache_bytes = bytes});
+  const Tokens target = {0};
+  int64_t most = 0;
+  for (size_t length = 1; length < 90; ++length) {
+    Tokens text(length, 7);
+    text.push_back(1);
+    const Sequence sequence{text, std::ssize(text) - 1, target};
+    rig.network.predict({&sequence, 1});
+    most = std::max(most, rig.network.cache().snapshots());
+  }
+  EXPECT_GT(most, 1);
+  EXPECT_LE(most * layout.state_size() * 4, bytes / 2);
+}
+
+TEST(PrefixCache, ANewTextDoesNotEvictAnotherOfTheSameCall) {
+  const SyntheticModel model(1);
+  const Tokens fresh(40, 1), running(40, 2), finished(40, 3);
+  Rig rig(model, 1, {.cache_bytes = PrefixCache::bytes_for(CacheLayout(model.spec()), 80)});
+  rig.next(running);
+  rig.next(finished);
+  rig.network.predict(std::vector<Sequence>{{fresh, 39}, {running, 39}});
+  EXPECT_EQ(rig.network.computed_tokens(), 3 * 40 + 1);
+}
+
+// The head of a large model takes longer than a worker waits for a sign of life.
+TEST(Network, ReportsProgressForEveryBlockOfTheHead) {
+  const SyntheticModel model(2);
+  const Tokens text = {1};
+  const auto reports = [&](int64_t vocabulary) {
+    DecoderWeights weights = model.weights();
+    weights.head.rows = vocabulary;
+    ThreadPool pool;
+    int64_t count = 0;
+    Network(model.spec(), weights, *exact_sets().front(), pool, {})
+        .predict(std::vector<Sequence>{{text}}, {.progress = [&] { ++count; }});
+    return count;
+  };
+  EXPECT_EQ(reports(30 * kOutputBlock) - reports(kOutputBlock), 29);
+}
+
 TEST(Network, AFailedCallLeavesNoHalfComputedTokens) {
   const SyntheticModel model(1);
   Rng rng(1);

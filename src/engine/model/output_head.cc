@@ -9,6 +9,8 @@ namespace muster::engine {
 namespace {
 
 constexpr int64_t kHeadRows = 256;
+// An observer of logits needs several times their memory, so few run at once.
+constexpr int64_t kDeliveryTasks = 4;
 // The tokens of one task. It fixes the order of the sums, so changing it changes the numeric class,
 // as does changing kOutputBlock.
 constexpr int64_t kRangeTokens = 32 * kOutputBlock;
@@ -53,8 +55,13 @@ void OutputHead::add(const Call& call, const Batch& batch, std::span<const Row> 
       if (sequence.wants_logits && pending.logits_slot < 0) pending.logits_slot = logit_rows_++;
     }
     rows_.push_back(pending);
-    if (row + 1 == kHeadRows || (logit_rows_ + 1) * head_.rows * 4 > kLogitBytes) flush(call);
+    if (row + 1 == kHeadRows || (logit_rows_ + 1) * head_.rows * 4 > call.logit_bytes) flush(call);
   }
+}
+
+void OutputHead::finish(const Call& call) {
+  flush(call);
+  logits_ = std::vector<float>();
 }
 
 void OutputHead::flush(const Call& call) {
@@ -64,19 +71,24 @@ void OutputHead::flush(const Call& call) {
   summaries_.resize(static_cast<size_t>(ranges * hidden_.panels()));
   logits_.resize(static_cast<size_t>(logit_rows_ * head_.rows));
   compute_.pool.for_each(ranges, [&](int64_t range) { summarize_range(range); });
-  compute_.pool.for_each(static_cast<int64_t>(outputs_.size()), [&](int64_t index) {
-    const Output& output = outputs_[index];
-    Prediction& prediction = call.predictions[output.sequence][output.output];
-    prediction = merge_ranges(output.row);
-    prediction.target = output.target_logit;
-    if (!call.sequences[output.sequence].wants_logits || !call.observer.logits) return;
-    const auto logits = std::span(logits_).subspan(rows_[output.row].logits_slot * head_.rows,
-                                                   static_cast<size_t>(head_.rows));
-    call.observer.logits(output.sequence, output.output, prediction, logits);
+  compute_.pool.for_each(kDeliveryTasks, [&](int64_t task) {
+    for (int64_t i = task; i < std::ssize(outputs_); i += kDeliveryTasks)
+      deliver(call, outputs_[i]);
   });
   rows_.clear();
   outputs_.clear();
   logit_rows_ = 0;
+}
+
+void OutputHead::deliver(const Call& call, const Output& output) const {
+  Prediction& prediction = call.predictions[output.sequence][output.output];
+  prediction = merge_ranges(output.row);
+  prediction.target = output.target_logit;
+  if (!call.sequences[output.sequence].wants_logits || !call.observer.logits) return;
+  const auto logits = std::span(logits_).subspan(rows_[output.row].logits_slot * head_.rows,
+                                                 static_cast<size_t>(head_.rows));
+  call.observer.logits(output.sequence, output.output, prediction, logits);
+  compute_.progress();
 }
 
 void OutputHead::summarize_range(int64_t range) {

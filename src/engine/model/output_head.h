@@ -17,13 +17,11 @@ std::vector<float> head_center(const DecoderSpec& spec, const Matrix& head);
 // summarizes logits block by block, so they exist as a whole only for sequences that want them.
 class OutputHead {
  public:
-  // The most that all logits of some rows take.
-  static constexpr int64_t kLogitBytes = int64_t{32} << 20;
-
   struct Call {
     std::span<const Sequence> sequences;
     const Observer& observer;
     std::vector<std::vector<Prediction>>& predictions;
+    int64_t logit_bytes = int64_t{32} << 20;  // For the rows of which all logits are wanted.
   };
 
   OutputHead(const Compute& compute, const Matrix& head, std::span<const float> center)
@@ -31,7 +29,7 @@ class OutputHead {
 
   // `hidden` has one row for each of `rows`.
   void add(const Call& call, const Batch& batch, std::span<const Row> rows, const Panels& hidden);
-  void flush(const Call& call);
+  void finish(const Call& call);
 
  private:
   struct Output {
@@ -45,6 +43,8 @@ class OutputHead {
     int64_t logits_slot;  // -1: nobody wants all of its logits.
   };
 
+  void flush(const Call& call);
+  void deliver(const Call& call, const Output& output) const;
   void summarize_range(int64_t range);
   void read_block(int64_t first_token, const Panels& block);
   [[nodiscard]] Prediction merge_ranges(int64_t row) const;

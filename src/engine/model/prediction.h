@@ -30,7 +30,7 @@ struct Prediction {
 
 // Both functions may be empty. They are called from any thread.
 struct Observer {
-  // Called at least once per layer, by one thread at a time.
+  // Called very often, by one thread at a time.
   std::function<void()> progress;
   // Called once per output of a sequence that wants logits, in any order and concurrently.
   std::function<void(size_t sequence, size_t output, const Prediction&, std::span<const float>)>

@@ -1,6 +1,7 @@
 #include "engine/model/prefix_cache.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace muster::engine {
@@ -14,6 +15,9 @@ constexpr int64_t kMaxNodes = int64_t{1} << 30;
 uint64_t child_key(NodeId parent, TokenId token) {
   return uint64_t{static_cast<uint32_t>(parent)} << 32 | static_cast<uint32_t>(token);
 }
+
+// The parent of a first token. LongRoPE's two kinds of sequences share nothing.
+NodeId root_of(bool is_long) { return is_long ? -2 : -1; }
 
 int64_t snapshot_bytes(const CacheLayout& layout) { return layout.state_size() * 4; }
 
@@ -39,6 +43,12 @@ bool PrefixCache::holds(int64_t sequences, int64_t tokens) const {
   return tokens <= max_tokens_ && sequences * kSnapshotsPerSequence <= max_snapshots_;
 }
 
+void PrefixCache::refresh(std::span<const TokenId> tokens, bool is_long) {
+  std::vector<NodeId> nodes;
+  find(tokens, is_long, nodes);
+  mark_used(nodes);
+}
+
 void PrefixCache::begin_batch() {
   ++batch_;
   batch_tokens_ = batch_sequences_ = 0;
@@ -46,15 +56,10 @@ void PrefixCache::begin_batch() {
 
 int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
                          std::vector<NodeId>& nodes) {
-  nodes.clear();
-  NodeId last = is_long ? -2 : -1;  // LongRoPE's two kinds of sequences share nothing.
-  auto in_batch = batch_tokens_ + static_cast<int64_t>(tokens.size());
-  for (const TokenId token : tokens) {
-    const auto found = children_.find(child_key(last, token));
-    if (found == children_.end()) break;
-    nodes.push_back(last = found->second);
-    if (nodes_[last].batch == batch_) --in_batch;
-  }
+  find(tokens, is_long, nodes);
+  const auto is_in_batch = [&](NodeId node) { return nodes_[node].batch == batch_; };
+  const int64_t in_batch =
+      batch_tokens_ + std::ssize(tokens) - std::count_if(nodes.begin(), nodes.end(), is_in_batch);
   if (batch_sequences_ > 0 && !holds(batch_sequences_ + 1, in_batch)) return -1;
   batch_tokens_ = in_batch;
   ++batch_sequences_;
@@ -66,6 +71,7 @@ int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
     evict_oldest();
   }
   make_room_for_snapshots();
+  NodeId last = nodes.empty() ? root_of(is_long) : nodes.back();
   for (const TokenId token : tokens.subspan(existing)) nodes.push_back(last = create(last, token));
   if (missing > 0) mark_used(nodes);
   return static_cast<int64_t>(existing);
@@ -94,6 +100,17 @@ void PrefixCache::clear() {
   newest_ = oldest_ = kNoNode;
 }
 
+void PrefixCache::find(std::span<const TokenId> tokens, bool is_long,
+                       std::vector<NodeId>& nodes) const {
+  nodes.clear();
+  for (const TokenId token : tokens) {
+    const auto found =
+        children_.find(child_key(nodes.empty() ? root_of(is_long) : nodes.back(), token));
+    if (found == children_.end()) return;
+    nodes.push_back(found->second);
+  }
+}
+
 NodeId PrefixCache::create(NodeId parent, TokenId token) {
   if (free_.empty()) {
     const auto first = static_cast<NodeId>(nodes_.size());
@@ -106,7 +123,10 @@ NodeId PrefixCache::create(NodeId parent, TokenId token) {
   const NodeId id = free_.back();
   free_.pop_back();
   nodes_[id] = {.parent = parent, .token = token};
-  if (parent >= 0) ++nodes_[parent].children;
+  if (parent >= 0) {
+    nodes_[id].position = nodes_[parent].position + 1;
+    ++nodes_[parent].children;
+  }
   children_.emplace(child_key(parent, token), id);
   return id;
 }
@@ -139,18 +159,20 @@ void PrefixCache::evict_oldest() {
   free_.push_back(id);
 }
 
-// Leaves room for what the batch's sequences may add, or drops all that the batch does not use.
+// Leaves room for what the batch's sequences may add. Of equally old snapshots, those late in a
+// text save the most work.
 void PrefixCache::make_room_for_snapshots() {
-  const auto age = [&](const auto& entry) {
-    return std::pair(nodes_[entry.first].batch, entry.first);
+  const auto worth = [&](const auto& entry) {
+    const Node& node = nodes_[entry.first];
+    return std::tuple(entry.second.use_count() > 1, node.batch, node.position, entry.first);
   };
   const int64_t room = max_snapshots_ - (kSnapshotsPerSequence - 1) * batch_sequences_;
-  while (!snapshots_.empty() && static_cast<int64_t>(snapshots_.size()) > room) {
-    const auto oldest =
+  while (snapshots() > std::max<int64_t>(room, 1)) {
+    const auto least =
         std::min_element(snapshots_.begin(), snapshots_.end(),
-                         [&](const auto& a, const auto& b) { return age(a) < age(b); });
-    if (nodes_[oldest->first].batch == batch_) return;
-    snapshots_.erase(oldest);
+                         [&](const auto& a, const auto& b) { return worth(a) < worth(b); });
+    if (least->second.use_count() > 1) return;
+    snapshots_.erase(least);
   }
 }
 

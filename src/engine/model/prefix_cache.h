@@ -31,6 +31,9 @@ class PrefixCache {
   static int64_t bytes_for(const CacheLayout& layout, int64_t tokens);
   [[nodiscard]] bool holds(int64_t sequences, int64_t tokens) const;
 
+  // Between batches: makes the cached beginning of `tokens` the most recently used.
+  void refresh(std::span<const TokenId> tokens, bool is_long);
+
   void begin_batch();
   // Adds a sequence to the batch, and sets `nodes` to the node of each token. Returns how many of
   // them existed, or -1 if the batch has no room. Its first sequence always has room.
@@ -41,10 +44,11 @@ class PrefixCache {
   [[nodiscard]] bool is_branch(NodeId node) const { return nodes_[node].children > 1; }
   [[nodiscard]] char* address(NodeId node) const;
 
-  // Null if the node has none.
+  // Null if the node has none. A snapshot is not evicted while the caller holds it.
   [[nodiscard]] std::shared_ptr<Snapshot> snapshot(NodeId node) const;
   void keep_snapshot(NodeId node, std::shared_ptr<Snapshot> snapshot);
   void drop_snapshot(NodeId node) { snapshots_.erase(node); }
+  [[nodiscard]] int64_t snapshots() const { return std::ssize(snapshots_); }
 
   void clear();
 
@@ -53,11 +57,13 @@ class PrefixCache {
   struct Node {
     NodeId parent = kNoNode;
     TokenId token = 0;
-    int32_t children = 0;
+    int32_t position = 0, children = 0;
     NodeId newer = kNoNode, older = kNoNode;
     uint64_t batch = 0;  // The last one that used it.
   };
 
+  // Sets `nodes` to those of the longest cached beginning of `tokens`.
+  void find(std::span<const TokenId> tokens, bool is_long, std::vector<NodeId>& nodes) const;
   NodeId create(NodeId parent, TokenId token);
   void mark_used(std::span<const NodeId> path);
   void unlink(NodeId id);
@@ -73,7 +79,7 @@ class PrefixCache {
   std::unordered_map<NodeId, std::shared_ptr<Snapshot>> snapshots_;
   // A parent is always newer than its children, so the oldest node is a leaf.
   NodeId newest_ = kNoNode, oldest_ = kNoNode;
-  uint64_t batch_ = 0;
+  uint64_t batch_ = 1;
   int64_t batch_tokens_ = 0, batch_sequences_ = 0;
 };
 

@@ -41,7 +41,7 @@ class Scheduler {
   [[nodiscard]] bool has_work() const { return !waiting_.empty() || !open_.empty(); }
 
   // Scores one batch and advances the generations by one step. Returns the items that finished.
-  // `progress` is called at least once per layer, by one thread at a time.
+  // `progress` is called very often, by one thread at a time.
   std::vector<Answer> step(const Progress& progress);
 
  private:
