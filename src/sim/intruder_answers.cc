@@ -1,9 +1,23 @@
 #include "sim/intruder_answers.h"
 
+#include <algorithm>
+
+#include "sim/hash_keys.h"
 #include "sim/intruder_records.h"
 #include "wire/record.h"
 
 namespace muster::sim {
+namespace {
+
+bool was_asked(const OverheardRun& run, const std::string& machine, uint32_t item) {
+  return std::any_of(run.leases.begin(), run.leases.end(), [&](const OverheardRun::Lease& lease) {
+    const auto& items = lease.grant.items();
+    const auto is_item = [&](const pb::ItemRequests& one) { return one.item() == item; };
+    return lease.machine == machine && std::any_of(items.begin(), items.end(), is_item);
+  });
+}
+
+}  // namespace
 
 UnaskedAnswers::UnaskedAnswers(Voice& voice, const OwnLeases& leases)
     : voice_(voice),
@@ -34,6 +48,12 @@ void UnaskedAnswers::answer_all(const OverheardRun& run) {
   };
   for (const auto& [number, item] : run.items) {
     pb::Record record = wrong_answer(run, item);
+    if (was_asked(run, node_.machine, item.item())) {
+      // This vote is valid. If two such votes were equal, they would rightly settle the item.
+      pb::Response& first = *record.mutable_answer()->mutable_responses(0);
+      first.set_loglikelihood(first.loglikelihood() -
+                              static_cast<double>(1 + mix(node_.name) % 1'000'000));
+    }
     const bool steals = rng_.below(3) != 0;
     if (!steals) {
       *record.mutable_answer()->mutable_grant() =
