@@ -54,7 +54,7 @@ class Certified(PoolTest):
         self.node(self.of_machine("worker")).wait_joined(WAIT_S)
 
     def test_a_workers_is_no_coordinators(self):
-        self.assert_refused(self.node(self.of_machine("worker"), flag=COORDINATOR_FLAG), "is that of a worker")
+        self.assert_refused(self.node(self.of_machine("worker"), flag=COORDINATOR_FLAG), "has the role worker")
 
     def test_a_certificate_is_worth_nothing_with_another_key(self):
         self.assert_refused(self.node(self.of_machine("worker"), identity=Identity()), "does not match its certificate")
@@ -65,7 +65,7 @@ class Certified(PoolTest):
 
     def test_a_researcher_is_no_machine_and_no_operator(self):
         alice = self.of_researcher()
-        self.assert_refused(self.node(alice), "is that of a researcher")
+        self.assert_refused(self.node(alice), "has the role researcher")
         self.assert_asks_in_vain(alice, "only an operator")
 
     def test_a_certificate_that_somebody_made_himself_does_not_get_that_far(self):
