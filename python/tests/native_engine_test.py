@@ -1,6 +1,7 @@
 """The native engine gives the transformers engine's answers, and each accepts the other's drafts."""
 
 import dataclasses
+import gzip
 import json
 import os
 import subprocess
@@ -9,6 +10,7 @@ from pathlib import Path
 import pytest
 import tiny
 import torch
+import transformers
 from worker import Worker
 
 from muster.engine.requests import Score, parse_generate_request, parse_protocol_request
@@ -168,3 +170,32 @@ def test_the_generate_command_follows_the_generation_config(llama, tmp_path):
     tiny.edit_json(llama / "generation_config.json", no_repeat_ngram_size=2)
     refused = subprocess.run(command, capture_output=True, text=True, check=False)
     assert refused.returncode == 78 and "no_repeat_ngram_size" in refused.stderr
+
+
+def plain_float32_scores(directory, pairs):
+    tokenizer = transformers.AutoTokenizer.from_pretrained(directory)
+    model = transformers.AutoModelForCausalLM.from_pretrained(directory, dtype=torch.float32).eval()
+    for context, continuation in pairs:
+        tokens, first = torch.tensor(tokenizer.encode(context + continuation)), len(tokenizer.encode(context))
+        with torch.no_grad():
+            logits = model(tokens[None, :-1], logits_to_keep=len(tokens) - first).logits[0]
+        yield logits.log_softmax(-1).gather(1, tokens[first:, None]).sum().item()
+
+
+@pytest.mark.parametrize(("name", "items"), [("pythia-14m", 5), ("pythia-70m", 2)])
+def test_pythia_is_no_further_from_float64_than_transformers(native, name, items):
+    command = [ENGINE.with_name("muster"), "requests", "tinyHellaswag", f"--limit={items}"]
+    lines = subprocess.run(command, check=True, capture_output=True).stdout.splitlines()
+    pairs = [[request["context"], request["continuation"]] for request in map(json.loads, lines)]
+    with gzip.open(tiny.ROOT / f"tests/data/parity_{name}.jsonl.gz") as file:
+        rows = [row for row in map(json.loads, file) if row["task"] == "tinyHellaswag"][:items]
+    float64 = [score for row in rows for score in row["scores"][:4]]
+
+    def largest_error(scores):
+        return max(abs(got - exact) / (1 + tokens) for got, (exact, _, tokens) in zip(scores, float64, strict=True))
+
+    native.load(tiny.MODELS / name)
+    ours = largest_error(result[0] for result in results(native, pairs))
+    theirs = largest_error(plain_float32_scores(tiny.MODELS / name, pairs))
+    print(f"{name}: largest error per (1 + tokens): native {ours:.1e}, transformers {theirs:.1e}")
+    assert ours <= theirs < 1e-2
