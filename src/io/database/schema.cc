@@ -257,9 +257,21 @@ void tenth(Connection& connection) {
   for (const char* statement : kTenth) connection.session() << statement;
 }
 
+constexpr const char* kEleventh[] = {
+    "CREATE TABLE private_jobs (private_job TEXT PRIMARY KEY, owner_hex TEXT NOT NULL)",
+    ("CREATE TABLE invitations (invitation TEXT PRIMARY KEY, token_hash TEXT NOT NULL UNIQUE, "
+     "email TEXT NOT NULL, email_key TEXT NOT NULL UNIQUE, role TEXT NOT NULL, "
+     "created_ms BIGINT NOT NULL, expires_ms BIGINT NOT NULL)"),
+    "CREATE TABLE mailer (id INTEGER PRIMARY KEY, seen_ms BIGINT NOT NULL)",
+};
+
+void eleventh(Connection& connection) {
+  for (const char* statement : kEleventh) connection.session() << statement;
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first, second,  third,  fourth, fifth,
-                                     sixth, seventh, eighth, ninth,  tenth};
+constexpr Migration kMigrations[] = {first,   second, third, fourth, fifth,   sixth,
+                                     seventh, eighth, ninth, tenth,  eleventh};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

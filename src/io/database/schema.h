@@ -12,6 +12,7 @@ namespace muster::io {
 //   pool                 one row: which server has it, and the storage view
 //   identity, clock      one row each: what the pool is, and the time that it has counted
 //   jobs, results        a run each; what came out of it, a row a task and metric
+//   private_jobs         the jobs that only their owner and operators see (private_jobs.h)
 //   machines, reasons    what is held against machines; why something waited or did not count
 //   item_marks, item_blobs
 //                        what became of the items of a run: a character each, in a row a task;
@@ -26,13 +27,15 @@ namespace muster::io {
 //   token_uses           when a program asked the website by one of them last: the website's
 //   users, sessions, email_tokens, notification_prefs, audit_log
 //                        who people are, who is signed in, who did what: the website's
+//   invitations          links that create an account (invitations.h)
+//   mailer               one row: when a mailer was last running (mailer_presence.h)
 //   outbox, mail_key     what is to be told by mail (roles/mailer), and what its links are made
 //   under authority            the pool's certificate, and its key under seal
 //
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 10;
+constexpr long long kSchema = 11;
 
 // Its tables, and by what the rows of each are told apart.
 struct Table {
@@ -44,6 +47,7 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"clock", "id"},
                              {"authority", "id"},
                              {"jobs", "job, run"},
+                             {"private_jobs", "private_job"},
                              {"results", "job, run, task, metric"},
                              {"machines", "machine"},
                              {"reasons", "job, run, number"},
@@ -65,7 +69,7 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"audit_log", "entry"}};
 
 // What no backup has: whoever was signed in does so again, and a link in a mail is asked for again.
-constexpr const char* kPassingTables[] = {"sessions", "email_tokens"};
+constexpr const char* kPassingTables[] = {"sessions", "email_tokens", "invitations", "mailer"};
 
 // Creates what is missing, all of it or nothing. Forward only. kUnsupported: it was made by a newer
 // muster. kDisk: a migration failed, and has changed nothing. `then` is a part of it: where that
