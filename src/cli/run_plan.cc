@@ -1,0 +1,150 @@
+#include "cli/run_plan.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "base/printable.h"
+#include "cli/model_args.h"
+#include "cli/plugin_command.h"
+#include "client/benchmark_file.h"
+#include "client/job_pages.h"
+#include "eval/model_name.h"
+#include "eval/task.h"
+#include "eval/task_group.h"
+#include "wire/task_options.h"
+
+namespace muster::cli {
+namespace {
+
+Error leave_to_plugin(const Error& error, const RunFlags& options) {
+  if (std::ranges::any_of(options.run.tasks, client::names_benchmark_file)) {
+    return {error.code, error.message +
+                            ". lm-eval cannot read a benchmark file, so remove the flag "
+                            "and put the text into the file's prompt"};
+  }
+  return with_plugin_advice(error, plugin_command(options.lm_eval, options.run, options.server));
+}
+
+// Resolves lm-eval's flags and prints the notes on them.
+Result<client::RunOptions> resolve_run_options(const RunFlags& options) {
+  if (const Status alone = check_plugin_flags(options.lm_eval); !alone) {
+    return fail(leave_to_plugin(alone.error(), options));
+  }
+  client::RunOptions run = options.run;
+  MUSTER_TRY(const auto notes, apply_lm_eval_flags(options.lm_eval, run));
+  std::ranges::for_each(notes, print_run_note);
+  return run;
+}
+
+// Checks that --tasks names built-in tasks, and prints the notes on them.
+Status check_built_in_tasks(const RunFlags& options) {
+  const auto selection = eval::select_tasks(options.run.tasks);
+  if (!selection) {
+    const bool is_unknown = selection.error().code == Code::kUnsupported;
+    return fail(is_unknown ? leave_to_plugin(selection.error(), options) : selection.error());
+  }
+  if (std::ranges::any_of(options.run.tasks, eval::is_task_pattern)) {
+    print_run_note("--tasks selects " + std::to_string(selection->tasks.size()) +
+                   " built-in tasks; in lm-eval a pattern may match more");
+  }
+  for (const std::string& name : selection->tasks) {
+    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+    const std::string note = eval::fewshot_note(*task, options.run.num_fewshot);
+    if (!note.empty()) print_run_note(std::string(name).append(": ").append(note));
+  }
+  return {};
+}
+
+results::TypedNames names_as_typed(const client::RunOptions& run, const pb::JobRequest& request) {
+  results::TypedNames names{run.model, "main", run.model_options.adapter().name()};
+  std::error_code error;
+  const bool is_directory =
+      request.has_directory_pin() && std::filesystem::is_directory(expanded(run.model), error);
+  if (const auto hub = eval::parse_model_name(run.model); hub && !is_directory) {
+    names.model = hub->name;
+    names.revision = run.revision.empty() ? hub->revision : run.revision;
+  }
+  return names;
+}
+
+// The tasks of the files that --tasks names; none if it names built-in tasks. One job cannot have
+// both, because only tasks that the pool built itself are ranked.
+Result<std::vector<eval::TaskData>> read_task_files(const RunFlags& options,
+                                                    const client::RunOptions& run) {
+  MUSTER_TRY(const TaskWords words, split_task_words(run.tasks, options.benchmark));
+  if (words.files.empty() || words.built_in.empty()) {
+    return load_benchmarks(words.files, options.benchmark, task_options_of(run));
+  }
+  const auto command = [&](const std::vector<std::string>& tasks) {
+    return "'muster run --llm_name " + run.model + " --tasks " + CLI::detail::join(tasks) + "'";
+  };
+  return fail(Code::kUnsupported, "files and built-in tasks need separate jobs; run " +
+                                      command(words.files) + " and " + command(words.built_in) +
+                                      ", each with your other flags");
+}
+
+bool generates_text(const pb::JobRequest& request, const std::vector<eval::TaskData>& files) {
+  return wire::has_kind(request, pb::REQUEST_KIND_GENERATE) ||
+         std::ranges::any_of(files, [](const eval::TaskData& task) {
+           return task.scoring.output == eval::Output::kGenerate;
+         });
+}
+
+}  // namespace
+
+void print_run_note(const std::string& note) {
+  std::fprintf(stderr, "muster: %s\n", printable(note, 1000).c_str());
+}
+
+Result<RunPlan> plan_run(const RunFlags& flags) {
+  RunPlan plan;
+  MUSTER_TRY(plan.run, resolve_run_options(flags));
+  plan.models = {plan.run.model};
+  MUSTER_TRY(plan.files, read_task_files(flags, plan.run));
+  if (plan.files.empty()) {
+    MUSTER_TRY_STATUS(check_built_in_tasks(flags));
+  } else {
+    plan.run.tasks.clear();  // upload_tasks() names them.
+  }
+  plan.model_args = flags.lm_eval.model_args;
+  if (flags.share_weights) {
+    plan.share = flags.share;
+    plan.share->proxy = flags.server.proxy;
+  }
+  return plan;
+}
+
+Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
+  client::RunOptions run = plan.run;
+  run.model = model;
+  MUSTER_TRY(auto request, client::make_request(run));
+  if (generates_text(request, plan.files)) {
+    MUSTER_TRY_STATUS(check_generation_args(plan.model_args));
+  }
+  results::TypedNames names = names_as_typed(run, request);
+  return PinnedJob{std::move(request), std::move(names)};
+}
+
+Result<pb::JobRequest> upload_job(client::PoolClient& pool, const RunPlan& plan,
+                                  pb::JobRequest request) {
+  if (plan.share) {
+    client::ShareOptions share = *plan.share;
+    share.say = pool.on_news;
+    MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
+  }
+  if (plan.files.empty()) return request;
+  return client::upload_tasks(pool, std::move(request), plan.files);
+}
+
+std::optional<pb::JobRequest> fallback_request(const pb::JobRequest& request, const Error& refusal,
+                                               const client::Say& say) {
+  auto fallback = client::without_default_examples(request, refusal);
+  if (!fallback) return std::nullopt;
+  say("warning: running tinyHellaswag with 0 few-shot examples instead of lm-eval's 10, so its "
+      "score is not lm-eval's. Pass --num_fewshot 0 to ask for this. Cause: " +
+      refusal.message);
+  return fallback;
+}
+
+}  // namespace muster::cli
