@@ -81,7 +81,7 @@ services:
 
   worker:
     <<: *worker
-    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--status_port", "8787", "--drain", "5s"]
+    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--priority", "normal", "--status_port", "8787", "--drain", "5s"]
     deploy: {replicas: 2}
     volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
 
@@ -90,7 +90,7 @@ services:
     <<: *worker
     image: muster-worker-transformers:0.1.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster-worker-transformers}
-    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--status_port", "8787", "--drain", "5s"]
+    command: ["worker", "--ip", "server", "--token_file", "/run/muster/worker.token", "--role", "compute", "--priority", "normal", "--status_port", "8787", "--drain", "5s"]
     deploy: {replicas: 0}
     volumes: ["/var/lib/muster", "models:/var/lib/muster/.cache/huggingface", "tokens:/run/muster:ro"]
 

@@ -3,9 +3,12 @@
 
 Each row is the median of --times runs, all in turn, so that a slow moment of the machine falls on each. The fair share of an
 engine with T threads beside B busy processes on C cores is T of T + B when there are more of them than cores: what took S
-seconds alone should take S * (T + B) / C with T = C. --other names another bin directory, for the time before a change."""
+seconds alone should take S * (T + B) / C with T = C. --other names another bin directory, for the time before a change.
+
+The last rows time a lender's program, alone and beside a worker that is computing a job. --lender prints only these."""
 import argparse
 import os
+import signal
 import statistics
 import subprocess
 import sys
@@ -14,6 +17,8 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tests"))
 from pool.evaluation import score_command, write_requests  # noqa: E402
+from pool.processes import Pool  # noqa: E402
+from pool.programs import SMOL  # noqa: E402
 
 
 class Engine:
@@ -45,6 +50,38 @@ def beside(busy, measure):
             loop.wait()
 
 
+def lenders_seconds(cores):
+    """How long a fixed computation on every core takes, in a session of its own like a program in a terminal."""
+    loop = f"{sys.executable} -c 'for _ in range(60_000_000): pass' &"
+    begin = time.monotonic()
+    subprocess.run(f"{loop * cores} wait", shell=True, check=True, start_new_session=True)
+    return time.monotonic() - begin
+
+
+def lenders_speed(bin_dir, model, priority, cores):
+    """The share of its speed that the lender's program keeps beside a working worker."""
+    pool = Pool(bin_dir, "bench")
+    try:
+        pool.start_pool([])
+        worker = pool.start("worker", "--priority", priority)
+        run = pool.begin_run("--llm_name", model, "--tasks", "tinyHellaswag,tinyMMLU", "--redundancy", "1")
+        worker.wait_for("lease 1 done and stored")
+        beside_worker = lenders_seconds(cores)
+        if not run.alive():
+            sys.exit("the job ended before the lender's program; use a larger --lender_model")
+        pool.stop(signal.SIGKILL)
+        return lenders_seconds(cores) / beside_worker
+    finally:
+        pool.close()
+
+
+def print_lenders_speed(args, cores):
+    for priority in ("low", "normal"):
+        kept = [lenders_speed(args.bin_dir, args.lender_model, priority, cores) for _ in range(args.times)]
+        print(f"beside a worker at {priority} priority, the lender's program keeps {statistics.median(kept):.0%} of its speed "
+              f"({min(kept):.0%} to {max(kept):.0%})", flush=True)
+
+
 def made_up(contexts):
     for number in range(contexts):
         context = f"Is {number * 7919 % 1000} more than {number * 31 % 997}? " + "The quick brown fox is quick. " * 4
@@ -59,8 +96,12 @@ def main():
     parser.add_argument("--other", help="a bin directory to compare with, undisturbed")
     parser.add_argument("--times", type=int, default=5)
     parser.add_argument("--contexts", type=int, default=500)
+    parser.add_argument("--lender", action="store_true", help="time only the lender's program")
+    parser.add_argument("--lender_model", default=SMOL, help="the model that the worker runs meanwhile")
     args = parser.parse_args()
     cores = len(os.sched_getaffinity(0))
+    if args.lender:
+        return print_lenders_speed(args, cores)
     with tempfile.TemporaryDirectory() as folder:
         requests = os.path.join(folder, "requests")
         write_requests(requests, made_up(args.contexts))
@@ -90,6 +131,7 @@ def main():
         if name.startswith("before"):
             note = f"  {alone / seconds:.2f}: now of before"
         print(f"{name:20} {seconds:7.2f} s  ({spread}){note}", flush=True)
+    return print_lenders_speed(args, cores)
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ spec:
         - name: worker
           image: muster-worker:0.1.0
           imagePullPolicy: IfNotPresent
-          args: [worker, --ip=server, --token_file=/run/secrets/muster/worker, --role=compute, --device=cuda, --status_port=8787, --status_ip=0.0.0.0]
+          args: [worker, --ip=server, --token_file=/run/secrets/muster/worker, --role=compute, --priority=normal, --device=cuda, --status_port=8787, --status_ip=0.0.0.0]
           ports: [{name: status, containerPort: 8787}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           livenessProbe: {httpGet: {path: /livez, port: status}, periodSeconds: 10, timeoutSeconds: 5}

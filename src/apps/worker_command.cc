@@ -1,15 +1,16 @@
 #include <spdlog/spdlog.h>
 
-#include <cstdint>
+#include <optional>
 
 #include "apps/commands.h"
 #include "apps/daemon.h"
 #include "apps/hardware.h"
 #include "apps/node.h"
+#include "apps/worker_options.h"
 #include "base/address.h"
-#include "cli/flag_checks.h"
-#include "cli/server_address.h"
+#include "cli/lending_hours.h"
 #include "host/engine_program.h"
+#include "io/disk_budget.h"
 #include "io/engine_process.h"
 #include "io/local_models.h"
 #include "io/mesh/weights_client.h"
@@ -19,19 +20,10 @@
 #include "roles/worker/worker.h"
 #include "wire/authority.h"
 #include "wire/role_flag.h"
+#include "wire/yielding.h"
 
 namespace muster::apps {
 namespace {
-
-struct WorkerOptions {
-  DaemonFlags daemon;
-  cli::ServerAddress server;
-  DrainFlag drain;
-  std::string role = "auto", device = "auto", engine = "auto", owner, model_dir, storage_ip;
-  bool safetensors_only = false;
-  int threads = 0, storage_port = 0;
-  uint64_t kv_cache_bytes = 0;
-};
 
 bool has_role(const WorkerOptions& options, pb::Role role) {
   return wire::may_speak_as(role, wire::to_role_flag(options.role));
@@ -79,24 +71,44 @@ std::vector<Node::Hosted> roles_of(const WorkerOptions& options, const Node& nod
   return roles;
 }
 
+Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options,
+                                                  const pb::Abilities& abilities) {
+  MUSTER_TRY(const bool low_priority, options.has_low_priority());
+  io::EngineProcess::Options engine{.program = host::engine_program(),
+                                    .threads = options.threads,
+                                    .device = options.device,
+                                    .abilities = abilities,
+                                    .kv_cache_bytes = options.kv_cache_bytes,
+                                    .limits = {low_priority, options.memory_bytes},
+                                    .unload_after = options.idle_time(low_priority)};
+  if (options.hours.empty()) return engine;
+  MUSTER_TRY(const auto hours, cli::LendingHours::parse(options.hours));
+  engine.check_available = [hours]() -> Status {
+    if (hours.contains_now()) return {};
+    return fail(Code::kUnavailable, wire::yielding("it is outside its lending hours (--hours)"));
+  };
+  spdlog::info("computing only during {}, local time", options.hours);
+  return engine;
+}
+
 Status work(const WorkerOptions& options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "worker"));
-  MUSTER_TRY(auto abilities, this_abilities(options.engine, options.device));
-  abilities.set_safetensors_only(options.safetensors_only);
+  MUSTER_TRY(auto abilities, options.abilities());
+  MUSTER_TRY(auto engine_settings, engine_options(options, abilities));
   MUSTER_TRY(const auto store, open_store(options, *node));
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of the record store");
   io::Models own_models(expanded(options.model_dir), hub);
   io::WeightsClient weights(server, node->credentials(), node->machine());
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
-  io::EngineProcess engine({.program = host::engine_program(),
-                            .threads = options.threads,
-                            .device = options.device,
-                            .abilities = abilities,
-                            .kv_cache_bytes = options.kv_cache_bytes},
-                           models, node->loop());
+  std::optional<io::DiskBudget> budget;
+  if (options.disk_bytes > 0) {
+    budget.emplace(options.disk_bytes, node->folder() / "downloads", hub, models, own_models);
+  }
+  io::EngineProcess engine(std::move(engine_settings),
+                           budget ? static_cast<io::ModelSource&>(*budget) : models, node->loop());
   node->daemon().count_tokens([&engine] { return engine.computed_tokens(); });
   const io::StopSignal::Ending ending_engine(node->signal(), "the engine or a model download");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
@@ -111,51 +123,7 @@ void add_worker_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<WorkerOptions>();
   auto* command =
       app.add_subcommand("worker", "Lend this machine to a pool, to compute or to store answers");
-  cli::add_server_flags(*command, options->server);
-  command
-      ->add_option("--role", options->role,
-                   "What the pool may use this machine for; with auto, the server decides")
-      ->check(CLI::IsMember({"auto", "compute", "storage"}))
-      ->capture_default_str();
-  command
-      ->add_option("--owner", options->owner, "The machine's owner, if its token does not name one")
-      ->check(cli::line_of_text(cli::kMostNameBytes));
-  command
-      ->add_option("--threads", options->threads,
-                   "The number of engine threads (default: this worker's share of the cores)")
-      ->check(CLI::Range(1, 1024));
-  command
-      ->add_option("--device", options->device,
-                   "Where to compute; auto uses a GPU if a usable one is present")
-      ->check(CLI::IsMember({"auto", "cpu", "cuda"}))
-      ->capture_default_str();
-  command
-      ->add_option("--engine", options->engine,
-                   "Engine to use; auto takes transformers on a GPU and for models that the native "
-                   "engine cannot run")
-      ->check(CLI::IsMember({"auto", "native", "transformers"}))
-      ->capture_default_str();
-  command
-      ->add_option("--kv_cache", options->kv_cache_bytes,
-                   "Bound on the native engine's KV cache, such as 512MB or 2GiB (default: it "
-                   "keeps 1GiB, and one long input may use more)")
-      ->transform(CLI::AsSizeValue(true).description(""))
-      ->check(CLI::Range(uint64_t{1'000'000}, uint64_t{1} << 60).description(""))
-      ->type_name("SIZE");
-  command->add_flag("--safetensors_only", options->safetensors_only,
-                    "Refuse models whose weights are in PyTorch's pickle format");
-  command->add_option("--model_dir", options->model_dir,
-                      "A directory whose subdirectories are local models");
-  command
-      ->add_option("--storage_ip", options->storage_ip,
-                   "For compatibility; only shown in 'muster status --json'")
-      ->check(cli::host_with_port());
-  command
-      ->add_option("--storage_port", options->storage_port,
-                   "For compatibility; only shown in 'muster status --json'")
-      ->check(CLI::Range(0, 65535));
-  add_drain_flag(*command, options->drain);
-  add_daemon_flags(*command, options->daemon, 0);
+  add_worker_flags(*command, *options);
   command->footer("Example:\n  muster worker --ip 127.0.0.1 --port 30000 --owner lab-3");
   commands["worker"] = [options] { return told_in_log(options->daemon, "worker", work(*options)); };
 }

@@ -8,12 +8,39 @@
 
 #include "cli/command.h"
 #include "cli/flag_checks.h"
+#include "cli/lending_hours.h"
 #include "cli/server_address.h"
 #include "cli/terminal.h"
 #include "identity/authority.h"
 
 namespace muster::cli {
 namespace {
+
+TEST(Flags, HoursCoverTheirDaysAndPassMidnight) {
+  struct {
+    const char* schedule;
+    int weekday, hour, minute;  // Sunday is 0.
+    bool is_lent;
+  } const cases[] = {
+      {"18:00-08:00", 3, 17, 59, false}, {"18:00-08:00", 3, 18, 0, true},
+      {"18:00-08:00", 0, 7, 59, true},   {"18:00-08:00", 0, 8, 0, false},
+      {"9:30-24", 6, 23, 59, true},      {"Mon-Fri 18-8", 1, 7, 0, false},
+      {"Mon-Fri 18-8", 6, 7, 0, true},   {"Mon-Fri 18-8, saturday-SUN", 0, 12, 0, true},
+      {"Sat-Sun", 1, 0, 0, false},
+  };
+  for (const auto& one : cases) {
+    std::tm time{};
+    time.tm_wday = one.weekday;
+    time.tm_hour = one.hour;
+    time.tm_min = one.minute;
+    EXPECT_EQ(LendingHours::parse(one.schedule).value().contains(time), one.is_lent)
+        << one.schedule << " on day " << one.weekday << " at " << one.hour;
+  }
+  for (const char* bad : {"", "18", "8-8", "18-25", "18:60-8", "6pm-8am", "18-8,", "Mo", "24-8",
+                          "18:0-8", "18-8 Mon"}) {
+    EXPECT_FALSE(LendingHours::parse(bad)) << bad;
+  }
+}
 
 TEST(Flags, ANumberIsANumber) {
   auto check = number_between(0.1, 86400);

@@ -20,10 +20,27 @@ namespace {
 
 constexpr int kChildSocket = 3;
 
+// This process's environment, after the variable that engine::usable_memory() reads.
+std::vector<std::string> engine_environment(uint64_t memory_bytes) {
+  std::vector<std::string> variables;
+  if (memory_bytes > 0) variables.push_back("MUSTER_ENGINE_MEMORY=" + std::to_string(memory_bytes));
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    variables.emplace_back(*variable);
+  return variables;
+}
+
+std::vector<char*> null_terminated(std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
-                                                        const std::string& engine) {
+                                                        const std::string& engine,
+                                                        const Limits& limits) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return fail(Code::kFailed, std::string("socketpair: ") + std::strerror(errno));
@@ -32,18 +49,18 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, ends[1], kChildSocket);
   // The child gets its own process group, because Ctrl-C in a terminal is meant for the worker.
+  // Low priority needs a whole session.
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  posix_spawnattr_setflags(&attributes,
+                           limits.low_priority ? POSIX_SPAWN_SETSID : POSIX_SPAWN_SETPGROUP);
   std::vector<std::string> words = {program.string(), "serve", "--fd",
                                     std::to_string(kChildSocket)};
   if (engine != wire::kNativeEngine) words.insert(words.end(), {"--engine", engine});
-  std::vector<char*> arguments;
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
+  std::vector<std::string> variables = engine_environment(limits.memory_bytes);
   pid_t pid = -1;
-  const int error =
-      ::posix_spawn(&pid, program.c_str(), &actions, &attributes, arguments.data(), environ);
+  const int error = ::posix_spawn(&pid, program.c_str(), &actions, &attributes,
+                                  null_terminated(words).data(), null_terminated(variables).data());
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);
   ::close(ends[1]);
@@ -51,7 +68,15 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
     ::close(ends[0]);
     return fail(Code::kFailed, program.string() + ": " + std::strerror(error));
   }
-  return std::unique_ptr<EngineChild>(new EngineChild(pid, ends[0]));
+  if (limits.low_priority) lower_priority(pid);
+  return std::unique_ptr<EngineChild>(new EngineChild(pid, ends[0], limits));
+}
+
+Status EngineChild::check_memory() const {
+  if (limits_.memory_bytes == 0 || private_memory(pid_) <= limits_.memory_bytes) return {};
+  return fail(Code::kFailed, "the engine needed more than the " +
+                                 wire::gigabytes(limits_.memory_bytes) +
+                                 " of memory that this machine lends (--memory)");
 }
 
 EngineChild::~EngineChild() {

@@ -10,11 +10,13 @@
 #include "base/transformers_engine.h"
 #include "wire/failure.h"
 #include "wire/model_needs.h"
+#include "wire/yielding.h"
 
 namespace muster::io {
 namespace {
 
 constexpr std::chrono::seconds kProgressInterval{1};
+constexpr const char* kMachineIsBusy = "other programs are using the processor or the disk";
 
 // The engines that may run the model, in the order in which they are tried.
 std::vector<std::string> able_engines(const pb::Abilities& abilities, const pb::ModelPin& pin) {
@@ -161,6 +163,7 @@ void EngineProcess::do_load(const pb::ModelPin& pin) {
   const std::string key = wire::load_key(pin);
   model_ = Model{.pin = pin};
   const Status loaded = guarded([&]() -> Status {
+    MUSTER_TRY_STATUS(options_.check_available());
     if (const Status able = wire::can_run(options_.abilities, pin); !able) {
       return fail(Code::kFailed, "this machine " + able.error().message);
     }
@@ -170,7 +173,7 @@ void EngineProcess::do_load(const pb::ModelPin& pin) {
   });
   if (is_cancelled()) return;
   Result<std::string> outcome = model_->numeric_class;
-  if (!loaded) outcome = fail(loaded.error());
+  if (!loaded) outcome = fail(options_.check_available().and_then([&] { return loaded; }).error());
   inbox_.post(owner_, roles::ModelLoaded{key, wire::in_words(std::move(outcome)), model_->note});
 }
 
@@ -178,7 +181,7 @@ Status EngineProcess::obtain_files(const std::string& key) {
   const Fetch fetch{[&](const std::string& what) {
                       inbox_.post(owner_, roles::ModelLoading{key, printable(what)});
                     },
-                    [this] { return is_cancelled(); }};
+                    [this] { return is_cancelled() || !options_.check_available(); }};
   const pb::ModelPin& pin = model_->pin;
   ModelFolders& folders = model_->folders;
   MUSTER_TRY(folders.model, models_.obtain(pin, fetch));
@@ -220,7 +223,7 @@ Status EngineProcess::check_files() {
 // Starts a child and waits until it has the model. After a failure there is no child.
 Status EngineProcess::load_into_child() {
   MUSTER_TRY_STATUS(check_files());
-  MUSTER_TRY(auto child, EngineChild::start(options_.program, model_->engine));
+  MUSTER_TRY(auto child, EngineChild::start(options_.program, model_->engine, options_.limits));
   Json message = load_message(model_->pin, model_->folders);
   message["device"] = model_->device;
   message["threads"] = options_.threads;
@@ -229,21 +232,26 @@ Status EngineProcess::load_into_child() {
   child->send(message);
 
   const auto started = Clock::now();
-  auto reported = started;
+  auto reported = started, deadline = started + kLongestLoad;
   std::optional<Json> reply;
   while (!reply || get_string(*reply, "type") == "progress") {
     clear_event(wake_.fd);
     if (is_cancelled()) return fail(Code::kInterrupted, "another model is wanted");
     const auto now = Clock::now();
-    if (now - started > kLongestLoad) {
+    if (now > deadline) {
       return fail(Code::kFailed, "the engine did not load the model within 30 minutes");
     }
     if (now - reported >= kProgressInterval) {
+      MUSTER_TRY_STATUS(options_.check_available());
+      MUSTER_TRY_STATUS(child->check_memory());
+      const bool is_starved = child->is_starved();
+      if (is_starved) deadline += now - reported;
       reported = now;
       report_progress(0);
       // The coordinator gives up on a machine whose status does not change for two minutes.
       const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(now - started).count();
-      const std::string what = "loading into memory (" + std::to_string(minutes) + " min)";
+      std::string what = is_starved ? wire::yielding(kMachineIsBusy) : "loading into memory";
+      what.append(" (").append(std::to_string(minutes)).append(" min)");
       if (minutes > 0) inbox_.post(owner_, roles::ModelLoading{wire::load_key(model_->pin), what});
     }
     MUSTER_TRY(reply, child->receive(kProgressInterval, wake_.fd));
@@ -262,7 +270,7 @@ Status EngineProcess::load_into_child() {
   model_->tolerance = tolerance.is_number() ? tolerance.get<double>() : 0;
   std::lock_guard lock(mutex_);
   child_ = std::move(child);
-  progress_at_ = Clock::now();
+  progress_at_ = busy_at_ = watched_at_ = Clock::now();
   return {};
 }
 
@@ -270,6 +278,7 @@ Status EngineProcess::load_into_child() {
 
 // One round: restores the child if needed, sends what is new and handles at most one message.
 void EngineProcess::serve() {
+  if (free_memory_if_due()) return;
   std::unique_lock lock(mutex_);
   const bool is_hung = is_hung_, has_items = !items_.empty();
   lock.unlock();
@@ -281,7 +290,8 @@ void EngineProcess::serve() {
     const bool was_loaded = model_ && !model_->numeric_class.empty();
     const Status loaded =
         was_loaded ? load_into_child() : fail(Code::kFailed, "no model is loaded");
-    if (!loaded && has_items) fail_oldest({Code::kFailed, loaded.error().message});
+    if (loaded || free_memory_if_due()) return;
+    if (has_items) fail_oldest({Code::kFailed, loaded.error().message});
     return;
   }
   if (!child_) {
@@ -290,7 +300,8 @@ void EngineProcess::serve() {
     return;
   }
   send_changes();
-  const auto message = child_->receive(std::chrono::hours(1), wake_.fd);
+  const auto message =
+      watch_child().and_then([this] { return child_->receive(kProgressInterval, wake_.fd); });
   if (message && *message) on_message(**message);
   if (message) return;
   lock.lock();
@@ -298,6 +309,42 @@ void EngineProcess::serve() {
   lock.unlock();
   end_child();
   if (reload_now_) fail_oldest(message.error());
+}
+
+// Ends a child that is idle or may no longer run. Returns whether it did.
+bool EngineProcess::free_memory_if_due() {
+  if (!model_ || model_->numeric_class.empty()) return false;
+  std::unique_lock lock(mutex_);
+  const auto now = Clock::now();
+  if (!items_.empty()) busy_at_ = now;
+  lock.unlock();
+  const auto idle = std::chrono::duration_cast<std::chrono::milliseconds>(now - busy_at_);
+  const Status available = options_.check_available();
+  if (available && (!child_ || idle < options_.unload_after)) return false;
+  end_child();
+  reload_now_ = false;
+  if (!available) model_->numeric_class.clear();  // Only a new load may start a child.
+  const Error why = available ? Error{Code::kInterrupted, std::string(wire::kUnloadedWhenIdle)}
+                              : available.error();
+  inbox_.post(owner_, roles::ModelLoaded{wire::load_key(model_->pin), fail(why), ""});
+  return true;
+}
+
+// Applies the memory limit, and keeps the leases of a starved child alive.
+Status EngineProcess::watch_child() {
+  const auto now = Clock::now();
+  if (now - watched_at_ < kProgressInterval) return {};
+  watched_at_ = now;
+  MUSTER_TRY_STATUS(child_->check_memory());
+  if (!child_->is_starved()) return {};
+  std::unique_lock lock(mutex_);
+  if (items_.empty()) return {};
+  progress_at_ = now;
+  lock.unlock();
+  report_progress(0);
+  inbox_.post(owner_,
+              roles::ModelLoading{wire::load_key(model_->pin), wire::yielding(kMachineIsBusy)});
+  return {};
 }
 
 void EngineProcess::send_changes() {

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -32,6 +33,11 @@ namespace muster::io {
 //
 // A load fails after kLongestLoad. Another load or an unload cancels it without an answer and drops
 // all items. At most kMostWaiting items are pending; further ones fail with kTryLater.
+//
+// Yielding to the machine's owner (wire/yielding.h): a child that other programs keep from running
+// counts as making progress, and the wait does not count towards kLongestLoad. A child exits when
+// it has been idle for `unload_after`, and whenever the machine is not available. Each is reported
+// by a failed ModelLoaded that no load asked for.
 class EngineProcess final : public host::Engine {
  public:
   static constexpr std::chrono::minutes kLongestLoad{30};
@@ -45,6 +51,10 @@ class EngineProcess final : public host::Engine {
     uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
     // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
     std::chrono::milliseconds hung_after = std::chrono::seconds(8);
+    EngineChild::Limits limits{};
+    std::chrono::milliseconds unload_after = std::chrono::milliseconds::max();
+    // Fails while the machine is not lent. Called about once a second on the engine's thread.
+    std::function<Status()> check_available = [] { return Status(); };
   };
   // `models` and `inbox` outlive the object.
   EngineProcess(Options options, ModelSource& models, host::Inbox& inbox);
@@ -88,6 +98,8 @@ class EngineProcess final : public host::Engine {
   Status check_files();
 
   void serve();
+  bool free_memory_if_due();
+  Status watch_child();
   void send_changes();
   void on_message(const Json& message);
   void count_tokens(const Json& message);
@@ -101,7 +113,8 @@ class EngineProcess final : public host::Engine {
   host::Inbox& inbox_;
   const Descriptor wake_;  // An eventfd that interrupts the thread's wait.
   std::optional<Model> model_;
-  bool reload_now_ = false;  // The child ended while it had items.
+  bool reload_now_ = false;                 // The child ended while it had items.
+  Clock::time_point busy_at_, watched_at_;  // When items were last pending; the last watch_child().
 
   std::atomic<pb::Role> owner_ = pb::ROLE_WORKER;
   std::atomic<uint64_t> computed_tokens_ = 0;

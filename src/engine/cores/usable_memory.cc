@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <sstream>
 #include <string>
 
@@ -44,8 +45,12 @@ uint64_t memory_within(uint64_t physical_bytes, std::string_view cgroups, const 
 uint64_t usable_memory() {
   const long pages = ::sysconf(_SC_PHYS_PAGES), page_bytes = ::sysconf(_SC_PAGESIZE);
   if (pages <= 0 || page_bytes <= 0) return 0;
-  return memory_within(static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_bytes),
-                       kernel_text("/proc/self/cgroup"), "/sys/fs/cgroup");
+  uint64_t bytes = static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_bytes);
+  if (const char* text = std::getenv("MUSTER_ENGINE_MEMORY")) {
+    const uint64_t lent = std::strtoull(text, nullptr, 10);
+    if (lent > 0) bytes = std::min(bytes, lent);
+  }
+  return memory_within(bytes, kernel_text("/proc/self/cgroup"), "/sys/fs/cgroup");
 }
 
 }  // namespace muster::engine

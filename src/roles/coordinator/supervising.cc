@@ -11,12 +11,20 @@
 #include "wire/owner.h"
 #include "wire/run_key.h"
 #include "wire/short_id.h"
+#include "wire/yielding.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 // Of what a machine says of the model: a task's own note has room beside it.
 constexpr size_t kMostNoteBytes = 300;
+
+// What the machine last reported, if that was that it yields to its owner; otherwise empty.
+std::string yielding_report(const Machines::Lent* machine) {
+  if (machine == nullptr) return "";
+  if (is_yielding(machine->unable)) return machine->unable;
+  return is_yielding(machine->preparing) ? machine->preparing : "";
+}
 
 }  // namespace
 
@@ -104,6 +112,7 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
 void Supervising::prepare_machines(Instant now, Effects& effects) {
   for (const std::string& name : parts_.machines.overdue(now)) {
     parts_.report.note_event(now, name, "did not load the model in time");
+    if (give_back_if_yielding(now, name, effects)) continue;
     give_back(now, name, {Code::kFailed, "did not load the model in time"}, effects);
   }
   parts_.machines.send_due(now, key_, effects);
@@ -113,6 +122,18 @@ void Supervising::give_back(Instant now, const std::string& name, const Error& w
                             Effects& effects) {
   parts_.machines.give_back(now, name, why, effects);
   parts_.settling.look_again_at_disputes();
+}
+
+// The machine waits as after any failure, but its reason never fails the job. The report counts
+// once, so that it does not excuse a later fault.
+bool Supervising::give_back_if_yielding(Instant now, const std::string& name, Effects& effects) {
+  const std::string report = yielding_report(parts_.machines.find(name));
+  if (report.empty()) return false;
+  parts_.machines.on_preparing(now, name, "starting again");
+  if (!parts_.machines.backoffs().waits(now, name)) {
+    give_back(now, name, {Code::kFailed, report}, effects);
+  }
+  return true;
 }
 
 // ---- What becomes of leases.
@@ -156,7 +177,7 @@ void Supervising::expire_leases(Instant now, Effects& effects) {
 
 // One of its leases did. Whoever takes leases and answers none waits, if it comes and goes as well.
 void Supervising::came_to_nothing(Instant now, const std::string& name, Effects& effects) {
-  if (!parts_.machines.note_fruitless(name)) return;
+  if (!parts_.machines.note_fruitless(name) || give_back_if_yielding(now, name, effects)) return;
   give_back(now, name, {Code::kFailed, "accepts leases but returns no answers"}, effects);
   const bool is_not_the_machines = parts_.machines.note_barren(name);
   if (is_not_the_machines) {

@@ -70,6 +70,7 @@ class Supervising {
   std::optional<Error> note_failure(Instant now, const std::string& machine,
                                     const pb::LeaseFailed& failed, bool alone, Effects& effects);
   void give_back(Instant now, const std::string& machine, const Error& why, Effects& effects);
+  bool give_back_if_yielding(Instant now, const std::string& machine, Effects& effects);
   void came_to_nothing(Instant now, const std::string& machine, Effects& effects);
 
   const pb::JobKey& key_;

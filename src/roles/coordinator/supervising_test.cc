@@ -1,7 +1,9 @@
 #include "roles/coordinator/supervising.h"
 
 #include "roles/coordinator/situation_stage.h"
+#include "roles/coordinator/waiting.h"
 #include "wire/no_keys.h"
+#include "wire/yielding.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -122,6 +124,22 @@ TEST_F(SupervisingTest, WhoTakesLeasesAndAnswersNoneIsGivenBack) {
     EXPECT_TRUE(leases.empty());
   }
   EXPECT_EQ(machines.find("a1")->unable, "accepts leases but returns no answers");
+}
+
+TEST_F(SupervisingTest, AMachineThatYieldsToItsOwnerNeverFailsTheJob) {
+  arrive({"a1"});
+  const auto lose_lease = [&](const std::string& report) {
+    says("a1", "");
+    hold("a1", {0});
+    machines.on_preparing(now, "a1", report);
+    now += seconds(600);
+    supervising.expire_leases(now, effects);
+  };
+  for (int lease = 0; lease < 10; ++lease) lose_lease(yielding("busy"));
+  EXPECT_EQ(machines.find("a1")->unable, yielding("busy"));
+  EXPECT_EQ(nobody_has_the_model(situation()), nullptr);
+  lose_lease("");
+  EXPECT_NE(nobody_has_the_model(situation()), nullptr) << "an earlier report excuses nothing";
 }
 
 TEST_F(SupervisingTest, AMachineThatIsGoneMayBeBackWithItsLease) {

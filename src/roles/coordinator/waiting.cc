@@ -5,6 +5,7 @@
 #include "roles/coordinator/allocation.h"
 #include "roles/coordinator/voters.h"
 #include "wire/short_id.h"
+#include "wire/yielding.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -58,6 +59,7 @@ const Error* nobody_has_the_model(const Situation& s) {
   const Error *missing = nullptr, *cannot = nullptr;
   bool has_hope = false;
   for (const auto& [name, entry] : s.machines.backoffs().all()) {
+    has_hope |= is_yielding(entry.why.message);
     if (entry.why.code == Code::kNotFound) missing = &entry.why;
     // Nor has whoever says that it has it, and answers nothing.
     const bool is_final = entry.why.code == Code::kNotFound || entry.why.code == Code::kFailed;

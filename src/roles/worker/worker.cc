@@ -14,6 +14,7 @@
 #include "wire/record.h"
 #include "wire/run_key.h"
 #include "wire/short_id.h"
+#include "wire/yielding.h"
 
 namespace muster::roles::worker {
 namespace {
@@ -228,7 +229,9 @@ void Worker::on_loading(const ModelLoading& loading, Effects& effects) {
 }
 
 void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
-  if (loaded.commit != loading_commit_) return;  // It was ended for another.
+  const bool was_idle =
+      !loaded.numeric_class && loaded.numeric_class.error().message == kUnloadedWhenIdle;
+  if (was_idle || loaded.commit != loading_commit_) return on_unloaded(loaded, effects);
   loading_commit_.clear();
   if (loaded.numeric_class) {
     loaded_commit_ = loaded.commit;
@@ -239,6 +242,22 @@ void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
     effects.warn("cannot load the model: " + load_error_->message);
   }
   answer_prepare(effects);
+}
+
+// The engine has dropped the model by itself, or this answers a load that was ended for another.
+void Worker::on_unloaded(const ModelLoaded& unloaded, Effects& effects) {
+  if (unloaded.numeric_class || unloaded.commit != loaded_commit_) return;
+  const Error& why = unloaded.numeric_class.error();
+  if (why.message == kUnloadedWhenIdle) {
+    effects.note(why.message);
+    if (!job_) loaded_commit_.clear();  // During a job, the next item makes the engine reload it.
+  } else if (is_yielding(why.message)) {
+    effects.note(why.message);
+    loaded_commit_.clear();
+    load_error_ = why;
+    drop_leases(effects);
+    answer_prepare(effects);
+  }
 }
 
 void Worker::on_grant(const pb::Grant& grant, Effects& effects) {

@@ -67,6 +67,7 @@ class Worker final : public Role {
                    Effects& effects);
   void on_loading(const ModelLoading& loading, Effects& effects);
   void on_loaded(const ModelLoaded& loaded, Effects& effects);
+  void on_unloaded(const ModelLoaded& unloaded, Effects& effects);
   void on_scoring(Instant now, const Scoring& scoring, Effects& effects);
   void on_scored(Instant now, const ItemScored& scored, Effects& effects);
   void store_answer(const LeaseId& id, const Lease& lease, const pb::ItemRequests& item,
