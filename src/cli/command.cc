@@ -8,6 +8,7 @@
 
 #include "base/printable.h"
 #include "cli/arguments.h"
+#include "cli/pasted.h"
 #include "cli/usage_error.h"
 
 namespace muster::cli {
@@ -28,7 +29,8 @@ int told(const Status& status) {
   if (status) return 0;
   if (!status.error().message.empty()) {
     // It may quote a peer or a file.
-    std::fprintf(stderr, "muster: %s\n", printable(status.error().message, 4000).c_str());
+    std::fprintf(stderr, "muster: %s\n",
+                 printable(without_tokens(status.error().message), 4000).c_str());
   }
   return exit_code(status.error().code);
 }
@@ -50,7 +52,8 @@ int run_program(CLI::App& app, Commands& commands, int argc, char** argv) {
   // Words go into messages and files, which are UTF-8; told here rather than by a server's silence.
   for (int i = 1; i < argc; ++i) {
     if (is_utf8(argv[i])) continue;
-    std::fprintf(stderr, "muster: '%s' is not valid UTF-8\n", printable(argv[i]).c_str());
+    std::fprintf(stderr, "muster: '%s' is not valid UTF-8\n",
+                 printable(without_tokens(argv[i])).c_str());
     return 2;
   }
   ::signal(SIGPIPE, SIG_IGN);  // A reader that is gone is a write that fails, told at the end.

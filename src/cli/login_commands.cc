@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "cli/command.h"
 #include "cli/flag_checks.h"
+#include "cli/pasted.h"
 #include "cli/server_address.h"
 #include "cli/times.h"
 #include "client/logging_in.h"
@@ -65,6 +66,7 @@ void add_login_commands(CLI::App& app, Commands& commands) {
       ->add_option("token", options->token,
                    "The token. Other users of this machine can see arguments, so prefer "
                    "--token_file or MUSTER_TOKEN")
+      ->transform([](const std::string& text) { return without_paste_marks(text); })
       ->check(line_of_text(kMostWord));
   add_server_flags(*login, options->server);
   login->footer("Example:\n  MUSTER_TOKEN=muster_... muster login --ip pool.example.org");

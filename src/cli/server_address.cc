@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/network.h"
 #include "cli/flag_checks.h"
+#include "cli/pasted.h"
 #include "dial/proxy_rules.h"
 #include "identity/local_token.h"
 
@@ -22,15 +23,18 @@ constexpr int kUsualPort = 30000;  // Of a server.
 
 void add_server_flags(CLI::App& command, ServerAddress& address) {
   constexpr const char* kGroup = "Connection to the server";
+  const auto pasted = [](const std::string& text) { return without_paste_marks(text); };
   command
       .add_option("--ip", address.ip,
                   "The server's address (default: MUSTER_SERVER, the saved login, or this machine)")
       ->type_name("HOST")
+      ->transform(pasted)
       ->check(host_with_port())
       ->group(kGroup);
   command
       .add_option("--port", address.port,
                   "The server's port (default: from MUSTER_SERVER or the saved login, or 30000)")
+      ->transform(pasted)
       ->check(CLI::Range(1, 65535))
       ->group(kGroup);
   command
@@ -76,12 +80,14 @@ Result<std::optional<identity::Token>> given_token(const std::string& token_file
   const char* variable = std::getenv("MUSTER_TOKEN");
   std::string word = variable != nullptr ? variable : "", from = "MUSTER_TOKEN";
   if (!token_file.empty()) {
+    if (identity::Token::parse(without_paste_marks(token_file))) {
+      return fail(Code::kInvalidArgument,
+                  "--token_file takes the name of a file; put the token itself in MUSTER_TOKEN");
+    }
     from = expanded(token_file).string();
     MUSTER_TRY(word, read_input(from, kMostTokenFile));
   }
-  constexpr const char* kAround = " \t\r\n";  // What an editor or a clipboard leaves.
-  word.erase(word.find_last_not_of(kAround) + 1);
-  word.erase(0, word.find_first_not_of(kAround));
+  word = without_paste_marks(word);
   if (word.empty() && token_file.empty()) return std::nullopt;
   auto token = identity::Token::parse(word);
   if (!token) return fail(token.error().in(from));
@@ -105,6 +111,10 @@ Result<Address> ServerAddress::named(const Address& usual) const {
   Address address = usual;
   bool has_port = port > 0;
   const auto take = [&](const std::string& text) -> Status {
+    if (without_tokens(text) != text) {
+      return fail(Code::kInvalidArgument,
+                  "a token was given as the server's address; put it in MUSTER_TOKEN");
+    }
     MUSTER_TRY(const Address given, parse_address(text));
     address.host = given.host;
     if (given.port > 0) address.port = given.port;
@@ -112,8 +122,9 @@ Result<Address> ServerAddress::named(const Address& usual) const {
     return {};
   };
   const char* variable = std::getenv("MUSTER_SERVER");
-  if (variable != nullptr && *variable != '\0') {
-    if (auto taken = take(variable); !taken) return fail(taken.error().in("MUSTER_SERVER"));
+  if (const std::string text = without_paste_marks(variable != nullptr ? variable : "");
+      !text.empty()) {
+    if (auto taken = take(text); !taken) return fail(taken.error().in("MUSTER_SERVER"));
   }
   if (!ip.empty()) {
     MUSTER_TRY_STATUS(take(ip));
