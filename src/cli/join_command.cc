@@ -65,11 +65,13 @@ std::string docker_command(pb::PoolRole role, const identity::Token& token, cons
   // A container's own loopback has no server.
   const std::string network = is_loopback(server.host) ? "--network host " : "";
   const std::string run =
-      "docker run -d --restart=on-failure " + network + "-e MUSTER_TOKEN=" + token.word();
+      "docker run -d --restart=unless-stopped " + network + "-e MUSTER_TOKEN=" + token.word();
   const std::string image = "muster-worker:" MUSTER_VERSION;
   if (role == pb::POOL_ROLE_COORDINATOR) return run + " " + image + " coordinator" + where(server);
   if (role != pb::POOL_ROLE_WORKER) return "";
-  const std::string gpus = " $(nvidia-container-cli info > /dev/null 2>&1 && echo --gpus=all) ";
+  // Docker itself is asked, because Docker Desktop keeps the NVIDIA tools inside its own machine.
+  const std::string gpus =
+      " $(docker run --rm --gpus=all " + image + " --version > /dev/null 2>&1 && echo --gpus=all) ";
   return run + gpus + image + " worker --status_port 8787" + where(server);
 }
 
