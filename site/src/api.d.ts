@@ -932,6 +932,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/machines/{machine}/pause": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Pause a machine: assign it no new work until it is resumed
+         * @description Allowed for the machine's owner and for operators.
+         */
+        post: operations["pauseMachine"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/machines/{machine}/resume": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Resume a machine: end a pause, or a drain or removal by its owner
+         * @description Allowed for the machine's owner and for operators. An operator's removal and a quarantine need a pardon instead.
+         */
+        post: operations["resumeMachine"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/machines/{machine}/drain": {
         parameters: {
             query?: never;
@@ -962,7 +1002,7 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Remove a machine: disconnect it and refuse it until it is pardoned
+         * Remove a machine: disconnect it and refuse it until it is pardoned, or resumed if its owner removed it
          * @description Allowed for the machine's owner and for operators.
          */
         post: operations["removeMachine"];
@@ -1618,6 +1658,8 @@ export interface components {
             state: components["schemas"]["MachineState"];
             /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
+            /** @description Whether the machine gets no new work until it is resumed. */
+            paused?: boolean;
             /**
              * @description The state as `muster status` prints it.
              * @example storage, lent to 3f9c21ab
@@ -1698,6 +1740,8 @@ export interface components {
             label?: string;
             /** @description The owner. Visible only to the owner and operators. */
             owner?: components["schemas"]["UserRef"] | null;
+            /** @description Whether its owner drained or removed it, and so can resume it. Visible only to the owner and operators. */
+            removed_by_owner?: boolean;
             /** @description The id of the token that it joined with. Visible only to the owner and operators. */
             join_token?: string;
         };
@@ -2932,6 +2976,8 @@ export interface components {
             state: components["schemas"]["MachineState"];
             /** @description Whether the machine is shutting down or draining, and gets no new work. */
             leaving: boolean;
+            /** @description Whether the machine gets no new work until it is resumed. */
+            paused?: boolean;
             /**
              * Format: int64
              * @description When the machine entered this state, or null if unknown. Milliseconds since 1970, UTC.
@@ -7308,6 +7354,74 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content?: never;
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    pauseMachine: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The full machine id. */
+                machine: components["parameters"]["machine"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The updated resource. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["MachineDetail"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    resumeMachine: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The full machine id. */
+                machine: components["parameters"]["machine"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The updated resource. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["MachineDetail"];
+                };
             };
             400: components["responses"]["BadRequest"];
             401: components["responses"]["Unauthorized"];

@@ -5,7 +5,7 @@ if(MUSTER_WHOLE)
   target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_sim muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
   muster_precompile(muster programs)
-  target_sources(muster PRIVATE worker_options.cc)
+  target_sources(muster PRIVATE worker_options.cc doctor/connection_checks.cc doctor/doctor_command.cc doctor/machine_checks.cc)
 
   add_executable(muster-engine muster_engine.cc)
   target_link_libraries(muster-engine PRIVATE muster_engine_program CLI11::CLI11)

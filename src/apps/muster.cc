@@ -8,6 +8,7 @@
 
 #include "apps/commands.h"
 #include "apps/data_source.h"
+#include "apps/doctor/doctor_command.h"
 #include "apps/hub_download.h"
 #include "cli/ask_command.h"
 #include "cli/command.h"
@@ -32,7 +33,7 @@ static void group_commands(CLI::App& app) {
   };
   group(muster::cli::kForResearchers,
         {"run", "ls", "status", "jobs", "cancel", "why", "compare", "login", "logout"});
-  group(muster::cli::kForLenders, {"worker", "health"});
+  group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
                                      "machine", "pardon", "user", "backup", "restore"});
   group(muster::cli::kForDevelopers, {"ask", "report", "requests", "sim"});
@@ -67,6 +68,7 @@ int main(int argc, char** argv) {
   muster::apps::add_mailer_command(app, commands);
   muster::apps::add_user_commands(app, commands);
   muster::apps::add_backup_commands(app, commands);
+  muster::apps::add_doctor_command(app, commands);
   muster::apps::add_health_command(app, commands);
   muster::apps::add_sim_command(app, commands);
   group_commands(app);

@@ -23,8 +23,8 @@ web::PoolActs PoolActing::acts() {
             return ask([&](client::PoolClient& pool) { return pool.remove_machine(asked); });
           },
       .pardon =
-          [this](const std::string& machine) {
-            return ask([&](client::PoolClient& pool) { return pool.pardon(machine); });
+          [this](const pb::Pardon& asked) {
+            return ask([&](client::PoolClient& pool) { return pool.pardon(asked); });
           },
       .without_default_examples = client::without_default_examples,
   };

@@ -1,4 +1,5 @@
-// machine ls, drain, quarantine, remove: an operator's.
+// machine ls, pause, resume, drain, quarantine, remove.
+#include <atomic>
 #include <cstdio>
 #include <memory>
 
@@ -10,7 +11,9 @@
 #include "cli/machine_json.h"
 #include "cli/server_address.h"
 #include "cli/table.h"
+#include "client/logging_in.h"
 #include "client/pool_client.h"
+#include "identity/machine_login.h"
 #include "wire/role_flag.h"
 
 namespace muster::cli {
@@ -18,9 +21,26 @@ namespace {
 
 struct MachineOptions {
   ServerAddress server;
-  bool json = false;
-  std::string machine;
+  bool json = false, may_be_own = false;
+  std::string machine;    // If empty and `may_be_own`: the worker in `state_dir`.
+  std::string state_dir;  // Empty: the default.
 };
+
+// A command that names no machine is made with the worker's own certificate.
+Result<identity::Access> access_for(const MachineOptions& options) {
+  if (!options.machine.empty() || !options.may_be_own) return options.server.access_of_person();
+  MUSTER_TRY(auto access, options.server.access());
+  const Path folder =
+      options.state_dir.empty() ? state_home() / "worker" : expanded(options.state_dir);
+  MUSTER_TRY(const auto login, identity::read_machine_login(folder));
+  // The client would save a renewal of its own over the user's login.
+  dial::Dialer dialer(access.route());
+  const std::atomic<bool> given_up = false;
+  MUSTER_TRY(access.login, client::renewed(login, dialer, given_up));
+  access.login->server = access.address;
+  access.token.reset();
+  return access;
+}
 
 Status list_machines(const MachineOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
@@ -58,29 +78,52 @@ struct Removal {
   const char *state, *words;  // Behind "machine 8ca2d714 ".
   void (*mark)(pb::RemoveMachine& asked);
 };
-constexpr Removal kRemoved{"removed", "is removed; 'muster pardon' allows it to join again",
+constexpr Removal kRemoved{"removed",
+                           "is removed; to let it join again, use 'muster machine resume' as its "
+                           "owner or 'muster pardon' as an operator",
                            [](pb::RemoveMachine&) {}};
 constexpr Removal kDrained{"leaving",
                            "is draining: it gets no new work and is removed once it holds no work "
-                           "or data; 'muster pardon' cancels this",
+                           "or data; to cancel this, use 'muster machine resume' as its owner or "
+                           "'muster pardon' as an operator",
                            [](pb::RemoveMachine& asked) { asked.set_drain(true); }};
 constexpr Removal kQuarantined{
     "quarantined", "is quarantined and gets no work; 'muster pardon' ends the quarantine",
     [](pb::RemoveMachine& asked) { asked.set_quarantine(true); }};
 
+constexpr Removal kPaused{
+    "paused",
+    "is paused: it finishes its leases and gets no new work until 'muster machine resume'",
+    [](pb::RemoveMachine& asked) { asked.set_pause(true); }};
+
+void print_change(const MachineOptions& options, const std::string& machine, const char* state,
+                  const char* words) {
+  if (options.json) {
+    std::printf("%s\n", Json{{"machine", machine}, {"state", state}}.dump().c_str());
+  } else {
+    std::printf("machine %s %s\n", printable(machine).c_str(), words);
+  }
+}
+
+Status resume_machine(const MachineOptions& options) {
+  MUSTER_TRY(const auto server, access_for(options));
+  pb::Pardon asked;
+  asked.set_machine(options.machine);
+  asked.set_resume(true);
+  MUSTER_TRY(const auto reply, client::PoolClient(server).pardon(asked));
+  print_change(options, reply.machine(), "resumed",
+               "is resumed; start its worker if it has stopped");
+  return {};
+}
+
 Status remove(const MachineOptions& options, const Removal& removal) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
+  MUSTER_TRY(const auto server, access_for(options));
   client::PoolClient pool(server);
   pb::RemoveMachine asked;
   asked.set_machine(options.machine);
   removal.mark(asked);
   MUSTER_TRY(const auto reply, pool.remove_machine(asked));
-  if (options.json) {
-    const Json json{{"machine", reply.machine()}, {"state", removal.state}};
-    std::printf("%s\n", json.dump().c_str());
-    return {};
-  }
-  std::printf("machine %s %s\n", printable(reply.machine()).c_str(), removal.words);
+  print_change(options, reply.machine(), removal.state, removal.words);
   return {};
 }
 
@@ -96,14 +139,29 @@ CLI::App* add_removal(CLI::App& machine, const char* name, const char* what,
   return command;
 }
 
+// The same for a command that a lender can also run on the machine itself, without a login.
+CLI::App* add_switch(CLI::App& machine, const char* name, const char* what,
+                     MachineOptions& options) {
+  auto* command = add_removal(machine, name, what, options);
+  options.may_be_own = true;
+  command->get_option("machine")->required(false)->description(
+      "The machine's id, or a prefix of it (default: the worker on this machine)");
+  command->add_option("--state_dir", options.state_dir,
+                      "That worker's state directory (default: ~/.local/state/muster/worker)");
+  return command;
+}
+
 }  // namespace
 
 void add_machine_commands(CLI::App& app, Commands& commands) {
-  auto* machine = app.add_subcommand("machine", "List, drain, quarantine or remove machines");
+  auto* machine =
+      app.add_subcommand("machine", "List, pause, resume, drain, quarantine or remove machines");
   machine->require_subcommand(1);
   machine->footer("Example:\n  muster machine ls");
   const auto listing = std::make_shared<MachineOptions>(),
              removing = std::make_shared<MachineOptions>(),
+             pausing = std::make_shared<MachineOptions>(),
+             resuming = std::make_shared<MachineOptions>(),
              draining = std::make_shared<MachineOptions>(),
              quarantining = std::make_shared<MachineOptions>();
   auto* listed = machine->add_subcommand(
@@ -112,6 +170,12 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
   listed->add_flag("--json", listing->json, "Print JSON instead of text");
   add_server_flags(*listed, listing->server);
   listed->footer("Example:\n  muster machine ls --json");
+  const auto* paused =
+      add_switch(*machine, "pause",
+                 "Give a machine no new work until it is resumed; its owner may do this", *pausing);
+  const auto* resumed = add_switch(
+      *machine, "resume", "End a pause, or add a machine again that its owner drained or removed",
+      *resuming);
   add_removal(*machine, "remove", "Disconnect a machine and ban it from the pool", *removing);
   const auto* quarantined = add_removal(
       *machine, "quarantine", "Stop giving a machine work; it stays connected", *quarantining);
@@ -120,6 +184,8 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
       "Remove a machine after it has finished its work and its data has been copied", *draining);
   commands["machine"] = [=] {
     if (listed->parsed()) return list_machines(*listing);
+    if (paused->parsed()) return remove(*pausing, kPaused);
+    if (resumed->parsed()) return resume_machine(*resuming);
     if (quarantined->parsed()) return remove(*quarantining, kQuarantined);
     return drained->parsed() ? remove(*draining, kDrained) : remove(*removing, kRemoved);
   };

@@ -23,6 +23,7 @@ Json machine_json(const pb::Machine& machine) {
           {"token", machine.token()},
           {"reason", machine.reason()},
           {"quarantined", machine.quarantined()},
+          {"paused", machine.paused()},
           {"charges", std::move(charges)},
           {"storage_address", machine.storage_address()},
           {"engines", std::move(engines)},

@@ -349,7 +349,26 @@ Result<pb::PoolStatus> PoolClient::status(bool all) {
   });
 }
 
+Status PoolClient::check_can_pause() {
+  // A worker may not ask for the status, and a server of release 1 refuses its other calls too.
+  if (const auto& login = line_->access.login) {
+    const auto own = identity::read_certificate(login->certificate);
+    if (own && own->holder.role() == pb::POOL_ROLE_WORKER) return {};
+  }
+  pb::GetStatus request;
+  request.set_after("g");  // After every machine id, so that none is listed.
+  const auto send = [&](auto& stub, auto* context, auto* out) {
+    return stub.Status(context, request, out);
+  };
+  MUSTER_TRY(const auto pool, call<pb::PoolStatus>(send, kTries));
+  if (pool.release() >= 2) return {};
+  return fail(Code::kUnsupported,
+              "the server runs an older release of muster, which cannot pause or resume machines; "
+              "upgrade it");
+}
+
 Result<pb::RemoveMachineReply> PoolClient::remove_machine(const pb::RemoveMachine& asked) {
+  if (asked.pause()) MUSTER_TRY_STATUS(check_can_pause());
   return call<pb::RemoveMachineReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.RemoveMachine(context, asked, out); },
       kTries);
@@ -400,6 +419,11 @@ Result<pb::ItemChunk> PoolClient::answers(const std::string& job, uint32_t run,
 Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
   pb::Pardon request;
   request.set_machine(machine);
+  return pardon(request);
+}
+
+Result<pb::PardonReply> PoolClient::pardon(const pb::Pardon& request) {
+  if (request.resume()) MUSTER_TRY_STATUS(check_can_pause());
   return call<pb::PardonReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); },
       kTries);

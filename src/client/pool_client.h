@@ -64,7 +64,9 @@ class PoolClient {
   Result<pb::ItemChunk> answers(const std::string& job, uint32_t run, const std::string& task,
                                 uint32_t item);
   Result<pb::PardonReply> pardon(const std::string& machine);
-
+  // A resume or a pause fails with kUnsupported if the server is too old, which would take it for a
+  // pardon or a removal.
+  Result<pb::PardonReply> pardon(const pb::Pardon& request);
   Result<pb::RemoveMachineReply> remove_machine(const pb::RemoveMachine& asked);
 
   // The calls of an upload (weights.proto). kUnsupported: the server is too old to have them.
@@ -97,6 +99,7 @@ class PoolClient {
  private:
   struct Line;
   class Watching;
+  Status check_can_pause();
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);

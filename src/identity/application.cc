@@ -36,8 +36,12 @@ Status add_certificate(const std::string& pem, const std::string& authority,
 Result<Application> examine(const pb::JoinRequest& request, const std::string& authority) {
   MUSTER_TRY_STATUS(wire::check_bounds(request));
   Application out;
-  MUSTER_TRY(out.public_key, read_signing_request(request.signing_request()));
-  out.join.set_machine(wire::machine_id(out.public_key));
+  out.join.set_check_only(request.check_only());
+  // A token is checked without a key. Release 1 refuses that, and so cannot use the token up.
+  if (!request.check_only() || !request.certificate().empty()) {
+    MUSTER_TRY(out.public_key, read_signing_request(request.signing_request()));
+    out.join.set_machine(wire::machine_id(out.public_key));
+  }
   out.join.mutable_holder()->set_role(request.role());
   out.join.mutable_holder()->set_owner(request.owner());
   MUSTER_TRY_STATUS(

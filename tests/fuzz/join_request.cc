@@ -49,8 +49,13 @@ void look(const pb::JoinRequest& request) {
   }
   const pb::Join& join = application->join;
   MUSTER_CHECK(wire::check_bounds(join));
-  MUSTER_CHECK(application->public_key.size() == 32);
-  MUSTER_CHECK(join.machine() == wire::machine_id(application->public_key));
+  MUSTER_CHECK(join.check_only() == request.check_only());
+  if (join.check_only() && !join.renewal()) {  // Only a token is checked, and nothing is issued.
+    MUSTER_CHECK(application->public_key.empty() && join.machine().empty());
+  } else {
+    MUSTER_CHECK(application->public_key.size() == 32);
+    MUSTER_CHECK(join.machine() == wire::machine_id(application->public_key));
+  }
   MUSTER_CHECK(join.renewal() == !request.certificate().empty());
   if (!join.renewal()) {
     MUSTER_CHECK(join.token_hash().size() == 32 && join.holder().token().size() == 16);

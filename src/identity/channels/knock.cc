@@ -135,6 +135,7 @@ Result<Pass> knock_on(Descriptor socket, const std::string& address, const pb::J
   }
   if (answer.has_failure()) return fail(wire::to_error(answer.failure()));
   pass.certificate = answer.certificate();
+  pass.server_now_ms = answer.now_ms();
   return pass;
 }
 

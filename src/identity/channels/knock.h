@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <string>
 
 #include "base/digest.h"
@@ -14,8 +15,9 @@ namespace muster::identity {
 
 // What somebody gets at the door.
 struct Pass {
-  std::string certificate;  // His own; PEM.
-  std::string authority;    // The pool's; PEM.
+  std::string certificate;    // His own; PEM.
+  std::string authority;      // The pool's; PEM.
+  int64_t server_now_ms = 0;  // Unix time, instead of a certificate, after a check_only request.
 };
 
 // How long a visit at the door takes at most, with the way there.

@@ -33,8 +33,8 @@ Result<std::vector<MachineArchive::Known>> known_by(soci::session& sql, const st
     if (!from_text(text, row)) {
       return fail(Code::kDisk, "a row of table machines cannot be read: " + text.substr(0, 60));
     }
-    all.push_back(
-        {row.machine(), row.owner(), row.removed_at_ms() != 0, numeric_class, first, last});
+    all.push_back({row.machine(), row.owner(), row.removed_at_ms() != 0, numeric_class, first, last,
+                   row.paused_at_ms() != 0, row.removed_by_owner()});
   }
   return all;
 }

@@ -39,6 +39,8 @@ class MachineArchive {
     bool is_removed = false;
     std::string numeric_class;          // Of its last answer; empty: not known.
     int64_t first_ms = 0, last_ms = 0;  // When it came first, and left; Unix time; 0: not known.
+    bool is_paused = false;
+    bool removed_by_owner = false;  // Or drained. The owner may add it again.
   };
   // A person's: those that were his last, also those that were removed since, and `others` of which
   // no row says yet whose they are. It does once a run that they helped with is over.

@@ -16,6 +16,7 @@
 #include "identity/application.h"
 #include "identity/channels/door_visit.h"
 #include "io/mesh/listener.h"
+#include "io/unix_time.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
 
@@ -30,6 +31,13 @@ constexpr int kLookMs = 500;
 std::string refusal(const Error& error) {
   pb::JoinAnswer answer;
   *answer.mutable_failure() = wire::to_failure(error);
+  return answer.SerializeAsString();
+}
+
+std::string passed_check(const pb::Holder& holder) {
+  pb::JoinAnswer answer;
+  answer.set_now_ms(unix_ms_now());
+  answer.set_role(holder.role());
   return answer.SerializeAsString();
 }
 
@@ -172,6 +180,10 @@ void JoinDoor::go_on(Instant now) {
       const auto& asks = visitor->application;
       if (reply->has_failure()) {
         refuse(*visitor, wire::to_error(reply->failure()));
+        continue;
+      }
+      if (asks.join.check_only()) {
+        visitor->visit.answer(passed_check(reply->holder()));
         continue;
       }
       const auto issued =

@@ -16,6 +16,7 @@
 #include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
+#include "wire/keys.h"
 
 namespace muster::io {
 namespace {
@@ -295,8 +296,15 @@ grpc::ServerWriteReactor<pb::JobUpdate>* PoolService::Watch(grpc::CallbackServer
 grpc::ServerUnaryReactor* PoolService::start(const grpc::CallbackServerContext& context,
                                              pb::Envelope ask, Fill fill) {
   lines_.half_said.find(context.peer())->heard(ask.ByteSizeLong());
+  const Result<Peer> peer = Peer::of(context, secure_);
+  if (peer &&
+      peer->holder.role() == pb::POOL_ROLE_WORKER) {  // It can pause and resume only itself.
+    const std::string machine = wire::machine_id(peer->public_key);
+    if (ask.has_remove_machine()) ask.mutable_remove_machine()->set_machine(machine);
+    if (ask.has_pardon()) ask.mutable_pardon()->set_machine(machine);
+  }
   auto unary = std::make_shared<Unary>(lines_, std::move(fill));
-  unary->begin(unary, std::move(ask), Peer::of(context, secure_));
+  unary->begin(unary, std::move(ask), peer);
   return unary.get();
 }
 

@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "base/hex.h"
 #include "base/probe.h"
 #include "roles/server/client_replies.h"
 #include "roles/server/explain.h"
@@ -11,6 +10,7 @@
 #include "roles/server/job_row.h"
 #include "roles/server/least_busy.h"
 #include "roles/server/listings.h"
+#include "roles/server/machine_calls.h"
 #include "roles/server/permissions.h"
 #include "roles/server/suitability.h"
 #include "roles/server/weights_access.h"
@@ -22,7 +22,6 @@
 namespace muster::roles::server {
 namespace {
 
-constexpr size_t kMachineDigits = 16;
 constexpr uint32_t kDefaultRedundancy = 2;
 constexpr uint32_t kDefaultQuorumWaitMs = 30'000;
 
@@ -66,7 +65,8 @@ pb::Envelope cancelled(const pb::Envelope& call) {
 
 void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
   const std::string& client = call.from().machine();
-  if (call.has_join()) return on_join(now, call, effects);
+  const MachineCalls machines(pool_, parts_.standings, parts_.tokens, start_.unix_ms(now));
+  if (call.has_join()) return machines.on_join(call, effects);
   if (call.has_hang_up()) return hang_up(client);
   Status may = may_ask(call);
   if (may) may = parts_.tokens.may_be_here(call.holder());
@@ -96,11 +96,11 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return effects.send.push_back({std::move(reply)});
     }
     case pb::Envelope::kRemoveMachine:
-      return on_remove(now, call, effects);
+      return machines.on_remove(call, effects);
     case pb::Envelope::kRevokeToken:
       return parts_.tokens.revoke(start_.unix_ms(now), call, effects);
     case pb::Envelope::kPardon:
-      return parts_.standings.pardon(client, call.pardon(), effects);
+      return machines.on_pardon(call, effects);
     case pb::Envelope::kAskWeights:
       return effects.send.push_back({answer_weights(pool_, parts_.limits, call)});
     case pb::Envelope::kAskPages: {
@@ -169,35 +169,7 @@ void Calls::expire(Instant now, Effects& effects) {
   }
 }
 
-// ---- Who is let in, and who is there.
-
-void Calls::on_join(Instant now, const pb::Envelope& call, Effects& effects) {
-  const Status may = parts_.standings.may_be_here(call.join().machine());
-  if (may) return parts_.tokens.admit(start_.unix_ms(now), call, effects);
-  parts_.tokens.turn_away(start_.unix_ms(now), call, may.error(), effects);
-}
-
-// One that was never heard of can be named by its whole id.
-void Calls::on_remove(Instant now, const pb::Envelope& call, Effects& effects) {
-  const std::string& named = call.remove_machine().machine();
-  auto machines = machines_named(pool_, named);
-  if (machines.empty() && is_hex(named, kMachineDigits)) machines.insert(named);
-  const std::string& client = call.from().machine();
-  if (machines.size() == 1 && call.remove_machine().quarantine()) {
-    return parts_.standings.quarantine(client, *machines.begin(), effects);
-  }
-  if (machines.size() == 1 && call.remove_machine().drain()) {
-    return parts_.standings.drain(client, *machines.begin(), start_.unix_ms(now), effects);
-  }
-  if (machines.size() == 1) {
-    return parts_.standings.remove(client, *machines.begin(), start_.unix_ms(now), effects);
-  }
-  const Error error = machines.empty()
-                          ? Error{Code::kNotFound, "there is no machine named '" + named + "'"}
-                          : Error{Code::kInvalidArgument,
-                                  "this prefix matches several machines; give more characters"};
-  effects.send.push_back({failed(call, error)});
-}
+// ---- Who is there.
 
 void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effects) const {
   pb::Envelope reply = to_client(call.from().machine());

@@ -78,9 +78,6 @@ class Calls {
  private:
   void hang_up(const std::string& client);
 
-  // Who is let in, and who is there.
-  void on_join(Instant now, const pb::Envelope& call, Effects& effects);
-  void on_remove(Instant now, const pb::Envelope& call, Effects& effects);
   void on_get_status(Instant now, const pb::Envelope& call, Effects& effects) const;
 
   // An order, until its run begins. `found`: what the database has of the job; null: it was not

@@ -22,6 +22,7 @@ pb::Envelope failed(const pb::Envelope& call, const Error& error) {
   if (call.has_remove_machine()) {
     *reply.mutable_remove_machine_reply()->mutable_failure() = failure;
   }
+  if (call.has_pardon()) *reply.mutable_pardon_reply()->mutable_failure() = failure;
   if (call.has_list_jobs()) *reply.mutable_job_list()->mutable_failure() = failure;
   return reply;
 }

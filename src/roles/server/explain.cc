@@ -96,6 +96,7 @@ std::string WhyIdle::without_work(const std::string& machine, const Nodes::Node&
   if (pool_.standings.is_quarantined(machine) || is_busy) return "";
   if (node.hello.role_flag() == pb::ROLE_FLAG_COORDINATOR) return "";
   if (!may_compute(pool_, machine, node)) return "it never computes (--role storage)";
+  if (pool_.standings.is_paused(machine)) return "it is paused";
   if (is_leaving(pool_.nodes, pool_.standings, machine)) return "it gets no new work";
   if (!pool_.loans.is_known(machine)) return "it has not yet reported which job it is working on";
   return why_not_lent(machine, node);
@@ -139,7 +140,8 @@ std::string state_of(const Situation& pool, const std::string& machine, const No
   if (pool.standings.is_quarantined(machine)) works = "quarantined";
   if (works.empty() && stores.empty()) works = "idle";
   const std::string both = stores + (works.empty() || stores.empty() ? "" : ", ") + works;
-  return both + (is_leaving(pool.nodes, pool.standings, machine) ? ", leaving" : "");
+  if (is_leaving(pool.nodes, pool.standings, machine)) return both + ", leaving";
+  return both + (pool.standings.is_paused(machine) ? ", paused" : "");
 }
 
 std::set<std::string> machines_named(const Situation& pool, const std::string& prefix) {

@@ -20,7 +20,7 @@ namespace muster::roles::server {
     const bool is_old = nodes.find(machine)->hello.release() < 2;
     const std::pair rank{is_old, jobs.led_by(machine)};
     if (rank >= least || (is_old && needs_release_2)) continue;
-    if (is_leaving(nodes, standings, machine)) continue;
+    if (takes_no_work(nodes, standings, machine)) continue;
     best = machine;
     least = rank;
   }

@@ -14,6 +14,12 @@ namespace muster::roles::server {
   return nodes.leaving().contains(machine) || standings.draining().contains(machine);
 }
 
+// A paused machine also gets no new work, but it keeps what it stores.
+[[nodiscard]] inline bool takes_no_work(const Nodes& nodes, const Standings& standings,
+                                        const std::string& machine) {
+  return is_leaving(nodes, standings, machine) || standings.is_paused(machine);
+}
+
 // By an operator, or it will be as soon as it holds nothing: nobody is to miss it.
 [[nodiscard]] inline bool is_sent_away(const Standings& standings, const std::string& machine) {
   return standings.draining().contains(machine) || !standings.may_be_here(machine);

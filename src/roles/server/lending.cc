@@ -25,7 +25,7 @@ constexpr int kMostOwners = 64;            // The same: more are as good as thes
 // Whether anybody could use this machine, if it were free.
 bool may_be_lent(const Situation& pool, const std::string& machine, const Nodes::Node& node) {
   return may_compute(pool, machine, node) && pool.loans.is_known(machine) &&
-         !is_leaving(pool.nodes, pool.standings, machine);
+         !takes_no_work(pool.nodes, pool.standings, machine);
 }
 
 // Whether this job could.
@@ -195,7 +195,8 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     const std::string owner = owner_of(machine, node.hello.owner());
     const bool is_of_use = may_take(pool, job, machine, node);
     elsewhere += works_elsewhere && is_of_use ? 1 : 0;
-    if (may_compute(pool, machine, node) && can_serve(node, job.model())) {
+    if (may_compute(pool, machine, node) && !pool.standings.is_paused(machine) &&
+        can_serve(node, job.model())) {
       owners.insert(owner);
       best = std::max(best, best_engine_of(node.hello));
     }
@@ -214,7 +215,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());
   for (const std::string& machine : lent) {
-    if (is_leaving(pool.nodes, pool.standings, machine)) retiring.insert(machine);
+    if (takes_no_work(pool.nodes, pool.standings, machine)) retiring.insert(machine);
   }
   for (const std::string& machine : retiring) lend.add_retiring(machine);
   return lend;

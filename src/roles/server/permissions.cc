@@ -20,6 +20,11 @@ bool is_for_operators(const pb::Envelope& call) {
     case pb::Envelope::kAskWeights:
     case pb::Envelope::kAskPages:
       return false;
+    // An owner may do these to their own machines (machine_calls.h).
+    case pb::Envelope::kRemoveMachine:
+      return call.remove_machine().quarantine();
+    case pb::Envelope::kPardon:
+      return !call.pardon().resume();
     default:
       return true;
   }
@@ -35,6 +40,8 @@ Status may_ask(const pb::Envelope& call) {
     return fail(Code::kPermission, "only a worker may download shared weights");
   }
   if (call.has_ask_pages() && role == pb::POOL_ROLE_COORDINATOR) return {};
+  const bool pauses = call.remove_machine().pause() && !call.remove_machine().quarantine();
+  if (role == pb::POOL_ROLE_WORKER && (pauses || call.pardon().resume())) return {};
   if (role != pb::POOL_ROLE_RESEARCHER) {
     return fail(Code::kPermission, "a " + std::string(wire::to_word(role)) +
                                        "'s certificate cannot make this request; use a "

@@ -220,6 +220,7 @@ void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
 void Server::on_machine_stored(Instant now, const Standings::Settled& settled, Effects& effects) {
   if (settled.is_quarantined) on_quarantine(now, settled.machine, effects);
   if (settled.is_drained) begin_leaving(now, settled.machine, effects);
+  if (settled.is_paused_or_resumed) lender_.tell_borrower(now, settled.machine, effects);
   if (settled.is_removed) {
     let_go(now, settled.machine, standings_.may_be_here(settled.machine).error().message, effects);
     mark_coordinators_stale();

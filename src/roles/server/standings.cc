@@ -43,6 +43,31 @@ void forgive_charges(pb::MachineRow& row) {
   for (pb::Charge& charge : charges) charge.clear_difference();
 }
 
+bool is_removed_or_drained(const pb::MachineRow& row) {
+  return row.removed_at_ms() != 0 || row.drained_at_ms() != 0;
+}
+
+// An operator's request replaces the owner's, but not the other way round.
+void note_remover(const std::string& by_owner, pb::MachineRow& row) {
+  row.set_removed_by_owner(!by_owner.empty() &&
+                           (row.removed_by_owner() || !is_removed_or_drained(row)));
+  if (!by_owner.empty()) row.set_owner(by_owner);
+}
+
+pb::MachineRow resumed_row(pb::MachineRow row) {
+  row.set_paused_at_ms(0);
+  row.set_removed_at_ms(0);
+  row.set_drained_at_ms(0);
+  row.set_removed_by_owner(false);
+  return row;
+}
+
+pb::Envelope pardon_failure(const std::string& client, Code code, const std::string& why) {
+  pb::Envelope reply = to_client(client);
+  *reply.mutable_pardon_reply()->mutable_failure() = to_failure({code, why});
+  return reply;
+}
+
 pb::Envelope charge_noted(const std::string& coordinator, const pb::ReportCharge& report) {
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, coordinator));
   *answer.mutable_charge_noted()->mutable_key() = report.key();
@@ -234,6 +259,7 @@ void Standings::pardon(const std::string& client, const pb::Pardon& pardon, Effe
   row.set_misbehaved(false);
   row.set_removed_at_ms(0);
   row.set_drained_at_ms(0);
+  row.set_removed_by_owner(false);
   row.set_refused(0);
   row.clear_refusal();
   pb::Envelope otherwise = to_client(client);
@@ -246,17 +272,63 @@ void Standings::pardon(const std::string& client, const pb::Pardon& pardon, Effe
 }
 
 void Standings::remove(const std::string& client, const std::string& machine, int64_t now_ms,
-                       Effects& effects) {
+                       Effects& effects, const std::string& by_owner) {
   pb::MachineRow row = standing_of(machine).row;
+  note_remover(by_owner, row);
   if (row.removed_at_ms() == 0) row.set_removed_at_ms(now_ms);
   ask_for(client, std::move(row), effects);
 }
 
 void Standings::drain(const std::string& client, const std::string& machine, int64_t now_ms,
-                      Effects& effects) {
+                      Effects& effects, const std::string& by_owner) {
   pb::MachineRow row = standing_of(machine).row;
+  note_remover(by_owner, row);
   if (row.drained_at_ms() == 0 && row.removed_at_ms() == 0) row.set_drained_at_ms(now_ms);
   ask_for(client, std::move(row), effects);
+}
+
+void Standings::pause(const std::string& client, const std::string& machine, int64_t now_ms,
+                      Effects& effects) {
+  pb::MachineRow row = standing_of(machine).row;
+  if (row.paused_at_ms() == 0) row.set_paused_at_ms(now_ms);
+  ask_for(client, std::move(row), effects);
+}
+
+void Standings::resume(const std::string& client, const std::string& machine, Effects& effects) {
+  Standing& standing = standing_of(machine);
+  const auto refuse = [&](Code code, const std::string& why) {
+    effects.send.push_back({pardon_failure(client, code, why)});
+  };
+  if (standing.write) {
+    return refuse(Code::kTryLater, "that machine's record is being updated; try again");
+  }
+  if (is_removed_or_drained(standing.row) && !standing.row.removed_by_owner()) {
+    return refuse(Code::kPermission,
+                  "an operator has removed that machine; only an operator can readmit it, with "
+                  "'muster pardon " +
+                      short_id(machine) + "'");
+  }
+  pb::Envelope reply = to_client(client);
+  reply.mutable_pardon_reply()->set_machine(machine);
+  if (!is_paused(machine) && !standing.row.removed_by_owner()) {
+    if (!is_quarantined(machine)) return effects.send.push_back({std::move(reply)});
+    return refuse(Code::kPermission,
+                  "that machine is quarantined; only an operator can end that, with "
+                  "'muster pardon " +
+                      short_id(machine) + "'");
+  }
+  standing.replies.push_back(
+      {std::move(reply), pardon_failure(client, Code::kTryLater,
+                                        "the database cannot be written; try again in a minute")});
+  write(standing, resumed_row(standing.row), effects);
+}
+
+Status Standings::add_again(const std::string& machine, Effects& effects) {
+  Standing& standing = standing_of(machine);
+  MUSTER_CHECK(standing.row.removed_by_owner());
+  if (standing.write) return fail(Code::kTryLater, "its record is being updated; try again");
+  write(standing, resumed_row(standing.row), effects);
+  return {};
 }
 
 void Standings::quarantine(const std::string& client, const std::string& machine,
@@ -278,6 +350,8 @@ void Standings::ask_for(const std::string& client, pb::MachineRow row, Effects& 
   };
   const bool is_there = row.removed_at_ms() == standing.row.removed_at_ms() &&
                         row.drained_at_ms() == standing.row.drained_at_ms() &&
+                        row.paused_at_ms() == standing.row.paused_at_ms() &&
+                        row.removed_by_owner() == standing.row.removed_by_owner() &&
                         row.quarantined() == standing.row.quarantined();
   if (is_there) return effects.send.push_back({std::move(reply)});
   if (standing.write) {
@@ -301,6 +375,12 @@ void Standings::end_drain(Instant now, const std::string& machine, int64_t now_m
 Status Standings::may_be_here(const std::string& machine) const {
   const Standing* standing = find(machine);
   if (standing == nullptr || standing->row.removed_at_ms() == 0) return {};
+  if (standing->row.removed_by_owner()) {
+    return fail(Code::kPermission,
+                "its owner has removed it; to add it again, use a new join command, select Add "
+                "again under My machines on the website, or run 'muster machine resume " +
+                    short_id(machine) + "'");
+  }
   return fail(Code::kPermission,
               "an operator has removed it; 'muster pardon " + short_id(machine) + "' readmits it");
 }
@@ -341,12 +421,14 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   }
   const bool was = standing.row.quarantined(), was_removed = standing.row.removed_at_ms() != 0,
              was_draining = draining_.contains(settled.machine);
+  const bool was_paused = is_paused(settled.machine), was_owners = standing.row.removed_by_owner();
   standing.row = std::move(written.mapped());
   standing.tried_ms = 0;
   note_row(standing);
   settled.is_drained = draining_.contains(settled.machine) && !was_draining;
   settled.is_quarantined = standing.row.quarantined() && !was;
   settled.is_removed = standing.row.removed_at_ms() != 0 && !was_removed;
+  settled.is_paused_or_resumed = is_paused(settled.machine) != was_paused;
   settled.waited = std::move(waiting);
   for (const Reply& reply : replies) effects.send.push_back({reply.when_done});
   const std::string name = short_id(settled.machine);
@@ -358,6 +440,10 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
     effects.note("machine " + name + " is drained", {.machine = settled.machine});
   if (settled.is_removed)
     effects.note("machine " + name + " is removed", {.machine = settled.machine});
+  if (settled.is_paused_or_resumed) {
+    effects.note("machine " + name + (was_paused ? " is resumed" : " is paused"),
+                 {.machine = settled.machine});
+  }
   if (standing.row.misbehaved()) to_banish_.erase(settled.machine);
   // What was seen while another row was being written.
   const bool is_banished = to_banish_.contains(settled.machine);
@@ -366,7 +452,9 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   const bool may_stay = standing.row.removed_at_ms() == 0 && standing.row.drained_at_ms() == 0;
   settled.is_pardoned = !is_banished && !standing.row.quarantined() && may_stay &&
                         (was || was_removed || was_draining || standing.banished);
-  if (settled.is_pardoned) {
+  if (settled.is_pardoned && was_owners && !was && !standing.banished) {
+    effects.note("machine " + name + " is added again", {.machine = settled.machine});
+  } else if (settled.is_pardoned) {
     forgive(standing);
     effects.note("machine " + name + " is pardoned", {.machine = settled.machine});
   }
@@ -377,6 +465,8 @@ void Standings::note_row(const Standing& standing) {
   const pb::MachineRow& row = standing.row;
   const bool drains = row.drained_at_ms() != 0 && row.removed_at_ms() == 0;
   drains ? void(draining_.insert(row.machine())) : void(draining_.erase(row.machine()));
+  row.paused_at_ms() != 0 ? void(paused_.insert(row.machine()))
+                          : void(paused_.erase(row.machine()));
   is_excluded(standing) ? void(excluded_.insert(row.machine()))
                         : void(excluded_.erase(row.machine()));
 }
@@ -480,6 +570,7 @@ void Standings::describe(pb::Machine& machine) const {
   machine.set_agreed(standing->row.agreed());
   machine.set_strikes(standing->row.strikes());
   machine.set_quarantined(standing->row.quarantined());
+  machine.set_paused(standing->row.paused_at_ms() != 0);
   machine.set_refused(standing->refused);
   if (machine.owner().empty()) machine.set_owner(standing->row.owner());
   if (standing->row.removed_at_ms() != 0) machine.set_state("removed");

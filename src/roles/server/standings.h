@@ -83,11 +83,18 @@ class Standings {
   // for outvoted answers it holds until their run is over, whose next coordinator names them again.
   void pardon(const std::string& client, const pb::Pardon& pardon, Effects& effects);
   // The same of one that is to be here no more, or only until it holds nothing. `now_ms`: Unix
-  // time.
+  // time. `by_owner` names the owner if the request is theirs; they can then undo it with resume().
   void remove(const std::string& client, const std::string& machine, int64_t now_ms,
-              Effects& effects);
+              Effects& effects, const std::string& by_owner = "");
   void drain(const std::string& client, const std::string& machine, int64_t now_ms,
+             Effects& effects, const std::string& by_owner = "");
+  // The machine stays connected and gets no new work.
+  void pause(const std::string& client, const std::string& machine, int64_t now_ms,
              Effects& effects);
+  // Ends a pause, and a drain or removal that the owner asked for. Strikes and a quarantine stay.
+  void resume(const std::string& client, const std::string& machine, Effects& effects);
+  // The same without a reply, for a machine that its owner has removed. kTryLater.
+  Status add_again(const std::string& machine, Effects& effects);
   // An operator's word against it: it is lent no more.
   void quarantine(const std::string& client, const std::string& machine, Effects& effects);
   // One that was drained holds nothing: it is removed, unless its row is on its way.
@@ -99,6 +106,7 @@ class Standings {
     std::string machine;
     bool is_quarantined = false, is_drained = false, is_removed = false;  // By this.
     bool is_pardoned = false;
+    bool is_paused_or_resumed = false;
     std::vector<std::pair<std::string, pb::ReportCharge>> waited;  // To be looked at again.
   };
   // None: it was no row of a machine. What could not be written is asked for again by whoever
@@ -115,6 +123,9 @@ class Standings {
   // ---- How things stand.
 
   [[nodiscard]] bool is_quarantined(const std::string& machine) const;
+  [[nodiscard]] bool is_paused(const std::string& machine) const {
+    return paused_.contains(machine);
+  }
   [[nodiscard]] bool is_banished(const std::string& machine) const;
   // As committed; null: nothing is known of it.
   [[nodiscard]] const pb::MachineRow* row_of(const std::string& machine) const;
@@ -181,6 +192,7 @@ class Standings {
   std::map<WriteId, pb::MachineRow> writes_;
   std::set<std::string> to_banish_;     // Whose rows do not say it yet.
   std::set<std::string> draining_;      // Whose rows say so, and not that they are removed.
+  std::set<std::string> paused_;        // Whose rows say so.
   std::set<std::string> excluded_;      // See excluded().
   Instant banish_due_{}, drain_due_{};  // After a row that could not be written.
 };

@@ -99,6 +99,16 @@ void Tokens::admit(int64_t now_ms, const pb::Envelope& call, Effects& effects) {
   write(std::move(use), effects);
 }
 
+Result<pb::Holder> Tokens::examine(int64_t now_ms, const pb::Join& join) {
+  MUSTER_TRY(Entry entry, find_entry(now_ms, join));
+  return std::move(entry.holder);
+}
+
+int64_t Tokens::created_at_ms(const std::string& id) const {
+  const auto found = rows_.find(id);
+  return found == rows_.end() ? 0 : found->second.created_at_ms();
+}
+
 void Tokens::turn_away(int64_t now_ms, const pb::Envelope& call, const Error& why,
                        Effects& effects) {
   effects.send.push_back({join_reply(call, fail(why))});

@@ -42,6 +42,10 @@ class Tokens {
 
   // Somebody asks for a certificate: by a token, or again by the one that he had.
   void admit(int64_t now_ms, const pb::Envelope& call, Effects& effects);
+  // Whether admit() would let the machine in, and as whom. It does not use the token.
+  Result<pb::Holder> examine(int64_t now_ms, const pb::Join& join);
+  // Unix time; 0 for a token without a row.
+  [[nodiscard]] int64_t created_at_ms(const std::string& id) const;
   // He is not let in. The log has the first, then one every kWarnEveryMs, with how many there were.
   static constexpr int64_t kWarnEveryMs = 10'000;
   void turn_away(int64_t now_ms, const pb::Envelope& call, const Error& why, Effects& effects);

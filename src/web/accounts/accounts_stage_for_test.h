@@ -56,7 +56,7 @@ class AccountsStage : public io::DatabaseTest {
                         removed_.push_back(asked.ShortDebugString());
                         return Status();
                       },
-                  .pardon = [](const std::string&) { return Status(); },
+                  .pardon = [](const pb::Pardon&) { return Status(); },
                   .without_default_examples =
                       [](pb::JobRequest request, const Error&) {
                         request.clear_default_fewshot();

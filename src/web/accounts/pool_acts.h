@@ -35,7 +35,7 @@ struct PoolActs {
   std::function<Result<pb::SubmitReply>(const pb::Submit& asked)> submit;
   std::function<Status(const pb::CancelJob& asked)> cancel;
   std::function<Status(const pb::RemoveMachine& asked)> remove_machine;
-  std::function<Status(const std::string& machine)> pardon;
+  std::function<Status(const pb::Pardon& asked)> pardon;
   // The request to submit instead of one that was refused for want of lm-eval's default examples.
   // None if the refusal has another cause. It does not block, and may be null.
   std::function<std::optional<pb::JobRequest>(const pb::JobRequest& request, const Error& refusal)>

@@ -151,6 +151,11 @@ tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& n
   const std::string& owner = machine.machine.owner();
   json["owner"] = owner.empty() ? Json() : Json{{"name", owner}};
   json["join_token"] = machine.machine.token();
+  json["removed_by_owner"] = false;
+  if (machine.state != MachineState::kRemoved && !machine.machine.leaving()) return json;
+  const auto known = sources.accounts.machines.find(machine.machine.machine());
+  if (!known) return problem(known.error());
+  json["removed_by_owner"] = *known && (*known)->removed_by_owner;
   return json;
 }
 
@@ -183,6 +188,7 @@ MachineNow absent(const io::MachineArchive::Known& known) {
   machine.machine.set_machine(known.machine);
   machine.machine.set_owner(known.owner);
   machine.machine.set_state(known.is_removed ? "removed" : "away");
+  machine.machine.set_paused(known.is_paused);
   machine.machine.set_numeric_class(known.numeric_class);
   machine.machine.set_first_seen_ms(known.first_ms);
   machine.machine.set_last_seen_ms(known.last_ms);
@@ -199,7 +205,8 @@ tl::expected<MachineNow, Problem> find_machine(const ApiSources& sources, const 
   return problem(ProblemKind::kNotFound, "This pool has no machine '" + id + "'.");
 }
 
-// His machines: by id those that are not removed, and all as the database is asked for them.
+// His machines: by id those that are not removed or can be added again, and all as the database is
+// asked for them.
 struct OwnMachines {
   std::map<std::string, MachineNow> by_id;
   io::MachineArchive::Machines names;
@@ -210,15 +217,18 @@ tl::expected<OwnMachines, Problem> machines_of(const ApiSources& sources, const 
   const auto owned = sources.accounts.machines.owned_by(caller.person.name);
   if (!owned) return problem(owned.error());
   OwnMachines machines{.names = {.owner = caller.person.name}};
-  std::set<std::string> known_as_his;
+  std::set<std::string> known_as_his, may_return;
   for (const io::MachineArchive::Known& known : *owned) {
     known_as_his.insert(known.machine);
-    if (known.is_removed || now.machines.contains(known.machine)) continue;
+    if (known.removed_by_owner) may_return.insert(known.machine);
+    if ((known.is_removed && !known.removed_by_owner) || now.machines.contains(known.machine))
+      continue;
     machines.by_id[known.machine] = absent(known);
   }
   for (const auto& [id, machine] : now.machines) {
     if (!is_his(machine, caller)) continue;
-    if (machine.state != MachineState::kRemoved) machines.by_id[id] = machine;
+    if (machine.state != MachineState::kRemoved || may_return.contains(id))
+      machines.by_id[id] = machine;
     if (!known_as_his.contains(id)) machines.names.others.push_back(id);
   }
   return machines;
@@ -297,22 +307,39 @@ Answer list_own(const ApiSources& sources, const Request& request, const Caller&
 struct Act {
   const char *path, *name;
   bool is_for_owners;
-  Status (*carry_out)(const PoolActs& pool, const std::string& machine);
+  // `owner` is set if the machine is the caller's own.
+  Status (*carry_out)(const PoolActs& pool, const std::string& machine, const std::string& owner);
   // What the last look does not say yet.
   void (*note)(Json& machine);
 };
 
 using How = void (*)(pb::RemoveMachine& asked);
 template <How how>
-Status remove(const PoolActs& pool, const std::string& machine) {
+Status remove(const PoolActs& pool, const std::string& machine, const std::string& owner) {
   pb::RemoveMachine asked;
   asked.set_machine(machine);
+  asked.set_acting_for(owner);
   how(asked);
   return pool.remove_machine(asked);
 }
 void for_good(pb::RemoveMachine&) {}
 void once_idle(pb::RemoveMachine& asked) { asked.set_drain(true); }
 void from_work_alone(pb::RemoveMachine& asked) { asked.set_quarantine(true); }
+void until_resumed(pb::RemoveMachine& asked) { asked.set_pause(true); }
+
+template <bool only_resume>
+Status readmit(const PoolActs& pool, const std::string& machine, const std::string& owner) {
+  pb::Pardon asked;
+  asked.set_machine(machine);
+  asked.set_resume(only_resume);
+  asked.set_acting_for(owner);
+  return pool.pardon(asked);
+}
+
+void note_resumed(Json& machine) {
+  machine["paused"] = machine["leaving"] = machine["removed_by_owner"] = false;
+  if (machine["state"] == "removed") machine["state"] = "away";
+}
 
 constexpr Act kActs[] = {
     {"/machines/{machine}/drain", "machine.drain", true, remove<once_idle>,
@@ -321,8 +348,10 @@ constexpr Act kActs[] = {
      [](Json& machine) { machine["state"] = "removed"; }},
     {"/machines/{machine}/quarantine", "machine.quarantine", false, remove<from_work_alone>,
      [](Json& machine) { machine["state"] = "quarantined"; }},
-    {"/machines/{machine}/pardon", "machine.pardon", false,
-     [](const PoolActs& pool, const std::string& id) { return pool.pardon(id); },
+    {"/machines/{machine}/pause", "machine.pause", true, remove<until_resumed>,
+     [](Json& machine) { machine["paused"] = true; }},
+    {"/machines/{machine}/resume", "machine.resume", true, readmit<true>, note_resumed},
+    {"/machines/{machine}/pardon", "machine.pardon", false, readmit<false>,
      [](Json& machine) { machine["leaving"] = false; }}};
 
 tl::expected<void, Problem> check_may(const MachineNow& machine, const Caller& caller,
@@ -338,9 +367,13 @@ Answer act_on(const ApiSources& sources, const Act& act, const std::string& id,
   MUSTER_ANSWER(const auto now, pool_now(sources));
   MUSTER_ANSWER(const MachineNow machine, find_machine(sources, *now, id));
   MUSTER_ANSWER_DONE(check_may(machine, caller, act.is_for_owners));
-  MUSTER_ANSWER_DONE(act.carry_out(sources.accounts.acts(), id));
+  const bool as_owner = act.is_for_owners && is_his(machine, caller);
+  MUSTER_ANSWER_DONE(
+      act.carry_out(sources.accounts.acts(), id, as_owner ? caller.person.name : ""));
   MUSTER_ANSWER_DONE(sources.accounts.note(caller, act.name, id));
   MUSTER_ANSWER(Json json, detail_of(sources, *now, machine, caller));
+  MUSTER_ANSWER(const auto known, sources.accounts.machines.find(id));
+  json["removed_by_owner"] = known && known->removed_by_owner;
   act.note(json);
   return json_reply(json);
 }

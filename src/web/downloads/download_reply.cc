@@ -26,13 +26,26 @@ uint64_t first_byte_for(const Request& request, const std::string& tag) {
   return error == std::errc() && end + 1 == range.data() + range.size() ? first : 0;
 }
 
+// NAME.sha256 for a file NAME, as sha256sum writes it. It is unavailable while it is computed.
+std::optional<Reply> checksum_reply(const Downloads& downloads, const std::string& name) {
+  constexpr int kNotYet = 503;
+  for (const Downloads::Listed& file : downloads.list()) {
+    if (file.name + ".sha256" != name) continue;
+    if (file.sha256.empty()) return Reply{.status = kNotYet, .fields = {{"Retry-After", "5"}}};
+    return Reply{
+        .type = "text/plain; charset=utf-8",
+        .body = std::make_shared<const std::string>(file.sha256 + "  " + file.name + "\n")};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Reply> download_reply(const Downloads& downloads, const Request& request) {
   const auto& segments = request.target.segments;
   if (segments.size() != 2 || segments[0] != "downloads") return std::nullopt;
   auto opened = downloads.open(segments[1]);
-  if (!opened) return std::nullopt;
+  if (!opened) return checksum_reply(downloads, segments[1]);
   const std::string tag = opened->sha256.empty() ? "" : '"' + opened->sha256 + '"';
   const uint64_t bytes = opened->bytes, first = first_byte_for(request, tag);
   const std::string of_all = "/" + std::to_string(bytes);

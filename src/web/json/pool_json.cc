@@ -186,6 +186,7 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
             {"number", known.number},
             {"state", to_word(known.state)},
             {"leaving", machine.leaving()},
+            {"paused", machine.paused()},
             {"says", machine.state()},
             {"reason", machine.reason()},
             {"since_ms", or_null(known.since_ms)},
@@ -210,11 +211,11 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
 
 // since_ms: in this state.
 Json machine_event(const PoolNow& now, const MachineNow& known) {
-  return {{"machine", known.machine.machine()},   {"number", known.number},
-          {"state", to_word(known.state)},        {"leaving", known.machine.leaving()},
-          {"since_ms", or_null(known.since_ms)},  {"says", known.machine.state()},
-          {"reason", known.machine.reason()},     {"job", job_of(now, known.machine)},
-          {"joined", known.first_ms == now.at_ms}};
+  return {{"machine", known.machine.machine()},    {"number", known.number},
+          {"state", to_word(known.state)},         {"leaving", known.machine.leaving()},
+          {"since_ms", or_null(known.since_ms)},   {"says", known.machine.state()},
+          {"reason", known.machine.reason()},      {"job", job_of(now, known.machine)},
+          {"joined", known.first_ms == now.at_ms}, {"paused", known.machine.paused()}};
 }
 
 }  // namespace muster::web

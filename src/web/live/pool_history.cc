@@ -95,7 +95,8 @@ void PoolHistory::note_machine(const pb::Machine& machine, Changes& changes) {
   const bool is_other = is_new || known.state != state;
   if (is_other) known.since_ms = now_.at_ms;
   if (is_other || known.machine.state() != machine.state() ||
-      known.machine.reason() != machine.reason() || known.machine.job() != machine.job()) {
+      known.machine.reason() != machine.reason() || known.machine.job() != machine.job() ||
+      known.machine.paused() != machine.paused()) {
     changes.machines.push_back(machine.machine());
   }
   known.state = state;

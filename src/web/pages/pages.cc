@@ -43,7 +43,8 @@ std::string_view type_of(std::string_view name) {
       {".html", "text/html; charset=utf-8"}, {".js", "text/javascript; charset=utf-8"},
       {".css", "text/css; charset=utf-8"},   {".svg", "image/svg+xml"},
       {".txt", "text/plain; charset=utf-8"}, {".woff2", "font/woff2"},
-      {".json", "application/json"},         {".png", "image/png"}};
+      {".json", "application/json"},         {".png", "image/png"},
+      {".sh", "text/plain; charset=utf-8"}};
   for (const auto& [ending, type] : kTypes) {
     if (name.ends_with(ending)) return type;
   }

@@ -1,0 +1,9 @@
+#pragma once
+
+#include "cli/command.h"
+
+namespace muster::apps {
+
+void add_doctor_command(CLI::App& app, cli::Commands& commands);
+
+}  // namespace muster::apps

@@ -1,0 +1,135 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+
+#include "apps/doctor/checks.h"
+#include "base/transformers_engine.h"
+#include "engine/cores/gpus.h"
+#include "engine/cores/usable_memory.h"
+#include "host/engine_program.h"
+#include "io/engine_child.h"
+#include "io/engine_messages.h"
+#include "io/hub_settings.h"
+#include "wire/model_needs.h"
+
+namespace muster::apps::doctor {
+namespace {
+
+// The folder itself, or the one in which it would be created.
+Path nearest_existing(const Path& folder) {
+  std::error_code error;
+  Path path = std::filesystem::absolute(folder, error);
+  while (path.has_relative_path() && !std::filesystem::exists(path, error)) {
+    path = path.parent_path();
+  }
+  return path;
+}
+
+Check folder_check(const Path& folder, const std::string& contents, uint64_t wanted_bytes,
+                   const std::string& other_place) {
+  constexpr uint64_t kMinFreeBytes = 100'000'000;
+  const Path existing = nearest_existing(folder);
+  std::error_code error;
+  if (!std::filesystem::is_directory(existing, error) ||
+      ::access(existing.c_str(), W_OK | X_OK) != 0) {
+    return {"disk", kFailed, "cannot write " + contents + " to " + folder.string(),
+            "make it a writable directory, or " + other_place};
+  }
+  const uint64_t free_bytes = std::filesystem::space(existing, error).available;
+  if (error) return {"disk", kSkipped, folder.string() + ": " + error.message()};
+  const std::string found =
+      wire::gigabytes(free_bytes) + " free for " + contents + " in " + folder.string();
+  if (free_bytes >= std::max(wanted_bytes, kMinFreeBytes)) return {"disk", kOk, found};
+  return {"disk", free_bytes < kMinFreeBytes ? kFailed : kWarning, found,
+          "free some space, or " + other_place};
+}
+
+Check disk_check(const WorkerOptions& options, const Path& state_dir) {
+  constexpr uint64_t kModelBytes = 5'000'000'000;
+  const bool has_budget = options.disk_bytes > 0;
+  Check state = folder_check(state_dir, has_budget ? "state and models" : "the worker's state",
+                             options.disk_bytes, "pass another --state_dir");
+  if (has_budget || state.outcome != kOk || options.role == "storage") return state;
+  const auto hub = io::HubSettings::from_environment();
+  if (!hub) return {"disk", kFailed, hub.error().message, "correct or unset that variable"};
+  if (hub->offline) return state;
+  return folder_check(hub->cache, "models", kModelBytes, "set HF_HOME to another directory");
+}
+
+Check memory_check(const WorkerOptions& options) {
+  constexpr uint64_t kSmallModelBytes = 2'000'000'000;
+  const uint64_t usable = engine::usable_memory();
+  if (usable == 0) return {"memory", kSkipped, "the size of the memory is unknown"};
+  const bool is_limited = options.memory_bytes > 0 && options.memory_bytes < usable;
+  const uint64_t bytes = is_limited ? options.memory_bytes : usable;
+  const std::string found = wire::gigabytes(bytes) + " for the engine";
+  if (bytes >= kSmallModelBytes || options.role == "storage") return {"memory", kOk, found};
+  const bool fits_any = bytes > wire::memory_needed({}, wire::kNativeEngine);
+  return {"memory", fits_any ? kWarning : kFailed,
+          found + (fits_any ? "; only very small models fit" : "; no model fits"),
+          is_limited ? "raise --memory to 2GB or more"
+                     : "raise the container's limit, or lend storage only (--role storage)"};
+}
+
+// A running engine answers a load of no model with a failure.
+Status engine_answers(std::string_view name) {
+  MUSTER_TRY(const auto child,
+             io::EngineChild::start(host::engine_program(), std::string(name), {}));
+  Json load = io::load_message({}, {.model = "/dev/null"});
+  load.update({{"device", "cpu"}, {"threads", 1}});
+  child->send(load);
+  MUSTER_TRY(const auto reply, child->receive(std::chrono::minutes(2), -1));
+  return reply ? Status() : fail(Code::kFailed, "it did not answer within 2 minutes");
+}
+
+Check engines_check(const WorkerOptions& options) {
+  if (options.role == "storage") return {"engines", kSkipped, "not needed with --role storage"};
+  if (const Status native = engine_answers(wire::kNativeEngine); !native) {
+    return {"engines", kFailed, "muster-engine does not run: " + native.error().message,
+            "install muster again; muster-engine must be in the same directory"};
+  }
+  if (options.engine == wire::kNativeEngine) return {"engines", kOk, "native"};
+  if (find_transformers_engine().empty()) {
+    const bool is_needed = options.engine == wire::kTransformersEngine || options.device == "cuda";
+    return {"engines", is_needed ? kFailed : kOk, "native only",
+            std::string("GPUs and other model families need the transformers engine; ") +
+                kInstallTransformersEngine};
+  }
+  if (const Status python = engine_answers(wire::kTransformersEngine); !python) {
+    return {"engines", kFailed, "the transformers engine does not run: " + python.error().message,
+            std::string("pass --engine native, or ") + kInstallTransformersEngine};
+  }
+  return {"engines", kOk, "native and transformers"};
+}
+
+Check gpu_check(const WorkerOptions& options) {
+  if (options.device == "cpu" || options.engine == wire::kNativeEngine) {
+    return {"gpu", kSkipped, "not used with --device cpu or --engine native"};
+  }
+  const auto gpus = engine::find_gpus();
+  const bool is_required = options.device == "cuda";
+  if (!gpus && gpus.error().code == Code::kNotFound && !is_required) {
+    return {"gpu", kOk, "none; the worker computes on the CPU"};
+  }
+  const Check::Outcome if_unused = is_required ? kFailed : kWarning;
+  if (!gpus) {
+    return {"gpu", if_unused, gpus.error().message,
+            "install a current NVIDIA driver (check with nvidia-smi), or pass --device cpu"};
+  }
+  const std::string found =
+      std::to_string(gpus->count) + " x " + gpus->name + ", " + wire::gigabytes(gpus->memory_bytes);
+  if (!find_transformers_engine().empty()) return {"gpu", kOk, found};
+  return {"gpu", if_unused, found + ", but not used",
+          std::string("a GPU needs the transformers engine; ") + kInstallTransformersEngine};
+}
+
+}  // namespace
+
+std::vector<Check> check_machine(const WorkerOptions& options, const Path& state_dir) {
+  return {disk_check(options, state_dir), memory_check(options), engines_check(options),
+          gpu_check(options)};
+}
+
+}  // namespace muster::apps::doctor
