@@ -156,15 +156,19 @@ await test('what a machine needs before it can join is offered, with its checksu
   await page.getByText('Copied', { exact: true }).waitFor();
   assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^[0-9a-f]{64}$/);
   await page.getByRole('button', { name: 'Create join command' }).click();
-  await page.locator('main code', { hasText: 'docker load < muster-worker-image.tar.gz' }).waitFor();
-  await page.getByRole('radio', { name: /Linux binary/ }).check();
-  await page.locator('main code', { hasText: 'tar xzf muster-linux-x86_64.tar.gz' }).waitFor();
+  await page.getByLabel('Memory (GB)').fill('lots');
+  await page.getByText('Correct the limit above').waitFor();
+  await page.getByLabel('Memory (GB)').fill('8');
+  await page.getByRole('checkbox', { name: /after reboots/ }).check();
+  await page.locator('main code', { hasText: /join\.sh \| MUSTER_TOKEN=.* --service --ip .* --memory 8GB$/ }).waitFor();
+  await page.getByRole('radio', { name: /^Docker/ }).check();
+  await page.locator('main code', { hasText: 'docker load -i muster-worker-image.tar.gz' }).waitFor();
 });
 await test('/join preselects the binary when the image is not offered', 'user=lender&owned=none', async (page) => {
   await page.route('**/api/v1/downloads', (route) => route.fulfill({ json: { items: [{ name: 'muster-linux-x86_64.tar.gz', bytes: 1, sha256: null }] } }));
   await shown(page, '/join');
   await page.getByRole('button', { name: 'Create join command' }).click();
-  await page.locator('main code', { hasText: 'tar xzf muster-linux-x86_64.tar.gz' }).waitFor();
+  await page.locator('main code', { hasText: '/join.sh |' }).waitFor();
   assert.equal(await page.getByRole('radio', { name: /^Linux binary/ }).isChecked(), true);
   assert.equal(await page.locator('main code', { hasText: 'docker run' }).count(), 0);
 });
@@ -480,11 +484,15 @@ await test('before a token is revoked it is said whom that sends away', 'user=le
   await page.getByRole('button', { name: 'Revoke token' }).click();
   await until('it is revoked', async () => revoked === 1);
 });
-await test('a machine that is drained says so at once; how fast mine are is read again while they work', 'user=lender', async (page) => {
+await test('a machine that is paused or drained says so at once; how fast mine are is read again while they work', 'user=lender', async (page) => {
   let asked = 0;
   page.on('request', (request) => (asked += request.url().includes('/me/machines') ? 1 : 0));
   await shown(page, '/machines/mine');
   const card = page.locator('li.card').first();
+  await card.getByRole('button', { name: 'Pause' }).click();
+  await card.getByText(', paused').waitFor();
+  await card.getByRole('button', { name: 'Resume' }).click();
+  await card.getByRole('button', { name: 'Pause' }).waitFor();
   await card.getByRole('button', { name: 'Drain', exact: true }).click();
   await card.getByRole('button', { name: 'Drain machine' }).click();
   await card.getByText(', leaving').waitFor();

@@ -1,17 +1,79 @@
-// The ways to run a worker that /join offers.
+// The ways to run a worker that /join offers, and the command for each.
 import type { Schemas } from './api.ts';
 
 type Method = Schemas['JoinCommand']['kind'];
+type Files = { name: string }[];
 
-// The download that each method requires, named as by ./dev package.
-export const kJoinFiles: Partial<Record<Method, string>> = {
-  docker: 'muster-worker-image.tar.gz',
-  program: 'muster-linux-x86_64.tar.gz',
+// The downloads, named as by ./dev package.
+export const kImageFile = 'muster-worker-image.tar.gz';
+const kArchives = { 'x86-64': 'muster-linux-x86_64.tar.gz', aarch64: 'muster-linux-aarch64.tar.gz' };
+
+const has_file = (downloads: Files, file: string) => downloads.some(({ name }) => name === file);
+
+// The processors for which an archive is offered.
+export function offered_processors(downloads: Files): string[] {
+  return Object.entries(kArchives).filter(([, file]) => has_file(downloads, file)).map(([processor]) => processor);
+}
+
+// The method to select: the user's choice if it is offered, otherwise one whose download exists. Without downloads it
+// is the binary, which a user who built muster already has.
+export function join_method(picked: Method | null, offered: Method[], downloads: Files): Method {
+  if (picked !== null && offered.includes(picked)) return picked;
+  const has_only_image = offered_processors(downloads).length === 0 && has_file(downloads, kImageFile);
+  return has_only_image && offered.includes('docker') ? 'docker' : 'program';
+}
+
+// The worker's flags of the same names, as typed. An empty text is no limit.
+export type Limits = Record<'threads' | 'memory' | 'disk' | 'hours', string>;
+export interface JoinChoices {
+  limits: Limits;
+  service: boolean;
+  gpus: boolean;
+}
+
+const kDay = '(sun|mon|tue|wed|thu|fri|sat)[a-z]*', kTime = '(([01]?\\d|2[0-3])(:[0-5]\\d)?|24(:00)?)';
+const kPeriod = `(?=[^,])(${kDay}(-${kDay})?)?(${kTime}-${kTime})?`;
+const kSize = /^[1-9]\d{0,5}$/;
+const kRules: Record<keyof Limits, [valid: (text: string) => boolean, advice: string]> = {
+  threads: [(text) => /^[1-9]\d*$/.test(text) && Number(text) <= 1024, 'Enter a whole number from 1 to 1024.'],
+  memory: [(text) => kSize.test(text), 'Enter a whole number, such as 8.'],
+  disk: [(text) => kSize.test(text), 'Enter a whole number, such as 50.'],
+  hours: [(text) => new RegExp(`^${kPeriod}(,${kPeriod})*$`, 'i').test(text.replaceAll(' ', '')), 'Write 18:00-08:00, or Mon-Fri 18:00-08:00, Sat-Sun.'],
 };
 
-// The method to select: the user's choice if it is offered, otherwise the first one whose download exists. Without
-// downloads it is the binary, which a user who built muster already has.
-export function join_method(picked: Method | null, offered: Method[], downloads: { name: string }[]): Method {
-  if (picked !== null && offered.includes(picked)) return picked;
-  return offered.find((method) => downloads.some(({ name }) => name === kJoinFiles[method])) ?? 'program';
+const compact = (text: string) => text.trim().replace(/\s+/g, ' ');
+
+// Empty if the text is valid.
+export function limit_problem(name: keyof Limits, text: string): string {
+  const [valid, advice] = kRules[name], value = compact(text);
+  return value === '' || valid(value) ? '' : advice;
+}
+
+function shell_word(text: string): string {
+  return /^[\w.:/=+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+// Double quotes work in every shell, and a valid limit has no character that is special within them.
+function limit_flags(limits: Limits): string {
+  return (Object.keys(kRules) as (keyof Limits)[]).map((name) => {
+    const value = compact(limits[name]);
+    if (value === '' || limit_problem(name, value) !== '') return '';
+    if (name === 'memory' || name === 'disk') return ` --${name} ${value}GB`;
+    return ` --${name} ${/[ ,]/.test(value) ? `"${value}"` : value}`;
+  }).join('');
+}
+
+// The server's command for a method, with the lender's choices. `site` is this website's origin if it offers an
+// archive, and `zone` the lender's time zone, which a container does not know.
+export function join_line(kind: Method, command: string, choices: JoinChoices, site: string | null, zone: string): string {
+  const flags = limit_flags(choices.limits);
+  if (kind === 'docker') {
+    // The server's command detects GPUs with a POSIX shell, which Windows lacks.
+    const options = (choices.gpus ? '--gpus=all ' : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
+    return command.replace(/\$\(.*?\) /, () => options) + flags;
+  }
+  const [token, where] = command.split(' muster worker');
+  if (where === undefined) return command + flags;
+  if (site === null) return `${token} muster ${choices.service ? 'service install worker --' : 'worker'}${where}${flags}`;
+  return `curl -fsSL ${shell_word(`${site}/join.sh`)} | ${token} sh -s -- --from ${shell_word(site)}${choices.service ? ' --service' : ''}${where}${flags}`;
 }

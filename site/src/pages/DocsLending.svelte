@@ -11,12 +11,19 @@
     <li>If it is among the first workers to join, it also stores the records of running jobs.</li>
   </ul>
   <h2>Resources and privacy</h2>
-  <p>The worker uses CPU time, memory for one model and disk space for model weights. It shares the cores with your other programs, and <code>--threads</code> limits how many it uses.</p>
+  <p>The worker uses CPU time, memory for one model and disk space for model weights. It computes at low priority, so your own programs come first, and it frees its memory after a minute without work. The join page sets these limits:</p>
+  <ul>
+    <li><code>--threads 4</code> limits the cores.</li>
+    <li><code>--memory 8GB</code> declines models that need more memory.</li>
+    <li><code>--disk 50GB</code> deletes the worker’s oldest downloads to make room. Your own Hub cache is not touched.</li>
+    <li><code>--hours 18:00-08:00</code> computes only at these local times.</li>
+  </ul>
+  <p>If the worker does not start, run <code>muster doctor</code> with the same flags. It checks the address, token, clock, disk, memory, engines and GPU.</p>
   <p>The native engine runs a fixed set of model families on the CPU. With the optional transformers engine (<code>./dev setup transformers</code>), the worker can run any causal language model that fits in its memory. That engine also supports NVIDIA GPUs, but this has not been tested on a real GPU.</p>
   <p>The machine’s ID, activity and item counts are public. Only you and the pool’s operators can see its label.</p>
   <h2>Stopping the worker</h2>
   <p>Press Ctrl-C or run <code>docker stop -t 70</code> at any time. The worker finishes its current items and hands over its stored records, which takes at most one minute. A second Ctrl-C stops it immediately. If the machine loses power, other machines take over its work.</p>
-  <p>To retire a machine remotely, run <code>muster machine drain</code> or select Drain under <a href="/machines/mine">My machines</a>. A drained machine is removed from the pool and cannot rejoin until an operator pardons it.</p>
+  <p>Under <a href="/machines/mine">My machines</a>, Pause stops new work until you select Resume. Drain and Remove take the machine out of the pool, and its worker exits. To bring it back, run a new join command on it, or select Add again and start the worker. Only an operator can undo an operator’s removal or a quarantine.</p>
   <h2>How answers are checked</h2>
   <p>By default, each answer is compared with that of another machine, which has a different owner if possible. Machines in the same exact numeric class must agree bit for bit. Other machines must agree within a tolerance that muster measures for each model and dtype. The tolerance is at least 1e-4 × (1 + tokens), and each item’s page shows it.</p>
   <h2 id="quarantine">Quarantine</h2>

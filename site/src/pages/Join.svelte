@@ -4,22 +4,24 @@
   import Command from '../parts/Command.svelte';
   import Downloads from '../parts/Downloads.svelte';
   import JoinedMachine from '../parts/JoinedMachine.svelte';
+  import JoinLimits from '../parts/JoinLimits.svelte';
   import ProblemBox from '../parts/ProblemBox.svelte';
   import Shape from '../parts/Shape.svelte';
   import When from '../parts/When.svelte';
   import WhoAsks from '../parts/WhoAsks.svelte';
   import { DELETE, GET, POST, answer, type Problem, type Schemas } from '../lib/api.ts';
-  import { join_method } from '../lib/join.ts';
+  import { join_line, join_method, limit_problem, offered_processors, type JoinChoices, type Limits } from '../lib/join.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
 
   const ways: { kind: Schemas['JoinCommand']['kind']; text: string; about: string }[] = [
-    { kind: 'docker', text: 'Docker', about: 'Uses the muster-worker image. The container does not run as root and cannot read your files.' },
-    { kind: 'program', text: 'Linux binary', about: 'Requires x86-64 Linux as recent as Debian 12. Unpack it anywhere; it does not need root.' },
+    { kind: 'program', text: 'Linux binary', about: 'Requires Linux as recent as Debian 12. It does not need root.' },
+    { kind: 'docker', text: 'Docker', about: 'Uses the muster-worker image. The container does not run as root, cannot read your files and returns after a reboot.' },
   ];
   const downloads = resource((signal) => GET('/downloads', { signal }));
   let picked = $state<Schemas['JoinCommand']['kind'] | null>(null);
+  let choices = $state<JoinChoices>({ limits: { threads: '', memory: '', disk: '', hours: '' }, service: false, gpus: false });
   let token = $state.raw<Schemas['NewJoinToken'] | null>(null);
   let standing = $state.raw<Schemas['JoinToken'] | null>(null);
   let problem = $state.raw<Problem | null>(null);
@@ -27,7 +29,10 @@
   let is_busy = $state(false);
   const offered = $derived(token === null ? ways : ways.filter((way) => token!.commands.some((command) => command.kind === way.kind)));
   const kind = $derived(join_method(picked, offered.map((way) => way.kind), downloads.data?.items ?? []));
-  const command = $derived(token?.commands.find((one) => one.kind === kind)?.command ?? token?.commands[0]?.command ?? '');
+  const site = $derived(offered_processors(downloads.data?.items ?? []).length > 0 ? location.origin : null);
+  const line_for = (plain: string) => join_line(kind, plain, choices, site, Intl.DateTimeFormat().resolvedOptions().timeZone);
+  const command = $derived(line_for(token?.commands.find((one) => one.kind === kind)?.command ?? token?.commands[0]?.command ?? ''));
+  const has_bad_limit = $derived(Object.entries(choices.limits).some(([name, text]) => limit_problem(name as keyof Limits, text) !== ''));
 
   async function make() {
     if (is_busy) return;
@@ -66,7 +71,7 @@
 
 <div class="stack tight">
   <h1>Lend a machine</h1>
-  <p class="lead second">Download the worker and run one command. The worker makes one outbound connection, so you do not need to open any ports.</p>
+  <p class="lead second">Run one command on the machine. The worker makes one outbound connection, so you do not need to open any ports.</p>
 </div>
 
 <div class="grid">
@@ -79,6 +84,7 @@
           <label class="way"><input type="radio" name="way" value={way.kind} checked={way.kind === kind} onclick={() => (picked = way.kind)} /><span><strong>{way.text}</strong><br /><span class="second small-text">{way.about}</span></span></label>
         {/each}
       </fieldset>
+      {#if !session.lacks('accounts')}<JoinLimits bind:choices {kind} />{/if}
     </li>
     <li class="card stack">
       <h2><span class="number">2</span> Run the join command</h2>
@@ -93,7 +99,7 @@
         <p><button class="primary" disabled={is_busy} onclick={make}>Create join command</button></p>
       {:else}
         {#if downloads.data}<BeforeJoining {kind} files={downloads.data.items} />{/if}
-        <Command {command} label="Copy" />
+        {#if has_bad_limit}<p>Correct the limit above to see the command.</p>{:else}<Command {command} label="Copy" />{/if}
         {#if standing?.state === 'open'}<p class="row"><span class="second small-text">This command is shown only once. It admits one machine and expires <When ms={token.expires_at_ms} how="ahead" />.</span><button class="small" onclick={revoke}>Revoke</button></p>
         {:else if standing?.state === 'used'}<p class="row"><span class="second small-text">This command has been used. Each machine needs its own command.</span><button class="small" disabled={is_busy} onclick={make}>Create another</button></p>
         {:else}<p class="second small-text">This command is no longer valid.</p>{/if}
@@ -107,7 +113,7 @@
       <h2><span class="number">3</span> Wait for the machine to join</h2>
       {#if !standing}<p class="second">This page updates when the machine joins.</p>
       {:else if standing.state === 'open'}<p class="row"><Shape of="waiting" /><span><span role="status">Waiting for the machine.</span> The command was created <When ms={standing.created_at_ms} />.</span></p>
-        <p class="second small-text">If the worker cannot join, it prints the reason {#if kind === 'docker'}in <code>docker logs</code>{:else}in its terminal{/if}.</p>
+        <p class="second small-text">If the worker cannot join, it prints the reason {#if kind === 'docker'}in <code>docker logs</code>{:else}in its terminal. <code>muster doctor</code> checks the setup and names the fix{/if}.</p>
       {:else if standing.state === 'used'}
         {#each standing.machines as machine (machine)}<JoinedMachine {machine} />{/each}
         {#if !session.lacks('machines')}<p><a class="button" href="/machines/mine">My machines</a></p>{/if}
@@ -118,7 +124,8 @@
     <h2>What to expect</h2>
     <ul>
       <li>The worker receives prompts and downloads model weights. It never runs code that comes with a model.</li>
-      <li>It uses CPU time and memory for one model. Add <code class="no-wrap">--threads N</code> to limit the cores that it uses.</li>
+      <li>It computes at low priority, so your own programs come first. It frees its memory after a minute without work.</li>
+      <li>You can pause, resume or remove the machine at any time under My machines.</li>
       <li>Some model families and NVIDIA GPUs require the optional transformers engine.</li>
       <li>Ctrl-C or <code>docker stop -t 70</code> stops the worker within a minute without losing work.</li>
       <li>The machine’s ID and item counts are public. Only you and the operators can see its label.</li>

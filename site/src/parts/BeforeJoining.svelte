@@ -2,18 +2,17 @@
   // What a machine has to have before the command works there: the image, or the program.
   import Command from './Command.svelte';
   import type { Schemas } from '../lib/api.ts';
-  import { kJoinFiles } from '../lib/join.ts';
+  import { kImageFile, offered_processors } from '../lib/join.ts';
   let { kind, files }: { kind: Schemas['JoinCommand']['kind']; files: Schemas['Download'][] } = $props();
-  // As ./dev package names them.
-  const needs = $derived(kind === 'program'
-    ? { what: 'the muster binary', file: kJoinFiles.program, command: `tar xzf ${kJoinFiles.program}; PATH="$PWD/muster/bin:$PATH"` }
-    : { what: 'the muster-worker image', file: kJoinFiles.docker, command: `docker load < ${kJoinFiles.docker}` });
+  const processors = $derived(offered_processors(files));
 </script>
 
-{#if files.some((file) => file.name === needs.file)}
-  <p>Download <a href="/downloads/{needs.file}" download>{needs.file}</a> to the machine and run this once:</p>
-  <Command command={needs.command} />
+{#if kind === 'program' && processors.length > 0}
+  <p>Run this on the machine ({processors.join(' or ')}). <span class="second">The <a href="/join.sh" download>script</a> downloads muster, verifies its checksum and starts the worker.</span></p>
+{:else if kind === 'docker' && files.some((file) => file.name === kImageFile)}
+  <p>Download <a href="/downloads/{kImageFile}" download>{kImageFile}</a> to the machine and run this once:</p>
+  <Command command="docker load -i {kImageFile}" />
   <p>Then start the worker:</p>
 {:else}
-  <p class="second">This command requires {needs.what}, which is not available for download here. Ask the pool’s operator for it.</p>
+  <p class="second">This command requires {kind === 'program' ? 'the muster binary' : 'the muster-worker image'}, which is not available for download here. Ask the pool’s operator for it.</p>
 {/if}

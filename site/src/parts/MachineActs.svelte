@@ -14,6 +14,9 @@
   let problem = $state('');
   const path = $derived({ machine: machine.machine });
   const can_pardon = $derived(session.is_operator && (machine.state === 'quarantined' || machine.state === 'removed'));
+  const is_going = $derived(machine.state === 'removed' || machine.leaving);
+  const way_back = $derived(machine.mine ? 'You can add it again later.' : 'It cannot rejoin until an operator pardons it.');
+  let switch_problem = $state('');
 
   // What went wrong with another act is not said of this one.
   function ask(about: Confirm | undefined) {
@@ -30,6 +33,12 @@
     const asked = what === 'drain' ? POST('/machines/{machine}/drain', params) : what === 'remove' ? POST('/machines/{machine}/remove', params) : what === 'pardon' ? POST('/machines/{machine}/pardon', params) : POST('/machines/{machine}/quarantine', params);
     return took(await answer(asked));
   }
+  // These need no confirmation, because each undoes the other.
+  async function switch_to(what: 'pause' | 'resume') {
+    const params = { params: { path } };
+    took(await answer(what === 'pause' ? POST('/machines/{machine}/pause', params) : POST('/machines/{machine}/resume', params)));
+    switch_problem = problem;
+  }
   function took(got: Awaited<ReturnType<typeof answer<Schemas['MachineDetail']>>>): boolean {
     problem = got?.problem ? (got.problem.detail ?? got.problem.title) : '';
     if (got?.data) taken(got.data);
@@ -44,7 +53,7 @@
     if (event.newState !== 'open' || !button || !box) return;
     const at = button.getBoundingClientRect();
     box.style.right = `${Math.max(8, innerWidth - at.right)}px`;
-    box.style.top = `${Math.min(at.bottom + 4, innerHeight - 170)}px`;
+    box.style.top = `${Math.min(at.bottom + 4, innerHeight - 210)}px`;
   }
   const name = $derived(`${short(machine.machine)}${machine.label ? ` “${machine.label}”` : ''}`);
 </script>
@@ -52,7 +61,9 @@
 {#snippet acts()}
   {#if machine.mine}<button class={{ small }} onclick={ask_name}>Rename</button>{/if}
   {#if session.is_operator && machine.state !== 'quarantined' && machine.state !== 'removed' && machine.state !== 'coordinating'}<button class={{ small }} onclick={() => ask(quarantine)}>Quarantine</button>{/if}
-  {#if machine.state !== 'removed' && !machine.leaving}<button class={{ small }} onclick={() => ask(drain)}>Drain</button>{/if}
+  {#if is_going ? machine.removed_by_owner : machine.paused}<button class={{ small }} onclick={() => switch_to('resume')}>{machine.state === 'removed' ? 'Add again' : 'Resume'}</button>
+  {:else if !is_going && machine.state !== 'quarantined'}<button class={{ small }} onclick={() => switch_to('pause')}>Pause</button>{/if}
+  {#if !is_going}<button class={{ small }} onclick={() => ask(drain)}>Drain</button>{/if}
   {#if machine.state !== 'removed'}<button class={{ small }} onclick={() => ask(remove)}>Remove</button>{/if}
 {/snippet}
 
@@ -62,10 +73,11 @@
     <button class="small" bind:this={button} popovertarget={id}>More<span class="visually-hidden"> for {short(machine.machine)}</span></button>
     <span class="menu" {id} popover bind:this={box} onbeforetoggle={placed}>{@render acts()}</span>
   {:else}{@render acts()}{/if}
+  {#if switch_problem !== ''}<span role="alert">{switch_problem}</span>{/if}
 </span>
 
-<Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. It cannot rejoin until an operator pardons it.</p></Confirm>
-<Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. It cannot rejoin until an operator pardons it.</p></Confirm>
+<Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. {way_back}</p></Confirm>
+<Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. {way_back}</p></Confirm>
 <Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned.</p></Confirm>
 <Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon machine" danger={() => act('pardon')} {problem}><p>The machine can receive work again and its strikes are cleared. Earlier results do not change.</p></Confirm>
 <dialog bind:this={rename} aria-label="Rename {name}">
