@@ -8,6 +8,8 @@ option(MUSTER_TESTS "Build the tests, too" ON)
 option(MUSTER_ALL_TESTS "Build the unit and interaction tests without sanitizers, too" OFF)
 option(MUSTER_SIM_ONLY "Only what the simulator needs: no gRPC" OFF)
 option(MUSTER_ENGINE_ONLY "Only muster-engine: no gRPC, protobuf or Arrow" OFF)
+option(MUSTER_DEMO "Optimize only the engine, and leave out the simulator" OFF)
+option(MUSTER_WERROR "Enable compiler warnings, as errors" ON)
 # The sanitizers and the simulator do without gRPC.
 set(MUSTER_WHOLE ON)
 if(MUSTER_ENGINE_ONLY)
@@ -25,7 +27,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 
 find_program(CCACHE ccache)
-if(CCACHE)
+if(CCACHE AND NOT MUSTER_DEMO)  # An empty cache only slows the first build.
   # Two checkouts share what is compiled alone; precompiled headers want the sloppiness. Those of clang name their
   # folder, and are of no use in another.
   set(shared "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1)
@@ -38,7 +40,10 @@ endif()
 add_compile_definitions(MUSTER_VERSION="${PROJECT_VERSION}")
 # The same everywhere, so that all can share precompiled headers.
 add_compile_options(-fPIC -pthread)
-add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers -ffp-contract=off)
+if(MUSTER_WERROR)
+  add_compile_options(-Wall -Wextra -Werror -Wno-missing-field-initializers)
+endif()
+add_compile_options(-ffp-contract=off)
 if(MUSTER_SANITIZE)
   add_compile_options(-O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)

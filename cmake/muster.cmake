@@ -7,6 +7,11 @@
 if(MUSTER_TESTS)
   find_package(GTest REQUIRED)
   include(GoogleTest)
+  # mold links the many test programs faster. The programs that are shipped keep the default linker.
+  find_program(MUSTER_MOLD mold)
+  if(MUSTER_MOLD AND CMAKE_UNITY_BUILD AND NOT MUSTER_FUZZ)
+    set(MUSTER_TEST_LINKER -fuse-ld=mold)
+  endif()
 endif()
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)
@@ -53,8 +58,29 @@ function(muster_precompile target set)
   endif()
 endfunction()
 
-# The files of a library are compiled five at a time (CMAKE_UNITY_BUILD in the presets), since what they include costs
-# more than what they say: no two of them may have one name in an anonymous namespace. Tests are compiled alone.
+# Adds test files to a test program. A unity build compiles them in batches, because most of a test file's time goes
+# into templates that its neighbours instantiate too.
+function(muster_test_sources target)
+  if(NOT CMAKE_UNITY_BUILD)
+    target_sources(${target} PRIVATE ${ARGN})
+    return()
+  endif()
+  set(script "${CMAKE_SOURCE_DIR}/cmake/join_tests.cmake")
+  list(LENGTH ARGN count)
+  math(EXPR last "${count} - 1")
+  foreach(first RANGE 0 ${last} ${CMAKE_UNITY_BUILD_BATCH_SIZE})
+    list(SUBLIST ARGN ${first} ${CMAKE_UNITY_BUILD_BATCH_SIZE} batch)
+    list(GET batch 0 name)
+    file(RELATIVE_PATH name "${CMAKE_CURRENT_SOURCE_DIR}" "${name}")
+    set(joined "${CMAKE_CURRENT_BINARY_DIR}/joined/${name}")
+    add_custom_command(OUTPUT "${joined}" DEPENDS ${batch} "${script}" VERBATIM
+      COMMAND "${CMAKE_COMMAND}" "-DOUTPUT=${joined}" "-DSOURCES=${batch}" -P "${script}")
+    target_sources(${target} PRIVATE "${joined}")
+  endforeach()
+endfunction()
+
+# A unity build (see the presets) compiles the files of a library in batches, so a name in an anonymous namespace must
+# be unique within its library.
 function(muster_library name)
   cmake_parse_arguments(ARG "" "" "DEPS;LIBS" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
@@ -65,6 +91,12 @@ function(muster_library name)
   add_library(muster_${name} STATIC ${sources})
   target_include_directories(muster_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src")
   target_link_libraries(muster_${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_LIBS})
+  if(MUSTER_DEMO AND name MATCHES "^(base|engine)")
+    target_compile_options(muster_${name} PRIVATE $<IF:$<STREQUAL:${name},engine_model>,-O3,-O2>)
+  endif()
+  if(name STREQUAL engine_model)  # Its speed was measured with these batches, which affect inlining.
+    set_target_properties(muster_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 5)
+  endif()
   if(name STREQUAL cli)
     muster_precompile(muster_${name} programs)
   elseif(name MATCHES "^(wire|results|identity|roles|host|sim|io|client|web)")
@@ -73,7 +105,9 @@ function(muster_library name)
   # Unit tests are built and run under the sanitizers, and in release only where those cannot build them.
   if(tests AND MUSTER_TESTS AND (MUSTER_SANITIZE OR MUSTER_ALL_TESTS OR
       name MATCHES "^(engine_(model|program)|identity_channels|io|io_database|io_mesh|io_status|io_weights|client|cli|web)$"))
-    add_executable(${name}_test ${tests})
+    add_executable(${name}_test)
+    muster_test_sources(${name}_test ${tests})
+    target_link_options(${name}_test PRIVATE ${MUSTER_TEST_LINKER})
     set_target_properties(${name}_test PROPERTIES UNITY_BUILD OFF)
     # libc comes first, because Debian's Oniguruma has a regcomp() of its own that breaks GoogleTest's patterns.
     # g++ would move a plain -lc to the end.

@@ -31,5 +31,5 @@ muster_library(web DEPS muster_io_database muster_eval muster_eval_statistics mu
 target_sources(muster_web PRIVATE ${parts})
 add_dependencies(muster_web muster_site_packed)
 if(TARGET web_test)
-  target_sources(web_test PRIVATE ${part_tests})
+  muster_test_sources(web_test ${part_tests})
 endif()

@@ -13,7 +13,7 @@ namespace muster::io {
 namespace {
 
 constexpr size_t kMaxWaitingTasks = 256;
-constexpr std::chrono::seconds kSweepEvery{3600};
+constexpr std::chrono::seconds kWeightsSweepEvery{3600};
 
 // Whose files an upload writes.
 Result<std::string> uploader_of(const pb::Holder& holder) {
@@ -48,7 +48,7 @@ WeightsService::WeightsService(Lines& lines, WeightStore* store, bool secure)
       store_(store),
       secure_(secure),
       writer_([this](const std::deque<Task>& tasks) { run_writes(tasks); }, kMaxWaitingTasks,
-              kSweepEvery),
+              kWeightsSweepEvery),
       reader_(
           [](const std::deque<Task>& tasks) {
             for (const Task& task : tasks) task();
