@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import threading
 from collections.abc import Iterable, Mapping
@@ -34,7 +35,9 @@ class Job:
 
 def find_program() -> str:
     folder = os.environ.get("MUSTER_BIN")
-    program = shutil.which("muster", path=folder or None)
+    # muster's wheel installs the program into this environment, which need not be on PATH.
+    default = os.pathsep.join([sysconfig.get_path("scripts"), *os.get_exec_path()])
+    program = shutil.which("muster", path=folder or default)
     if program is not None:
         return os.path.abspath(program)
     if folder:

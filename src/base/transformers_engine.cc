@@ -17,12 +17,14 @@ bool is_executable_file(const std::filesystem::path& path) {
   return std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
 }
 
-// Installing only the lm-eval plugin also creates the program, but without the packages that it
-// needs. One of those installs gguf-dump.
-bool came_with_plugin_alone(const std::filesystem::path& program) {
+// The lm-eval plugin and muster's wheel create the program even without the extra that installs the
+// packages that it needs. One of those installs gguf-dump.
+bool lacks_its_packages(const std::filesystem::path& program) {
   std::error_code error;
   const auto folder = std::filesystem::canonical(program, error).parent_path();
-  return is_executable_file(folder / "lm_eval") && !is_executable_file(folder / "gguf-dump");
+  const bool is_from_pip = is_executable_file(folder / "lm_eval") ||
+                           is_executable_file(folder / "../libexec/muster-parquet");
+  return is_from_pip && !is_executable_file(folder / "gguf-dump");
 }
 
 }  // namespace
@@ -43,7 +45,7 @@ std::filesystem::path find_transformers_engine() {
   }
   for (const auto& folder : folders) {
     auto program = folder / kTransformersProgram;
-    if (is_executable_file(program) && !came_with_plugin_alone(program)) return program;
+    if (is_executable_file(program) && !lacks_its_packages(program)) return program;
   }
   return {};
 }

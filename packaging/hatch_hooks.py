@@ -1,0 +1,50 @@
+"""Hatchling's hooks for the wheel of ../pyproject.toml.
+
+The programs come from the folder that MUSTER_STAGE names (see stage.py), or else they are compiled from source.
+They are installed into the environment's bin, and find their libraries in its lib/muster.
+"""
+
+import os
+import platform
+import sys
+import tempfile
+import tomllib
+from pathlib import Path
+from typing import Any
+
+from hatchling.builders.hooks.plugin.interface import BuildHookInterface
+from hatchling.metadata.plugin.interface import MetadataHookInterface
+
+sys.path.insert(0, os.path.dirname(__file__))
+from source_build import build_from_source
+from stage import ROOT, required_glibc
+
+
+class Extras(MetadataHookInterface):  # type: ignore[misc]
+    """Takes the extras from python/pyproject.toml, so that both packages have the same pins."""
+
+    def update(self, metadata: dict[str, Any]) -> None:
+        project = tomllib.loads((ROOT / "python/pyproject.toml").read_text())["project"]
+        metadata["optional-dependencies"] = {
+            "lm-eval": project["dependencies"],
+            "transformers": project["optional-dependencies"]["transformers"],
+        }
+
+
+class Programs(BuildHookInterface):  # type: ignore[misc]
+    def initialize(self, version: str, build_data: dict[str, Any]) -> None:
+        if staged := os.environ.get("MUSTER_STAGE"):
+            stage = Path(staged)
+            system = "manylinux_2_" + str(required_glibc(stage))
+        else:
+            self.scratch = tempfile.TemporaryDirectory(prefix="muster-wheel-")
+            stage = Path(self.scratch.name)
+            build_from_source(stage)
+            system = "linux"  # These programs use this machine's libraries.
+        build_data["pure_python"] = False
+        build_data["tag"] = f"py3-none-{system}_{platform.machine()}"
+        build_data["shared_scripts"] = {str(stage / "bin" / name): name for name in ("muster", "muster-engine")}
+        files = [*stage.glob("lib/muster/*.so*"), *stage.glob("share/licenses/muster/*")]
+        build_data["shared_data"] = {str(file): str(file.relative_to(stage)) for file in files if file.is_file()}
+        # python/muster/parquet.py starts it.
+        build_data["shared_data"][str(stage / "bin/muster-parquet")] = "libexec/muster-parquet"

@@ -1,0 +1,76 @@
+"""Makes the wheel, the .deb and the tarball from a finished build. ./dev package runs it, with hatchling installed."""
+
+import argparse
+import os
+import platform
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "tools"))
+from debian_package import make_deb
+from help_files import write_help_files
+from stage import ROOT, make_stage, output
+
+PATTERNS = ("muster-*.whl", "muster_*.deb", "muster-linux-*.tar.gz")
+
+
+def say(text: str) -> None:
+    print(f"package: {text}", file=sys.stderr, flush=True)
+
+
+def make_wheel(stage: Path, dist: Path) -> None:
+    command = [sys.executable, "-m", "hatchling", "build", "--target", "wheel", "--directory", str(dist)]
+    environment = os.environ | {"MUSTER_STAGE": str(stage)}
+    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True)
+    if done.returncode != 0:
+        sys.exit(f"{done.stderr}package: cannot make the wheel")
+
+
+def make_tarball(stage: Path, dist: Path, compression_level: int) -> None:
+    tarball = dist / f"muster-linux-{platform.machine()}.tar.gz"
+    flags = ["--owner=0", "--group=0", "--mode=u+w,go-w,a+rX", f"--use-compress-program=gzip -{compression_level}"]
+    output("tar", "--create", "--file", tarball, *flags, "--directory", stage.parent, stage.name)
+
+
+def make_packages(build: Path, scratch: Path, is_fast: bool) -> None:
+    stage = scratch / "muster"
+    say("collecting the programs, their libraries and the licences")
+    make_stage(build, stage)
+    version = output(stage / "bin/muster", "--version").split()[-1]
+    write_help_files(stage, version)
+    say("making the wheel")
+    make_wheel(stage, scratch)
+    say("making the .deb")
+    make_deb(stage, version, scratch / "deb", scratch, 1 if is_fast else 12)
+    say("making the tarball")
+    make_tarball(stage, scratch, 1 if is_fast else 6)
+
+
+def replace_packages(scratch: Path, dist: Path) -> None:
+    """Removes the packages of other versions too, so that dist/*.whl names one file."""
+    for pattern in PATTERNS:
+        for old in list(dist.glob(pattern)):
+            old.unlink()
+        shutil.move(next(scratch.glob(pattern)), dist)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=Path, help="the build directory")
+    parser.add_argument("dist", type=Path, help="the directory for the packages")
+    parser.add_argument("--fast", action="store_true", help="compress the .deb and the tarball less")
+    args = parser.parse_args()
+    try:
+        args.dist.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(prefix=".making-", dir=args.dist.resolve()) as scratch:
+            make_packages(args.build, Path(scratch), args.fast)
+            replace_packages(Path(scratch), args.dist)
+    except (OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"package: cannot make the packages: {error}")
+
+
+if __name__ == "__main__":
+    main()
