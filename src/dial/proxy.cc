@@ -1,9 +1,9 @@
 #include "dial/proxy.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/lower_case.h"
+#include "base/url.h"
 
 namespace muster::dial {
 namespace {
@@ -16,20 +16,6 @@ std::string_view without_scheme(std::string_view text) {
                    std::equal(kScheme.begin(), kScheme.end(), text.begin(),
                               [](char wanted, char c) { return wanted == lower(c); });
   return has ? text.substr(kScheme.size()) : text;
-}
-
-// What is no %XY stays as it is.
-std::string without_percents(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    unsigned char byte = 0;
-    const char* begin = text.data() + i + 1;
-    const bool is_coded = text[i] == '%' && i + 2 < text.size() &&
-                          std::from_chars(begin, begin + 2, byte, 16).ptr == begin + 2;
-    out += is_coded ? static_cast<char>(byte) : text[i];
-    if (is_coded) i += 2;
-  }
-  return out;
 }
 
 bool has_controls(const std::string& text) {
@@ -51,7 +37,7 @@ Result<Proxy> parse_proxy(std::string_view text, std::string origin) {
   if (text.size() > kMostBytes || has_other) return fail(refused);
   Proxy proxy{.origin = std::move(origin)};
   if (const size_t at = host.rfind('@'); at != std::string_view::npos) {
-    proxy.credentials = without_percents(host.substr(0, at));
+    proxy.credentials = percent_decoded(host.substr(0, at));
     if (proxy.credentials.find(':') == std::string::npos) proxy.credentials += ':';
     host.remove_prefix(at + 1);
   }

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "base/lower_case.h"
+#include "base/url.h"
 #include "dial/proxy_rules.h"
 
 namespace muster::io {
@@ -72,7 +73,7 @@ Error not_got(const HttpGet& request, CURLcode outcome, CURL* curl) {
   curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &connected);
   const bool is_refused = connected != 0 && connected / 100 != 2;
   return {Code::kTryLater,
-          request.url + ": " +
+          without_credentials(request.url) + ": " +
               (is_refused ? "the proxy refused the connection (" + std::to_string(connected) +
                                 "); check --proxy or https_proxy"
                           : describe_curl_error(outcome))};
@@ -120,10 +121,11 @@ Result<int> http_get(const HttpGet& request) {
   curl_easy_setopt(curl.get(), CURLOPT_WRITEDATA, &request.sink);
   const CURLcode outcome = curl_easy_perform(curl.get());
   if (outcome == CURLE_ABORTED_BY_CALLBACK) {
-    return fail(Code::kInterrupted, request.url + ": the request was cancelled");
+    return fail(Code::kInterrupted,
+                without_credentials(request.url) + ": the request was cancelled");
   }
   if (outcome == CURLE_WRITE_ERROR)
-    return fail(Code::kDisk, request.url + ": the transfer was stopped");
+    return fail(Code::kDisk, without_credentials(request.url) + ": the transfer was stopped");
   if (outcome != CURLE_OK) return fail(not_got(request, outcome, curl.get()));
   long status = 0;
   curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);

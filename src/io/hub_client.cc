@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "base/url.h"
 #include "host/rate_limit_notice.h"
 #include "io/hub_response.h"
 
@@ -99,7 +100,8 @@ Result<Json> HubClient::get_json(const std::string& url, const std::string& what
   };
   MUSTER_TRY(head, get({.url = url, .what = what, .sink = keep}, call));
   auto parsed = parse_json(text, kMaxListingBytes);
-  if (!parsed) return fail(Code::kTryLater, url + ": " + parsed.error().message);
+  if (!parsed)
+    return fail(Code::kTryLater, without_credentials(url) + ": " + parsed.error().message);
   return parsed;
 }
 
@@ -160,7 +162,8 @@ Result<std::string> HubClient::read_start(const HubCommit& at, const std::string
                         .sink = keep};
   MUSTER_TRY_STATUS(get(request, call));
   if (start.size() == bytes) return start;
-  return fail(Code::kTryLater, request.url + ": the Hub sent fewer bytes than it listed");
+  return fail(Code::kTryLater,
+              without_credentials(request.url) + ": the Hub sent fewer bytes than it listed");
 }
 
 Status HubClient::download(const HubCommit& at, const std::string& path, uint64_t offset,
@@ -172,7 +175,8 @@ Status HubClient::download(const HubCommit& at, const std::string& path, uint64_
   request.sink = [&](const HttpHead& head, std::string_view piece) {
     const std::optional<uint64_t> first = body_offset(head);
     if (!first || (*first != offset && *first != 0)) {
-      taken = fail(Code::kTryLater, request.url + ": the Hub sent another range than requested");
+      taken = fail(Code::kTryLater, without_credentials(request.url) +
+                                        ": the Hub sent another range than requested");
     } else {
       taken = sink(*first + received, piece);
       received += piece.size();
