@@ -58,10 +58,12 @@ class CommitRelay:
     def __init__(self, port):
         self.relay = Relay(port, self._heed)
         self.cut, self.was_cut, self.answered = None, threading.Event(), set()
+        self.meanwhile = None
 
-    def cut_next_commit(self, when):
+    def cut_next_commit(self, when, meanwhile=None):
+        """`meanwhile` is called just before the cut, while the client waits for its answer."""
         self.was_cut.clear()
-        self.cut = when
+        self.meanwhile, self.cut = meanwhile, when
 
     def _heed(self, connection, upwards, piece):
         if upwards and b"COMMIT" in piece and self.cut:
@@ -74,6 +76,8 @@ class CommitRelay:
             self._cut(connection)
 
     def _cut(self, connection):
+        if self.meanwhile:
+            self.meanwhile()
         connection.close()
         self.was_cut.set()
         raise ConnectionResetError("cut")  # The piece goes nowhere.

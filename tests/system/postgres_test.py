@@ -3,8 +3,10 @@ import os
 import sys
 import threading
 import unittest
+import urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from pool.pgbouncer import PgBouncer  # noqa: E402
 from pool.processes import RUN_S, free_port  # noqa: E402
 from pool.programs import NEOX  # noqa: E402
 from pool.test_cases import PostgresTest  # noqa: E402
@@ -146,12 +148,67 @@ class Commits(PostgresTest):
     def test_one_that_was_not_answered_is_there(self):
         self.check("after")
 
+    def test_a_crash_gives_its_id_to_another_client(self):
+        def crash():
+            self.postgres.kill()
+            self.postgres.start()
+            self.postgres.sql("DO $$BEGIN FOR i IN 1..50 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END$$")
+        self.postgres.relay.cut_next_commit("before", crash)
+        done = self.muster("token", "create", "--owner", "lab")
+        self.assertTrue(self.postgres.relay.was_cut.wait(60))
+        # On a slow machine the command may give up first. It must never report a token that does not exist.
+        self.assertIn(done.returncode, (0, 75), done.stderr)
+        if done.returncode == 0:
+            self.assertEqual(self.postgres.sql("SELECT owner FROM join_tokens"), ["lab"])
+
     def check(self, when):
         self.postgres.relay.cut_next_commit(when)
         job = self.assert_accepted(1)
         self.assertTrue(self.postgres.relay.was_cut.is_set())
         self.assertEqual(self.postgres.sql("SELECT job FROM jobs"), [job])
         self.assertEqual(self.server.count("could not be committed"), 0)
+
+
+class Addresses(PostgresTest):
+    def test_a_password_arrives_unchanged(self):
+        password = 'correct horse  battery="a\\b"@/%'
+        self.postgres.sql(f"CREATE ROLE ada LOGIN SUPERUSER PASSWORD '{password}'")
+        with open(os.path.join(self.postgres.folder, "data", "pg_hba.conf"), "w") as file:
+            file.write("host all ada 127.0.0.1/32 scram-sha-256\nhost all muster 127.0.0.1/32 trust\n")
+        self.postgres.kill()
+        self.postgres.start()
+        url = self.postgres.url().replace("muster@", f"ada:{urllib.parse.quote(password, safe='')}@")
+        self.serve(url=url, env={"PGAPPNAME": "lab pool"})
+        self.assertEqual(self.postgres.sql("SELECT DISTINCT application_name FROM pg_stat_activity WHERE usename = 'ada'"),
+                         ["lab pool"])
+
+        server = self.serve(url=self.postgres.url().replace("muster@", "ada:Kettle@Blue77@"), serves=False,
+                            state=self.path("other"), port=free_port())
+        self.assertEqual(server.wait(60), 2)
+        self.assertIn("PGPASSWORD", "\n".join(server.lines))
+        self.assertNotRegex("\n".join(server.lines), "Kettle|Blue77")
+
+
+class Pooled(PostgresTest):
+    def test_pgbouncer_in_transaction_mode(self):
+        self.postgres.sql("ALTER DATABASE postgres SET synchronous_commit = off")
+        pooler = PgBouncer(self.postgres.port)
+        self.addCleanup(pooler.close)
+        url = self.postgres.url(port=pooler.port)
+        self.serve(url=url)
+        self.postgres.sql("CREATE FUNCTION check_settings() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN "
+                          "ASSERT current_setting('synchronous_commit') = 'on' AND current_setting('lock_timeout') = '5s'; "
+                          "RETURN NEW; END$$; "
+                          "CREATE TRIGGER check_settings BEFORE INSERT ON jobs EXECUTE FUNCTION check_settings()")
+        for role in (["worker", "--threads", "1"], ["worker", "--threads", "1"], ["coordinator"]):
+            self.start(*role).wait_for("connected to")
+        for command in (["run", *JOB], ["jobs"], ["backup", self.path("backup"), "--database", url],
+                        ["user", "create", "ada", "--email", "ada@example.org", "--password_stdin", "--database", url],
+                        ["user", "ls", "--database", url]):
+            done = self.muster(*command, typed="correct Horse 7 staple\n")
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("ada", done.stdout)
+        self.assertEqual(self.postgres.sql("SELECT state FROM jobs"), ["done"])
 
 
 del PostgresTest  # It is no test itself.

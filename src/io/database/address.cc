@@ -2,10 +2,13 @@
 
 #include <libpq-fe.h>
 
+#include <algorithm>
 #include <cctype>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 namespace muster::io {
 namespace {
@@ -16,11 +19,35 @@ constexpr const char* kForm = "postgresql://USER@HOST:PORT/NAME";
 
 using Options = std::map<std::string, std::string>;
 
-// PostgreSQL's words quote what they do not understand, behind a colon: a password for instance.
+// libpq quotes the parts that it does not understand, and any of them may belong to a password.
 std::string without_quotes(std::string words) {
-  words.erase(std::min(words.find(": \""),
-                       words.find('\n') == std::string::npos ? words.size() : words.find('\n')));
+  words.erase(std::min(words.find_first_of("\"\n"), words.size()));
+  words.erase(words.find_last_not_of(": ") + 1);
   return words;
+}
+
+tl::unexpected<Error> invalid_database_address(const std::string& why) {
+  return fail(Code::kInvalidArgument,
+              std::string("invalid database address (expected ") + kForm + "): " + why +
+                  "; percent-encode special characters (%40 for @, %2F for /, %25 for %), or put "
+                  "the password in PGPASSWORD");
+}
+
+// libpq ends the password at the first @ or /. If a password contains one, libpq takes the rest of
+// it for the host, the port or the database's name, which messages show.
+bool has_unencoded_password(std::string_view url) {
+  url.remove_prefix(url.find("://") + 3);
+  const size_t end = url.find_first_of("@/");
+  const size_t host = end != url.npos && url[end] == '@' ? end + 1 : 0;
+  const size_t at = url.substr(0, url.find('?', host)).rfind('@');
+  return at != url.npos && at >= host && url.find(':') < at;
+}
+
+// Whether the text is a mistyped address rather than a file's name, which messages show.
+bool resembles_credentials(std::string_view text) {
+  const size_t colon = text.find(':');
+  const bool has_login = colon < text.find('/') && text.find('@', colon) != text.npos;
+  return has_login || text.find("password=") != text.npos;
 }
 
 Result<Options> read(const std::string& text) {
@@ -29,32 +56,13 @@ Result<Options> read(const std::string& text) {
       PQconninfoParse(text.c_str(), &words), PQconninfoFree);
   const std::unique_ptr<char, decltype(&PQfreemem)> freed(words, PQfreemem);
   if (!found) {
-    return fail(Code::kInvalidArgument,
-                std::string("invalid database address (expected ") + kForm +
-                    "): " + without_quotes(words != nullptr ? words : "out of memory"));
+    return invalid_database_address(without_quotes(words != nullptr ? words : "out of memory"));
   }
   Options options;
   for (const PQconninfoOption* option = found.get(); option->keyword != nullptr; ++option) {
     if (option->val != nullptr) options[option->keyword] = option->val;
   }
   return options;
-}
-
-std::string quoted(const std::string& value) {
-  std::string text = "'";
-  for (const char c : value) {
-    if (c == '\'' || c == '\\') text += '\\';
-    text += c;
-  }
-  return text + "'";
-}
-
-std::string joined(const Options& options) {
-  std::string text;
-  for (const auto& [name, value] : options) {
-    text += (text.empty() ? "" : " ") + name + "=" + quoted(value);
-  }
-  return text;
 }
 
 // Text of an address in which nothing is taken for what divides it; `also` divides nothing there.
@@ -71,6 +79,16 @@ std::string escaped(const std::string& text, std::string_view also = "") {
     }
   }
   return escaped;
+}
+
+// A URL rather than "name='value'" pairs: SOCI parses the text again and drops spaces in values.
+std::string joined(const Options& options) {
+  std::string text = "postgresql:///";
+  char separator = '?';
+  for (const auto& [name, value] : options) {
+    text += std::exchange(separator, '&') + name + "=" + escaped(value);
+  }
+  return text;
 }
 
 // One host, which is a name or an address, at one port: what stands before the path as it is.
@@ -118,17 +136,25 @@ Result<DatabaseAddress> DatabaseAddress::parse(const std::string& text) {
       return fail(Code::kInvalidArgument, std::string("expected a file or ") + kForm);
     }
     // "host=db dbname=pool", as libpq also takes it, would be the name of a file here.
-    if (read(text))
+    if (read(text) || resembles_credentials(text))
       return fail(Code::kInvalidArgument, std::string("write the address as ") + kForm);
     return of_file(expanded(text));
   }
-  MUSTER_TRY(Options options, read(text));
+  if (has_unencoded_password(text)) {
+    return invalid_database_address("the user name or password contains @ or /");
+  }
+  // A line from a file that was written on Windows ends with a carriage return.
+  MUSTER_TRY(Options options, read(text.substr(0, text.find_last_not_of("\r\n") + 1)));
+  if (const auto port = options.find("port");
+      port != options.end() && port->second.find_first_not_of("0123456789,") != std::string::npos) {
+    return invalid_database_address("the port is not a number");
+  }
   DatabaseAddress address;
   address.text_ = shown_address(options);
   if (address.text_.size() > kMostBytes) return fail(Code::kInvalidArgument, kTooLong);  // Escaped.
-  options.insert({{"application_name", "muster"},
+  if (std::getenv("PGCONNECT_TIMEOUT") == nullptr) options.emplace("connect_timeout", "3");
+  options.insert({{"fallback_application_name", "muster"},
                   {"client_encoding", "UTF8"},
-                  {"connect_timeout", "3"},
                   {"keepalives_idle", "5"},
                   {"keepalives_interval", "5"},
                   {"keepalives_count", "3"},

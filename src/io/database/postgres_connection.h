@@ -8,16 +8,18 @@ namespace muster::io {
 // A session at a PostgreSQL server.
 //
 // Its words for a lost connection are the same whether a COMMIT arrived or not, so a transaction is
-// asked after by its id. Whatever statement fails ends its transaction: a COMMIT would say that all
-// is well, and store nothing.
+// asked after by its id. A statement that fails aborts its transaction, and the COMMIT then throws.
+//
+// Behind a pooler such as PgBouncer, it keeps no state in the session: each transaction makes its
+// own settings.
 class PostgresConnection final : public Connection {
  public:
   explicit PostgresConnection(const DatabaseAddress& address) : address_(address) {}
 
   Status open() override;
   void begin_migration() override;
-  void begin() override { sql_ << "BEGIN"; }
-  void begin_snapshot() override { sql_ << "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"; }
+  void begin() override { begin_with("BEGIN"); }
+  void begin_snapshot() override { begin_with("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"); }
   Fence fence() override;
   [[nodiscard]] bool is_lost(const std::exception& error) const override;
   [[nodiscard]] bool passes(const std::exception& error) const override;
@@ -33,9 +35,11 @@ class PostgresConnection final : public Connection {
 
  private:
   [[nodiscard]] int socket();
+  void begin_with(const std::string& statement);
 
   DatabaseAddress address_;
   Watchdog watchdog_;
+  bool is_pooled_ = false;
 };
 
 }  // namespace muster::io
