@@ -148,25 +148,30 @@ class Commits(PostgresTest):
     def test_one_that_was_not_answered_is_there(self):
         self.check("after")
 
-    def test_a_crash_gives_its_id_to_another_client(self):
-        def crash():
-            self.postgres.kill()
-            self.postgres.start()
-            self.postgres.sql("DO $$BEGIN FOR i IN 1..50 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END$$")
-        self.postgres.relay.cut_next_commit("before", crash)
-        done = self.muster("token", "create", "--owner", "lab")
-        self.assertTrue(self.postgres.relay.was_cut.wait(60))
-        # On a slow machine the command may give up first. It must never report a token that does not exist.
-        self.assertIn(done.returncode, (0, 75), done.stderr)
-        if done.returncode == 0:
-            self.assertEqual(self.postgres.sql("SELECT owner FROM join_tokens"), ["lab"])
-
     def check(self, when):
         self.postgres.relay.cut_next_commit(when)
         job = self.assert_accepted(1)
         self.assertTrue(self.postgres.relay.was_cut.is_set())
         self.assertEqual(self.postgres.sql("SELECT job FROM jobs"), [job])
         self.assertEqual(self.server.count("could not be committed"), 0)
+
+
+class Crashes(PostgresTest):
+    def test_a_crash_gives_a_lost_commits_id_to_another_client(self):
+        def crash():
+            self.postgres.kill()
+            self.postgres.start()
+            self.postgres.sql("DO $$BEGIN FOR i IN 1..50 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END$$")
+        self.serve(url=self.postgres.relay_url)
+        # The first change of a page writes all of it to the log, which then reaches the disk with the id.
+        self.assertEqual(self.muster("token", "create", "--owner", "first").returncode, 0)
+        self.postgres.relay.cut_next_commit("before", crash)
+        done = self.muster("token", "create", "--owner", "lab")
+        self.assertTrue(self.postgres.relay.was_cut.wait(60))
+        # On a slow machine the command may give up first. It must never report a token that does not exist.
+        self.assertIn(done.returncode, (0, 75), done.stderr)
+        if done.returncode == 0:
+            self.assertEqual(self.postgres.sql("SELECT owner FROM join_tokens ORDER BY owner"), ["first", "lab"])
 
 
 class Addresses(PostgresTest):
