@@ -14,6 +14,7 @@
 #include "io/database/person_keys.h"
 #include "io/machine_keys.h"
 #include "io/smtp.h"
+#include "io/smtp_url.h"
 #include "io/unix_time.h"
 #include "roles/mailer/mailer.h"
 
@@ -29,7 +30,7 @@ struct MailerOptions {
   bool is_plain = false;
 };
 
-// "https://pool.example.org/muster/" is "pool.example.org".
+// "https://pool.example.org:8443/" is "pool.example.org".
 std::string host_of(const std::string& url) {
   if (url.empty()) return "the pool";
   const size_t begin = url.find("://") + 3;
@@ -55,22 +56,22 @@ Result<io::SmtpOptions> smtp_options(const MailerOptions& options) {
   if (const auto fits = io::check_address(options.from); !fits) {
     return fail(fits.error().in("--from"));
   }
-  io::SmtpOptions smtp{.url = options.smtp, .user = "", .password = "", .from = options.from};
-  const size_t begin = smtp.url.find("://") + 3, at = smtp.url.rfind('@');
-  if (at != std::string::npos) {
-    smtp.user = smtp.url.substr(begin, at - begin);
-    smtp.url.erase(begin, at + 1 - begin);
-    if (smtp.user.find(':') != std::string::npos) {
-      return fail(Code::kInvalidArgument,
-                  "--smtp must not contain a password, because other users of this machine can see "
-                  "it; use MUSTER_SMTP_PASSWORD or --smtp_password_file");
-    }
+  // The website's pages and assets have absolute paths, so links below a path would not work.
+  const size_t path = options.url.find('/', options.url.find("://") + 3);
+  if (options.url.find_first_not_of('/', path) != std::string::npos) {
+    return fail(Code::kInvalidArgument,
+                "--url must not have a path; the website needs a host name or port of its own");
+  }
+  const auto url = io::parse_smtp_url(options.smtp);
+  if (!url) return fail(url.error().in("--smtp"));
+  io::SmtpOptions smtp{.url = url->server, .user = url->user, .password = "", .from = options.from};
+  if (!smtp.user.empty()) {
     MUSTER_TRY(smtp.password, password_of(options));
   }
-  auto address = parse_address(smtp.url.substr(begin));
-  if (!address) return fail(address.error().in("--smtp"));
-  const bool is_here = is_loopback(address->host);
-  smtp.must_encrypt = !is_here && !options.is_plain;
+  smtp.hello_name = url->hello_name.empty()
+                        ? io::default_hello_name(host_of(options.url), options.from)
+                        : url->hello_name;
+  smtp.must_encrypt = !is_loopback(url->host) && !options.is_plain;
   if (!options.authority.empty()) smtp.authority = expanded(options.authority).string();
   return smtp;
 }
@@ -121,7 +122,8 @@ CLI::Validator url_of(const std::string& schemes) {
             const bool fits =
                 end != std::string::npos && end > 0 && text.size() > end + 3 &&
                 ("," + schemes + ",").find("," + text.substr(0, end) + ",") != std::string::npos;
-            return fits ? std::string() : "'" + text + "' does not begin with " + schemes + "://";
+            // The text is not quoted, because it may contain a password.
+            return fits ? std::string() : "must begin with " + schemes + "://";
           },
           "URL"};
 }
@@ -133,9 +135,11 @@ void add_mailer_command(CLI::App& app, cli::Commands& commands) {
   auto* command = app.add_subcommand(
       "mailer", "Start the mailer, which sends confirmation and notification emails");
   command
-      ->add_option("--smtp", options->smtp,
-                   "The mail server, as smtp://USER@HOST:587 or smtps://USER@HOST. Without USER, "
-                   "the mailer does not log in. Without a server, emails stay in the outbox")
+      ->add_option(
+          "--smtp", options->smtp,
+          "The mail server, as smtp://USER@HOST:587 or smtps://USER@HOST. Without USER, "
+          "the mailer does not log in. Append /NAME to set the host name that the mailer greets "
+          "with (default: the host of --url). Without a server, emails stay in the outbox")
       ->type_name("URL")
       ->envname("MUSTER_SMTP")
       ->check(cli::line_of_text(kMostUrlBytes))

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/printable.h"
+#include "io/smtp_refusal.h"
 
 namespace muster::io {
 namespace {
@@ -99,7 +100,20 @@ roles::MailSent::Outcome outcome_of(CURLcode code, long status, const Talk& talk
   if (!talk.is_about_letter()) return Outcome::kAway;
   // A timeout leaves the last status as it was.
   const bool is_answer = code != CURLE_OPERATION_TIMEDOUT && code != CURLE_ABORTED_BY_CALLBACK;
-  return is_answer && status / 100 == 5 ? Outcome::kRefused : Outcome::kNotNow;
+  return is_answer && status / 100 == 5 ? outcome_of_refusal(talk.answer) : Outcome::kNotNow;
+}
+
+// Advice for a server that accepts the connection and then does not speak the scheme's protocol.
+std::string scheme_advice(CURL* curl, CURLcode code, const std::string& url, const Talk& talk) {
+  long local_port = 0;  // Known once the connection is established.
+  curl_easy_getinfo(curl, CURLINFO_LOCAL_PORT, &local_port);
+  if (local_port <= 0 || !talk.answer.empty() || code == CURLE_ABORTED_BY_CALLBACK) return "";
+  if (url.starts_with("smtp://")) {
+    return "; the server sent no greeting. If this port expects TLS at once, as 465 does, use "
+           "smtps://";
+  }
+  if (code != CURLE_SSL_CONNECT_ERROR) return "";
+  return "; if this port uses STARTTLS, as 25 and 587 do, use smtp://";
 }
 
 }  // namespace
@@ -156,7 +170,9 @@ roles::MailSent Smtp::attempt(const roles::SendMail& mail) const {
   add_part(parts.get(), mail.text, "text/plain; charset=utf-8");
   add_part(parts.get(), mail.html, "text/html; charset=utf-8");
 
-  curl_easy_setopt(curl.get(), CURLOPT_URL, options_.url.c_str());
+  // libcurl sends the URL's path with EHLO.
+  const std::string url = options_.url + "/" + options_.hello_name;
+  curl_easy_setopt(curl.get(), CURLOPT_URL, url.c_str());
   curl_easy_setopt(curl.get(), CURLOPT_PROTOCOLS_STR, "smtp,smtps");
   curl_easy_setopt(curl.get(), CURLOPT_PROXY, "");
   curl_easy_setopt(curl.get(), CURLOPT_USE_SSL,
@@ -186,7 +202,8 @@ roles::MailSent Smtp::attempt(const roles::SendMail& mail) const {
   curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &status);
   const auto outcome = outcome_of(code, status, talk);
   if (outcome == roles::MailSent::Outcome::kAccepted) return {mail.id, outcome, ""};
-  const std::string why = curl_easy_strerror(code);
+  const std::string why =
+      curl_easy_strerror(code) + scheme_advice(curl.get(), code, options_.url, talk);
   return {mail.id, outcome, status >= 400 ? talk.answer : options_.url + ": " + why};
 }
 

@@ -15,14 +15,15 @@ struct SmtpOptions {
   std::string from;            // "muster@example.org"
   std::string authority;       // A file of certificates that it trusts; empty: the system's.
   bool must_encrypt = true;    // smtp://: STARTTLS, or nothing is sent.
+  std::string hello_name;      // Sent with EHLO; empty: this machine's short name.
 };
 
 // Hands letters to a mail server, by SMTP with STARTTLS or TLS and a log-in (libcurl), one after
 // the other. A letter has a text and an HTML part.
 //
 // What a server says to MAIL FROM and before is about this mailer and not about a letter: kAway,
-// whatever its code. A line that breaks once a letter was begun leaves open whether it arrived:
-// kNotNow. An attempt takes kDeadline at most.
+// whatever its code. outcome_of_refusal() judges later refusals. A line that breaks once a letter
+// was begun leaves open whether it arrived: kNotNow. An attempt takes kDeadline at most.
 class Smtp final : public host::Smtp {
  public:
   static constexpr std::chrono::seconds kDeadline{120};

@@ -2,11 +2,12 @@
 
     accept   takes each mail
     refuse   knows nobody of this name (550)
+    relay    does not relay for this client (554)
     later    has no room now (451)
     drop     takes the mail, and the line breaks before it says so
     stall    takes the mail, and says nothing more
 
-`mails` has the texts that it took, in order."""
+`mails` has the texts that it took, in order, and `greetings` the EHLO commands."""
 import contextlib
 import socket
 import threading
@@ -14,7 +15,7 @@ import threading
 
 class MailServer:
     def __init__(self, way="accept"):
-        self.way, self.mails = way, []
+        self.way, self.mails, self.greetings = way, [], []
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         self.lines = set()
@@ -37,7 +38,10 @@ class MailServer:
 
     def _answer(self, line, heard, command):
         """False: the line ends."""
-        refusals = {"refuse": b"550 5.1.1 no such user here\r\n", "later": b"451 4.3.1 no room now\r\n"}
+        refusals = {"refuse": b"550 5.1.1 no such user here\r\n", "later": b"451 4.3.1 no room now\r\n",
+                    "relay": b"554 5.7.1 <ada@example.org>: Relay access denied\r\n"}
+        if command.startswith("EHLO"):
+            self.greetings.append(command)
         if command.startswith("RCPT") and self.way in refusals:
             line.sendall(refusals[self.way])
         elif command == "DATA":

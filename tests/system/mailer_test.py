@@ -3,6 +3,7 @@ import email
 import json
 import os
 import re
+import socket
 import sys
 import unittest
 
@@ -104,11 +105,37 @@ class Mailer(PoolTest):
         self.assertEqual(self.sql("SELECT DISTINCT attempts FROM outbox WHERE state = 'due'"), [(0,)])
         self.assertEqual(mailer.stop(), 0)
 
+    def test_a_relay_refusal_keeps_the_emails(self):
+        smtp = MailServer("relay")
+        self.addCleanup(smtp.stop)
+        self.operator()
+        mailer = self.mail_by(f"smtp://127.0.0.1:{smtp.port}/")
+        mailer.wait_for("was not sent: 554 5.7.1")
+        eventually(lambda: self.sql("SELECT DISTINCT state, attempts FROM outbox WHERE error <> ''") == [("due", 0)],
+                   "the refusal counts against the email")
+        smtp.way = "accept"
+        eventually(lambda: smtp.mails, "the email is not sent once the server relays")
+        self.assertEqual(set(smtp.greetings), {"EHLO POOL.EXAMPLE"})
+
+    def test_a_port_that_expects_tls_at_once(self):
+        listener = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(listener.close)
+        listener.settimeout(60)
+        self.operator()
+        mailer = self.mail_by(f"smtp://127.0.0.1:{listener.getsockname()[1]}")
+        listener.accept()[0].close()  # As a TLS server does when no handshake begins.
+        mailer.wait_for("was not sent: .*use smtps://")
+
     def test_flags_that_cannot_be(self):
         self.begin()
         for flags in (["--smtp", "http://x", "--from", "a@b.example", "--url", "https://x"],
-                      ["--smtp", "smtp://x", "--from", "a@b.example", "--url", "x"], ["--smtp", "smtp://x"]):
-            self.assertEqual(self.muster("mailer", *flags).returncode, 2)
+                      ["--smtp", "smtp://x", "--from", "a@b.example", "--url", "x"], ["--smtp", "smtp://x"],
+                      ["--smtp", "smtp://x", "--from", "a@b.example", "--url", "https://x/muster/"],
+                      ["--smtp", "smpt://a:Kettle@x"],
+                      ["--smtp", "smtp://a:Kettle@x", "--from", "a@b.example", "--url", "https://x"]):
+            done = self.muster("mailer", *flags)
+            self.assertEqual(done.returncode, 2)
+            self.assertNotIn("Kettle", done.stdout + done.stderr)
 
     def sql(self, statement):
         import sqlite3
