@@ -1,5 +1,13 @@
 #include "web/http/tls_files.h"
 
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
 namespace muster::web {
 namespace {
 
@@ -8,6 +16,41 @@ using boost::system::error_code;
 bool is_there(const std::string& file) {
   std::error_code error;
   return std::filesystem::is_regular_file(file, error);
+}
+
+// OpenSSL's passphrase callback. It gives none, and sets the bool that `asked` points to.
+int refuse_passphrase(char*, int, int, void* asked) {
+  *static_cast<bool*>(asked) = true;
+  return -1;
+}
+
+// If `may_prompt`, OpenSSL asks on the terminal for the passphrase of an encrypted key.
+Status use_key_file(SSL_CTX* context, const std::string& key, const std::string& certificate,
+                    bool may_prompt) {
+  bool is_encrypted = false;
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file(BIO_new_file(key.c_str(), "r"), BIO_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> parsed(
+      file ? PEM_read_bio_PrivateKey(file.get(), nullptr, may_prompt ? nullptr : refuse_passphrase,
+                                     may_prompt ? nullptr : &is_encrypted)
+           : nullptr,
+      EVP_PKEY_free);
+  // A context holds one key of each type, so it would accept an RSA key beside an EC certificate.
+  const bool matches =
+      parsed && X509_check_private_key(SSL_CTX_get0_certificate(context), parsed.get()) == 1 &&
+      SSL_CTX_use_PrivateKey(context, parsed.get()) == 1;
+  ERR_clear_error();  // Otherwise the next connection of this thread would report these errors.
+  if (matches) return {};
+  if (parsed) {
+    return fail(Code::kInvalidArgument,
+                key + ": this key does not match the certificate in " + certificate);
+  }
+  if (is_encrypted) {
+    return fail(Code::kInvalidArgument,
+                key + ": the key is encrypted; remove its passphrase with 'openssl pkey -in " +
+                    key + " -out NEW_FILE'");
+  }
+  return fail(Code::kInvalidArgument, key + ": cannot read a private key in PEM format" +
+                                          (may_prompt ? ", or the passphrase is wrong" : ""));
 }
 
 }  // namespace
@@ -40,6 +83,9 @@ std::shared_ptr<TlsFiles::Context> TlsFiles::context(Time now) {
 Result<std::shared_ptr<TlsFiles::Context>> TlsFiles::read() const {
   for (const std::string* file : {&certificate_, &key_}) {
     if (!is_there(*file)) return fail(Code::kNotFound, *file + ": no such file");
+    if (::access(file->c_str(), R_OK) != 0) {
+      return fail(Code::kInvalidArgument, *file + ": " + std::strerror(errno));
+    }
   }
   auto context = std::make_shared<Context>(Context::tls_server);
   error_code error;
@@ -48,10 +94,9 @@ Result<std::shared_ptr<TlsFiles::Context>> TlsFiles::read() const {
   if (context->use_certificate_chain_file(certificate_, error)) {
     return fail(Code::kInvalidArgument, certificate_ + ": " + error.message());
   }
-  if (context->use_private_key_file(key_, Context::pem, error)) {
-    return fail(Code::kInvalidArgument, key_ + ": this key does not match the certificate in " +
-                                            certificate_ + ": " + error.message());
-  }
+  // A prompt during a reload would stall every connection.
+  const bool may_prompt = context_ == nullptr && ::isatty(STDIN_FILENO) == 1;
+  MUSTER_TRY_STATUS(use_key_file(context->native_handle(), key_, certificate_, may_prompt));
   return context;
 }
 
