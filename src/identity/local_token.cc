@@ -25,6 +25,9 @@ Result<std::string> read_line(const Path& file) {
 }  // namespace
 
 Status leave_local_token(const Path& folder, const std::string& role, const Token& token) {
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error) return fail(Code::kDisk, folder.string() + ": " + error.message());
   return write_file_atomically(folder / (role + ".token"), token.word() + "\n");
 }
 

@@ -410,7 +410,6 @@ class AnotherPool(PoolTest):
 
     def test_what_is_left_for_machines_beside_the_server_lets_in_these_and_no_others(self):
         tokens = self.path("tokens")
-        os.mkdir(tokens)
         self.start("server", "--token_dir", tokens).wait_for("serving on")
         elsewhere = {"XDG_STATE_HOME": self.path("elsewhere")}
         for role in ("worker", "coordinator"):
