@@ -1,7 +1,6 @@
 #include "apps/hardware.h"
 
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
 #include <fstream>
 #include <string>
@@ -34,10 +33,7 @@ std::string processor() {
 pb::Hardware this_hardware() {
   pb::Hardware hardware;
   hardware.set_cores(static_cast<uint32_t>(engine::usable_cores()));
-  const long pages = ::sysconf(_SC_PHYS_PAGES), page = ::sysconf(_SC_PAGESIZE);
-  if (pages > 0 && page > 0) {
-    hardware.set_memory_bytes(static_cast<uint64_t>(pages) * static_cast<uint64_t>(page));
-  }
+  hardware.set_memory_bytes(engine::usable_memory());
   hardware.set_cpu(processor());
   return hardware;
 }
