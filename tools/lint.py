@@ -4,6 +4,7 @@ has one place, and that containers are of this version.
 
 Prints one line a finding and exits 1 when there is one."""
 import doctest
+import filecmp
 import os
 import re
 import sys
@@ -134,10 +135,20 @@ def other_versions():
                     yield f"{path}: {image}:{tag}, but this is {version}"
 
 
+def outdated_manifests():
+    """k8s/external-db/ holds copies, because a checkout on Windows turns symbolic links into text files."""
+    for name in sorted(os.listdir("k8s")):
+        source, copy = f"k8s/{name}", f"k8s/external-db/{name}"
+        if name.endswith(".yaml") and name != "sql.yaml":
+            if os.path.islink(copy) or not os.path.exists(copy) or not filecmp.cmp(source, copy, shallow=False):
+                yield f"{copy}: must be a copy of {source}"
+
+
 def main():
     findings = [finding for path in sources() for finding in check(path)]
     findings += scattered_classes()
     findings += other_versions()
+    findings += outdated_manifests()
     if doctest.testmod().failed:
         findings.append("tools/lint.py does not find what its own examples say")
     print("\n".join(findings) if findings else "arrows, purity, versions: nothing found")
