@@ -19,7 +19,7 @@ from lm_eval_muster.source import ModelSource
 
 _DEFAULT_SEED = 1234
 # Arguments that become flags of the same name.
-_JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "share_weights", "share_with")
+_JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "private", "share_weights", "share_with")
 _SERVER_FLAGS = ("token_file", "insecure")
 _IGNORED = ("batch_size", "max_batch_size", "device")  # lm-eval adds them to every model's arguments.
 

@@ -40,7 +40,7 @@ struct ServerOptions {
   roles::server::LimitOptions limits;
   PoolStateFlags state;
   std::string token_dir, operator_dir;
-  bool insecure = false, no_reuse = false;
+  bool insecure = false, no_reuse = false, private_runs = false;
 };
 
 // CLI11's way to say no: a sentence.
@@ -191,6 +191,7 @@ Status serve_pool(const ServerOptions& options) {
        .reuse = !options.no_reuse});
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
+  mesh.private_runs = options.private_runs;
   if (options.shared_weights_gb > 0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "open connections");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
@@ -299,6 +300,8 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
       ->capture_default_str();
   command->add_flag("--no_reuse", options->no_reuse,
                     "Compute every item of every job, even if an earlier job has answered it");
+  command->add_flag("--private_runs", options->private_runs,
+                    "Make every new run private, so that only its owner and operators see it");
   command->add_flag("--insecure", options->insecure,
                     "Run without TLS and admit everyone; works only on a loopback address");
   add_daemon_flags(*command, options->daemon);

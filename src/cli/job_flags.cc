@@ -28,6 +28,11 @@ void add_job_flags(CLI::App& command, client::RunOptions& run) {
       ->group(kGroup);
   command.add_flag("--force", run.force, "Run the job again even if it has already finished")
       ->group(kGroup);
+  command
+      .add_flag("--private", run.is_private,
+                "Show the job only to you and the pool's operators. The machines that compute it "
+                "still see the model and the requests")
+      ->group(kGroup);
 }
 
 void add_share_flags(CLI::App& command, bool& share_weights, client::ShareOptions& options) {

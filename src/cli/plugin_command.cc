@@ -49,6 +49,7 @@ std::string plugin_model_args(const LmEvalFlags& flags, const client::RunOptions
     args.push_back("redundancy=" + run.redundancy);
   }
   if (run.force) args.emplace_back("force=True");
+  if (run.is_private) args.emplace_back("private=True");
   return CLI::detail::join(args, ",");
 }
 

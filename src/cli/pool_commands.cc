@@ -39,24 +39,27 @@ std::string items_of(const pb::JobRow& row) {
 }
 
 Json job_json(const pb::JobRow& row) {
-  return {{"job", row.job()},
-          {"run", row.run()},
-          {"state", wire::to_word(row.state())},
-          {"researcher", row.researcher()},
-          {"model", row.model().name()},
-          {"typed_name", wire::public_model_name(row.model())},
-          {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
-          {"tasks", tasks_of(row)},
-          {"settled", row.settled_items()},
-          {"total", row.total_items()},
-          {"reason", row.reason()}};
+  Json json{{"job", row.job()},
+            {"run", row.run()},
+            {"state", wire::to_word(row.state())},
+            {"researcher", row.researcher()},
+            {"model", row.model().name()},
+            {"typed_name", wire::public_model_name(row.model())},
+            {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
+            {"tasks", tasks_of(row)},
+            {"settled", row.settled_items()},
+            {"total", row.total_items()},
+            {"reason", row.reason()}};
+  if (row.request().is_private()) json["private"] = true;
+  return json;
 }
 
 std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows) {
   Table table(
       {{"Job"}, {"State"}, {"Model"}, {"Tasks"}, {"Items", Table::Align::kRight}, {"Reason"}});
   for (const auto& row : rows) {
-    table.add_row({row.job(), std::string(wire::to_word(row.state())),
+    const char* mark = row.request().is_private() ? " (private)" : "";
+    table.add_row({row.job(), std::string(wire::to_word(row.state())).append(mark),
                    wire::model_label(row.model()), tasks_of(row), items_of(row), row.reason()});
   }
   return table.text();

@@ -152,6 +152,7 @@ Result<pb::JobRequest> make_request(const RunOptions& options) {
   request.set_quorum_wait_ms(static_cast<uint32_t>(options.quorum_wait_seconds * 1000));
   request.set_username(options.username);
   request.set_force(options.force);
+  request.set_is_private(options.is_private);
   return request;
 }
 

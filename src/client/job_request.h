@@ -26,6 +26,7 @@ struct RunOptions {
   double quorum_wait_seconds = 30;
   std::string username;
   bool force = false;
+  bool is_private = false;
 };
 
 // Checks the words and turns them into a request: tasks and shots are known, a directory is a model

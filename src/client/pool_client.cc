@@ -292,12 +292,19 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
 }
 
 Status PoolClient::check_release(const pb::JobRequest& request) {
-  if (!wire::needs_pages(request) && !wire::needs_release_2(request)) return {};
+  if (!request.is_private() && !wire::needs_pages(request) && !wire::needs_release_2(request))
+    return {};
   const auto send = [&](auto& stub, auto* context, auto* out) {
     return stub.Status(context, pb::GetStatus(), out);
   };
   MUSTER_TRY(const auto server, call<pb::PoolStatus>(send, kTries));
   if (server.release() >= 2) return {};
+  if (request.is_private()) {
+    return fail(Code::kUnsupported,
+                "the server at " + line_->address +
+                    " is too old for private runs and would publish this one, so it was not "
+                    "submitted; ask the pool's operator to upgrade the server");
+  }
   return fail(Code::kUnsupported,
               "the server at " + line_->address + " runs an older release of muster (release " +
                   std::to_string(std::max(server.release(), 1u)) + "; this program is release " +

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
+#include "roles/job_search.h"
 #include "roles/kept_items.h"
 #include "roles/server/job_row.h"
 #include "wire/item_marks.h"
@@ -199,7 +200,8 @@ roles::server::ServerState ServerDisk::state() const {
 }
 
 roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
-  roles::FoundJobs found = find.named.empty() ? all() : named(find.named);
+  const std::string prefix = roles::JobSearch::from_named(find.named).prefix;
+  roles::FoundJobs found = prefix.empty() ? all() : named(prefix);
   if (find.run > 0) {
     std::erase_if(found.rows, [&](const pb::JobRow& row) { return row.run() != find.run; });
   }

@@ -14,8 +14,9 @@ constexpr const char* kScoringEdition = "1";
 
 bool is_public_run(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
-  return row.request().manifest().empty() && model.path().empty() && !model.has_shared() &&
-         model.options().tokenizer().path().empty() && model.options().adapter().path().empty();
+  return !row.request().is_private() && row.request().manifest().empty() && model.path().empty() &&
+         !model.has_shared() && model.options().tokenizer().path().empty() &&
+         model.options().adapter().path().empty();
 }
 
 }  // namespace
@@ -32,7 +33,9 @@ ReuseScope reuse_scope(const pb::JobRow& row) {
   for (const std::string& owner : voters) hasher.add_field(owner);
 
   ReuseScope scope{.model = to_hex(hasher.finish().substr(0, 16))};
-  scope.submitter = "user:" + muster::key_of(row.researcher());
+  // A public run that reused a private run's answers would reveal it, even if one user owns both.
+  const char* kind = row.request().is_private() ? "private:" : "user:";
+  scope.submitter = kind + muster::key_of(row.researcher());
   scope.audience = is_public_run(row) ? ReuseScope::kEveryone : scope.submitter;
   return scope;
 }

@@ -9,6 +9,7 @@ import json
 import os
 import signal
 import sqlite3
+import subprocess
 import sys
 import unittest
 
@@ -52,6 +53,10 @@ class Upgrade(ReleasedTest):
         done = self.muster("login", token["word"], env=self.laptop)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.job = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)[0]["job"]
+        asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True, text=True,
+                               env={**os.environ, **self.address()}, check=False)
+        self.assert_fails(asked, 78, "too old for private runs")
+        self.assertEqual(len(self.command_lines("jobs", "--json")), 1)
         self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
         self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
         if os.environ.get("MUSTER_REWRITE") and not database.startswith("postgresql:"):

@@ -4,6 +4,7 @@
 #include "base/lower_case.h"
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
+#include "io/database/private_jobs.h"
 
 namespace muster::io {
 namespace {
@@ -51,6 +52,7 @@ void add_states(const std::vector<std::string>& states, Where& where) {
 
 Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place>& before) {
   Where where;
+  where.add(visible_to(filter.viewer));
   add_states(filter.states, where);
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
@@ -80,6 +82,9 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
             std::to_string(filter.shares->number) +
             " AND (there.job <> here.job OR there.run <> here.run))",
         {filter.shares->job});
+    where.add(
+        "EXISTS (SELECT 1 FROM jobs WHERE job = :shared AND " + visible_to(filter.viewer) + ")",
+        {filter.shares->job});
   }
   if (before) where.add(comes_before("accepted_ms, job, run", *before, "<"), {before->job});
   return where;
@@ -106,28 +111,32 @@ Result<std::vector<pb::JobRow>> Archive::runs_of(const std::string& job) {
 }
 
 Result<std::optional<pb::JobRow>> Archive::run(const std::string& job,
-                                               std::optional<uint32_t> number) {
-  const std::string where = number ? " AND run = " + std::to_string(*number) : "";
+                                               std::optional<uint32_t> number,
+                                               const wire::JobViewer& viewer) {
+  const std::string where =
+      " AND " + visible_to(viewer) + (number ? " AND run = " + std::to_string(*number) : "");
   MUSTER_TRY(auto rows, read<pb::JobRow>({"jobs", "job = :job" + where, "run DESC", {job}, 1}));
   if (rows.empty()) return std::optional<pb::JobRow>();
   return std::optional(std::move(rows.front()));
 }
 
 Result<std::vector<Archive::Model>> Archive::models(const std::string& text,
-                                                    const ModelPlace& after, size_t most) {
+                                                    const ModelPlace& after, size_t most,
+                                                    const wire::JobViewer& viewer) {
   // SOCI cuts all to what there is; of SQLite's, one row into room for one is none.
   std::vector<std::string> names(most + 1), directories(most + 1);
   std::vector<long long> runs(most + 1);
   MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
-    const std::string pattern = pattern_of(lower(text));
+    const std::string pattern = pattern_of(lower(text)), visible = visible_to(viewer);
     // A digest has 64 digits, and a commit of the Hub 40. The names are found first, by an index
     // that has them in order: else each page would read and sort all runs there are. Of the first
     // one all may have been listed.
     connection.session() << "SELECT model, directory, COUNT(*) FROM (SELECT model, CASE WHEN "
                             "LENGTH(commit_sha) = 64 THEN commit_sha ELSE '' END AS directory FROM "
-                            "jobs WHERE model IN (SELECT model FROM jobs WHERE model >= :first AND "
-                         << is_like("model", ":text") << " GROUP BY model ORDER BY model LIMIT "
-                         << most + 1
+                            "jobs WHERE "
+                         << visible << " AND model IN (SELECT model FROM jobs WHERE " << visible
+                         << " AND model >= :first AND " << is_like("model", ":text")
+                         << " GROUP BY model ORDER BY model LIMIT " << most + 1
                          << ")) AS named WHERE (model, directory) > (:name, :directory) GROUP BY "
                             "model, directory ORDER BY model, directory LIMIT "
                          << most,
@@ -137,7 +146,8 @@ Result<std::vector<Archive::Model>> Archive::models(const std::string& text,
   }));
   std::vector<Model> models;
   for (size_t i = 0; i < names.size(); ++i) {
-    MUSTER_TRY(auto latest, this->runs({.model = names[i], .commit = directories[i]}, {}, 1));
+    MUSTER_TRY(auto latest,
+               this->runs({.model = names[i], .commit = directories[i], .viewer = viewer}, {}, 1));
     if (latest.empty()) continue;
     models.push_back({{names[i], directories[i]}, runs[i], std::move(latest.front())});
   }
@@ -149,7 +159,8 @@ Result<std::vector<Archive::Count>> Archive::count_runs() {
   MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
     std::vector<std::string> states(pb::JobState_ARRAYSIZE);
     std::vector<long long> runs(pb::JobState_ARRAYSIZE);  // SOCI cuts both to what there is.
-    connection.session() << "SELECT state, COUNT(*) FROM jobs GROUP BY state ORDER BY state",
+    connection.session() << "SELECT state, COUNT(*) FROM jobs WHERE " + visible_to({}) +
+                                " GROUP BY state ORDER BY state",
         soci::into(states), soci::into(runs);
     counts.clear();
     for (size_t i = 0; i < states.size(); ++i) counts.push_back({states[i], runs[i]});
@@ -159,7 +170,8 @@ Result<std::vector<Archive::Count>> Archive::count_runs() {
 }
 
 Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t most) {
-  const std::string where = "state = 'done' AND " + comes_before("ended_ms, job, run", after, ">");
+  const std::string where = "state = 'done' AND " + visible_to({}) + " AND " +
+                            comes_before("ended_ms, job, run", after, ">");
   return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most});
 }
 
@@ -172,8 +184,9 @@ Result<std::vector<pb::Reason>> Archive::reasons(const std::string& job, uint32_
 
 Result<std::vector<pb::Reason>> Archive::reasons_about(const std::string& machine,
                                                        const std::optional<Place>& before,
-                                                       size_t most) {
+                                                       size_t most, const wire::JobViewer& viewer) {
   Where where;
+  where.add(visible_to(viewer));
   where.add("machine = :machine", {machine});
   if (before) where.add(comes_before("at_ms, job, number", *before, "<"), {before->job});
   return read<pb::Reason>(

@@ -11,11 +11,15 @@
 #include "io/database/page_rows.h"
 #include "io/database/shared_connection.h"
 #include "wire/pb.h"
+#include "wire/visibility.h"
 
 namespace muster::io {
 
 // What a pool's database tells people: pages of rows that the server wrote, never all of them.
 // Reads only, beside the server.
+//
+// A call that takes a viewer finds only the jobs that this viewer may see; by default those are the
+// public ones. Calls about the parts of one run do not check, so find the run first.
 //
 // Errors are SharedConnection's; kDisk, too: a row cannot be read. Thread-safe.
 class Archive {
@@ -40,6 +44,7 @@ class Archive {
     std::string text;                 // In the model's name, or at the beginning of the job's.
     std::string machine;              // That answered some item of it.
     std::optional<Place> shares;      // Another run than this, that was asked some of the same.
+    wire::JobViewer viewer;
   };
 
   Result<pb::PoolRow> pool();
@@ -49,7 +54,8 @@ class Archive {
   // Of one job, the latest first, kMostRuns of them.
   Result<std::vector<pb::JobRow>> runs_of(const std::string& job);
   // Without a number the latest. None: there is no such run.
-  Result<std::optional<pb::JobRow>> run(const std::string& job, std::optional<uint32_t> number);
+  Result<std::optional<pb::JobRow>> run(const std::string& job, std::optional<uint32_t> number,
+                                        const wire::JobViewer& viewer = {});
   // By what models are listed: where a page ends.
   struct ModelPlace {
     std::string name;
@@ -61,20 +67,22 @@ class Archive {
     pb::JobRow latest;
   };
   // In order of their names, those behind `after`, with `text` in them.
-  Result<std::vector<Model>> models(const std::string& text, const ModelPlace& after, size_t most);
+  Result<std::vector<Model>> models(const std::string& text, const ModelPlace& after, size_t most,
+                                    const wire::JobViewer& viewer = {});
   struct Count {
     std::string state;
     int64_t runs = 0;
   };
-  Result<std::vector<Count>> count_runs();
-  // Done ones that ended behind `after`, in order of that.
+  Result<std::vector<Count>> count_runs();  // Public ones.
+  // Public done ones that ended behind `after`, in order of that.
   Result<std::vector<pb::JobRow>> done_runs(const Place& after, size_t most);
   // The latest first, of those below this number.
   Result<std::vector<pb::Reason>> reasons(const std::string& job, uint32_t run, int64_t before,
                                           size_t most);
   // The same of a machine, whatever run it was about.
   Result<std::vector<pb::Reason>> reasons_about(const std::string& machine,
-                                                const std::optional<Place>& before, size_t most);
+                                                const std::optional<Place>& before, size_t most,
+                                                const wire::JobViewer& viewer = {});
   // What became of a run's items, a task each: those of which some are settled.
   Result<std::vector<pb::TaskMarks>> marks(const std::string& job, uint32_t run);
   // Chunks of a task's items, those that have items from `from` up to `to`, without it; in order.

@@ -12,6 +12,7 @@
 #include "io/database/answer_rows.h"
 #include "io/database/message_text.h"
 #include "io/database/page_rows.h"
+#include "io/database/private_jobs.h"
 #include "io/database/rows.h"
 #include "roles/server/permissions.h"
 #include "wire/job_state.h"
@@ -55,7 +56,8 @@ std::string sql_list_of(Digests digests) {
 }
 
 // `job` may be the beginning of an id. Run 0 is the latest.
-Result<pb::JobRow> read_named_run(soci::session& sql, const std::string& job, uint32_t run) {
+Result<pb::JobRow> read_named_run(soci::session& sql, const std::string& job, uint32_t run,
+                                  const wire::JobViewer& viewer) {
   const std::string shown = "'" + printable(job, 100) + "'";
   const Error unknown{Code::kNotFound,
                       (run > 0 ? "no run " + std::to_string(run) + " of job " : "no job ") + shown +
@@ -63,7 +65,8 @@ Result<pb::JobRow> read_named_run(soci::session& sql, const std::string& job, ui
   if (job.empty() || job.size() > 64 || !is_hex(job, job.size())) return fail(unknown);
   const std::string end = job + "g";
   std::vector<std::string> ids(2);
-  sql << "SELECT DISTINCT job FROM jobs WHERE job >= :first AND job < :last LIMIT 2",
+  sql << "SELECT DISTINCT job FROM jobs WHERE job >= :first AND job < :last AND " +
+             visible_to(viewer) + " LIMIT 2",
       soci::use(job), soci::use(end), soci::into(ids);
   if (!sql.got_data()) return fail(unknown);
   if (ids.size() > 1) return fail(Code::kInvalidArgument, "several job ids begin with " + shown);
@@ -213,7 +216,8 @@ Result<pb::PutReportReply> PageArchive::report(const pb::Holder& caller,
                                                const pb::PutReport& asked) {
   MUSTER_TRY_STATUS(wire::parse_report(asked.report()));
   return writer_.write([&](soci::session& sql) -> Result<pb::PutReportReply> {
-    MUSTER_TRY(const pb::JobRow row, read_named_run(sql, asked.job(), asked.run()));
+    MUSTER_TRY(const pb::JobRow row,
+               read_named_run(sql, asked.job(), asked.run(), wire::job_viewer_of(caller)));
     MUSTER_TRY_STATUS(check_reportable(caller, row));
     const long long run = row.run(), now = options_.now_ms();
     sql << "INSERT INTO reports (job, run, reporter, at_ms, report) VALUES (:job, :run, :reporter, "
@@ -228,7 +232,8 @@ Result<pb::PutReportReply> PageArchive::report(const pb::Holder& caller,
 Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::GetPage& asked) {
   MUSTER_TRY_STATUS(Digest::from_bytes(asked.digest()));
   return reader_.read([&](soci::session& sql) -> Result<pb::GetPageReply> {
-    MUSTER_TRY(const pb::JobRow row, read_named_run(sql, asked.job(), asked.run()));
+    MUSTER_TRY(const pb::JobRow row,
+               read_named_run(sql, asked.job(), asked.run(), wire::job_viewer_of(caller)));
     MUSTER_TRY_STATUS(roles::server::may_read_items(caller, row));
     if (wire::manifest_of(row).empty()) {
       return fail(Code::kNotFound, "job " + row.job() + " has no pages");
@@ -246,7 +251,8 @@ Result<pb::FindAnswersReply> PageArchive::find(const pb::FindAnswers& asked) {
   MUSTER_TRY_STATUS(check_digest_list(asked.request_digests(), kMaxFindDigests));
   if (!options_.reuse) return pb::FindAnswersReply();
   return reader_.read([&](soci::session& sql) -> Result<pb::FindAnswersReply> {
-    MUSTER_TRY(const pb::JobRow row, read_named_run(sql, asked.job(), asked.run()));
+    MUSTER_TRY(const pb::JobRow row,
+               read_named_run(sql, asked.job(), asked.run(), wire::JobViewer::all_seeing()));
     return find_answers(sql, row, asked);
   });
 }

@@ -8,6 +8,7 @@
 #include "io/database/execute_once.h"
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
+#include "io/database/private_jobs.h"
 #include "roles/database.h"
 #include "wire/group_scores.h"
 #include "wire/job_state.h"
@@ -60,6 +61,7 @@ std::string list_of_what_is_over() {
 }
 
 void JobRows::add(const pb::JobRow& row) {
+  note_if_private(sql_, row);
   Columns& columns = waiting_[{row.job(), row.run()}];
   columns = {.state = std::string(wire::to_word(row.state())),
              .researcher = key_of(shown(row.researcher())),

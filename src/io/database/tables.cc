@@ -8,9 +8,11 @@
 #include "io/database/item_rows.h"
 #include "io/database/mail_rows.h"
 #include "io/database/message_text.h"
+#include "io/database/private_jobs.h"
 #include "io/database/rows.h"
 #include "io/database/sighting_rows.h"
 #include "io/machine_keys.h"
+#include "roles/job_search.h"
 
 namespace muster::io {
 namespace {
@@ -110,37 +112,46 @@ Result<pb::View> ServerTables::view() {
 }
 
 Result<roles::FoundJobs> ServerTables::find(const roles::FindJobs& find) {
-  if (find.with_items) return run_with_items(find);
-  MUSTER_TRY(roles::FoundJobs found, find.named.empty() ? all_jobs() : jobs_named(find.named));
+  const auto [viewer, prefix] = roles::JobSearch::from_named(find.named);
+  const std::string visible = visible_to(viewer);
+  if (find.with_items) return run_with_items(find, prefix, visible);
+  MUSTER_TRY(roles::FoundJobs found,
+             prefix.empty() ? all_jobs(visible) : jobs_named(prefix, visible));
   if (find.machine.empty()) return found;
-  MUSTER_TRY(found.reasons_of_machine, read<pb::Reason>({"machine = :machine AND " + kLatest,
-                                                         "at_ms DESC, job, number",
-                                                         {find.machine},
-                                                         roles::kMostReasons}));
+  MUSTER_TRY(found.reasons_of_machine,
+             read<pb::Reason>({"machine = :machine AND " + kLatest + " AND " + visible,
+                               "at_ms DESC, job, number",
+                               {find.machine},
+                               roles::kMostReasons}));
   std::reverse(found.reasons_of_machine.begin(), found.reasons_of_machine.end());
   return found;
 }
 
 // Names are in hexadecimal: what begins so comes before its end with a g.
-Result<roles::FoundJobs> ServerTables::jobs_named(const std::string& prefix) {
+Result<roles::FoundJobs> ServerTables::jobs_named(const std::string& prefix,
+                                                  const std::string& visible) {
   roles::FoundJobs found;
-  MUSTER_TRY(found.rows, read<pb::JobRow>({"job >= :first AND job < :last AND " + kLatest,
-                                           "job",
-                                           {prefix, prefix + "g"},
-                                           roles::kMostNamed}));
+  MUSTER_TRY(found.rows,
+             read<pb::JobRow>({"job >= :first AND job < :last AND " + kLatest + " AND " + visible,
+                               "job",
+                               {prefix, prefix + "g"},
+                               roles::kMostNamed}));
   if (found.rows.size() != 1) return found;
   MUSTER_TRY(found.reasons,
              read<pb::Reason>({"job = :job AND " + kLatest, "number", {found.rows.front().job()}}));
   return found;
 }
 
-Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& find) {
+Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& find,
+                                                      const std::string& prefix,
+                                                      const std::string& visible) {
   roles::FoundJobs found;
   const std::string which = find.run > 0 ? "run = " + std::to_string(find.run) : kLatest;
-  MUSTER_TRY(found.rows, read<pb::JobRow>({"job >= :first AND job < :last AND " + which,
-                                           "job",
-                                           {find.named, find.named + "g"},
-                                           roles::kMostNamed}));
+  MUSTER_TRY(found.rows,
+             read<pb::JobRow>({"job >= :first AND job < :last AND " + which + " AND " + visible,
+                               "job",
+                               {prefix, prefix + "g"},
+                               roles::kMostNamed}));
   if (found.rows.size() != 1) return found;
   const pb::JobRow& row = found.rows.front();
   if (find.task.empty()) {
@@ -153,14 +164,15 @@ Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& fin
   return found;
 }
 
-Result<roles::FoundJobs> ServerTables::all_jobs() {
+Result<roles::FoundJobs> ServerTables::all_jobs(const std::string& visible) {
   roles::FoundJobs found;
   long long in_all = 0;
-  connection_.session() << "SELECT COUNT(DISTINCT job) FROM jobs", soci::into(in_all);
+  connection_.session() << "SELECT COUNT(DISTINCT job) FROM jobs WHERE " + visible,
+      soci::into(in_all);
   found.in_all = static_cast<uint64_t>(in_all);
   size_t bytes = 0;
-  MUSTER_TRY_STATUS(
-      visit<pb::JobRow>({kLatest, "accepted_ms DESC, job, run", {}}, [&](pb::JobRow row) {
+  MUSTER_TRY_STATUS(visit<pb::JobRow>(
+      {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}}, [&](pb::JobRow row) {
         bytes += row.ByteSizeLong();
         if (bytes > roles::kMostFound) return false;
         found.rows.push_back(std::move(row));

@@ -58,9 +58,11 @@ class ServerTables {
 
   Result<pb::PoolRow> identity();
   Result<pb::View> view();
-  Result<roles::FoundJobs> all_jobs();
-  Result<roles::FoundJobs> jobs_named(const std::string& prefix);
-  Result<roles::FoundJobs> run_with_items(const roles::FindJobs& find);
+  // `visible` is the SQL condition that the searching user may see a job.
+  Result<roles::FoundJobs> all_jobs(const std::string& visible);
+  Result<roles::FoundJobs> jobs_named(const std::string& prefix, const std::string& visible);
+  Result<roles::FoundJobs> run_with_items(const roles::FindJobs& find, const std::string& prefix,
+                                          const std::string& visible);
   [[nodiscard]] tl::unexpected<Error> unreadable(const std::string& table,
                                                  const std::string& where) const;
   void write(const pb::View& view);

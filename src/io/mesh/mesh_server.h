@@ -38,6 +38,8 @@ class MeshServer final : public host::Net {
   WeightStore* weights = nullptr;
   // Set before listen(), and outlives the object. Null: there is no Pages service.
   PageStore* pages = nullptr;
+  // Set before listen(): every submitted request is marked as private.
+  bool private_runs = false;
 
   // Listens. kUnavailable when the port is taken. `authority`, which outlives the object, is the
   // pool's: TLS, and nobody without a certificate of it but at the door. Null: without TLS, and

@@ -185,6 +185,7 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
   pb::Envelope ask;
   *ask.mutable_submit() = *request;
   ask.mutable_submit()->set_received_at_ms(unix_ms_now());
+  if (private_runs_) ask.mutable_submit()->mutable_request()->set_is_private(true);
   auto release = weights_.hold_files(*context, ask);
   if (!release) {
     lines_.half_said.find(context->peer())->heard(request->ByteSizeLong());

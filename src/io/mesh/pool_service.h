@@ -44,6 +44,9 @@ class PoolService final : public pb::Pool::CallbackService {
   grpc::ServerWriteReactor<pb::JobUpdate>* Watch(grpc::CallbackServerContext*,
                                                  const pb::Watch* request) override;
 
+  // Marks every submitted request as private. Call it before the service starts.
+  void make_runs_private() { private_runs_ = true; }
+
  private:
   using Fill = std::function<void(const pb::Envelope&)>;
   grpc::ServerUnaryReactor* start(const grpc::CallbackServerContext& context, pb::Envelope ask,
@@ -52,6 +55,7 @@ class PoolService final : public pb::Pool::CallbackService {
   Lines& lines_;
   WeightsService& weights_;
   const bool secure_;
+  bool private_runs_ = false;
 };
 
 }  // namespace muster::io

@@ -3,9 +3,11 @@
 #include <set>
 
 #include "base/probe.h"
+#include "roles/job_search.h"
 #include "roles/server/client_replies.h"
 #include "roles/server/explain.h"
 #include "roles/server/found_jobs.h"
+#include "roles/server/hidden_jobs.h"
 #include "roles/server/job_request.h"
 #include "roles/server/job_row.h"
 #include "roles/server/least_busy.h"
@@ -48,6 +50,10 @@ pb::JobRequest complete(pb::JobRequest request) {
   return request;
 }
 
+wire::JobViewer viewer_of_call(const pb::Envelope& call) {
+  return wire::job_viewer_of(acting_holder(call));
+}
+
 // Whoever cancels what he may have cancelled already: the answer may have been lost with a server.
 bool is_cancelled_for(const pb::Envelope& call, const pb::JobRow* latest) {
   if (latest == nullptr || latest->state() != pb::JOB_STATE_CANCELLED) return false;
@@ -84,7 +90,7 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
     case pb::Envelope::kListJobs:
       return search(now, call, {}, effects);
     case pb::Envelope::kWhy: {
-      auto what = search_for(pool_, call.why().what());
+      auto what = search_for(pool_, call.why().what(), viewer_of_call(call));
       if (!what) return answer(now, call, FoundJobs(), effects);
       return search(now, call, std::move(*what), effects);
     }
@@ -174,7 +180,7 @@ void Calls::expire(Instant now, Effects& effects) {
 void Calls::on_get_status(Instant now, const pb::Envelope& call, Effects& effects) const {
   pb::Envelope reply = to_client(call.from().machine());
   pb::PoolStatus& status = *reply.mutable_pool_status();
-  status = pool_status(pool_, call.get_status(), start_.unix_ms(now));
+  status = pool_status(pool_, call.get_status(), start_.unix_ms(now), viewer_of_call(call));
   status.set_version(options_.release.version);
   status.set_release(options_.release.number);
   status.set_pool(parts_.coordinators.row().pool());
@@ -278,6 +284,7 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
 
 // The call goes on with answer().
 void Calls::search(Instant now, const pb::Envelope& call, FindJobs what, Effects& effects) {
+  what.named = JobSearch{viewer_of_call(call), what.named}.to_named();
   if (searches_.ask(now, call, std::move(what), effects)) return;
   effects.send.push_back(
       {failed(call, {Code::kTryLater,
@@ -291,7 +298,8 @@ void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs
   if (!may) return effects.send.push_back({refusal(call.from().machine(), may.error().message)});
   pb::Envelope reply = to_client(call.from().machine());
   if (call.has_why()) {
-    *reply.mutable_why_reply() = explain(pool_, parts_.reasons, call.why().what(), found);
+    *reply.mutable_why_reply() =
+        explain(pool_, parts_.reasons, call.why().what(), found, viewer_of_call(call));
     return effects.send.push_back({std::move(reply)});
   }
   if (!found) {
@@ -302,7 +310,7 @@ void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs
   if (call.has_watch()) return on_watch(now, call, &*found, effects);
   if (call.has_cancel_job()) return on_cancel(now, call, &*found, effects);
   if (call.has_get_items()) return on_get_items(now, call, &*found, effects);
-  *reply.mutable_job_list() = job_list(parts_.jobs, *found);
+  *reply.mutable_job_list() = job_list(parts_.jobs, *found, viewer_of_call(call));
   effects.send.push_back({std::move(reply)});
 }
 
@@ -311,7 +319,7 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
   const std::string& client = call.from().machine();
   const std::string& id = call.watch().job();
   pb::Envelope update = to_client(client);
-  const JobTable::Job* job = parts_.jobs.find(id);
+  const JobTable::Job* job = find_visible(parts_.jobs, id, viewer_of_call(call));
   if (job != nullptr && !parts_.watchers.has_room()) {
     const Error full{Code::kTryLater, "10,000 calls are already watching jobs; try again later"};
     return effects.send.push_back({failed(call, full)});
@@ -341,13 +349,14 @@ void Calls::on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* fo
   const auto refuse = [&](Code code, const std::string& why) {
     effects.send.push_back({failed(call, {code, why})});
   };
-  const bool is_whole = parts_.jobs.find(named) != nullptr;
+  const wire::JobViewer viewer = viewer_of_call(call);
+  const bool is_whole = find_visible(parts_.jobs, named, viewer) != nullptr;
   if (!is_whole && !named.empty() && found == nullptr) {
     return search(now, call, {.named = named}, effects);
   }
   const auto matching = is_whole           ? std::set{named}
                         : found == nullptr ? std::set<std::string>()
-                                           : jobs_named(parts_.jobs, *found, named);
+                                           : jobs_named(parts_.jobs, *found, named, viewer);
   if (matching.empty()) return refuse(Code::kNotFound, "there is no job named '" + named + "'");
   if (matching.size() > 1)
     return refuse(Code::kInvalidArgument, "this prefix matches several jobs; give more characters");

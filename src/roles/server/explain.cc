@@ -6,6 +6,7 @@
 
 #include "eval/model_size.h"
 #include "roles/server/found_jobs.h"
+#include "roles/server/hidden_jobs.h"
 #include "roles/server/leaving.h"
 #include "roles/server/lending.h"
 #include "roles/server/suitability.h"
@@ -153,8 +154,9 @@ std::set<std::string> machines_named(const Situation& pool, const std::string& p
   return machines;
 }
 
-std::optional<FindJobs> search_for(const Situation& pool, const std::string& what) {
-  if (what.empty() || pool.jobs.find(what) != nullptr) return std::nullopt;
+std::optional<FindJobs> search_for(const Situation& pool, const std::string& what,
+                                   const wire::JobViewer& viewer) {
+  if (what.empty() || find_visible(pool.jobs, what, viewer) != nullptr) return std::nullopt;
   FindJobs search{.named = what};
   const auto machines = machines_named(pool, what);
   if (machines.size() == 1) search.machine = *machines.begin();
@@ -162,9 +164,9 @@ std::optional<FindJobs> search_for(const Situation& pool, const std::string& wha
 }
 
 pb::WhyReply explain(const Situation& pool, const Reasons& reasons, const std::string& what,
-                     const Result<FoundJobs>& found) {
+                     const Result<FoundJobs>& found, const wire::JobViewer& viewer) {
   const FoundJobs before = found.value_or(FoundJobs());
-  const auto jobs = jobs_named(pool.jobs, before, what);
+  const auto jobs = jobs_named(pool.jobs, before, what, viewer);
   const auto machines = machines_named(pool, what);
   if (jobs.size() + machines.size() > 1) {
     return failure(Code::kInvalidArgument,
@@ -173,8 +175,9 @@ pb::WhyReply explain(const Situation& pool, const Reasons& reasons, const std::s
   pb::WhyReply reply;
   if (machines.size() == 1) {
     explain_machine(pool, *machines.begin(), reply);
-    if (!found) reply.set_now(reply.now() + "; " + cannot_read(found.error()));
     reasons.list_machine(*machines.begin(), before.reasons_of_machine, reply);
+    hide_jobs(pool.jobs, viewer, reply);
+    if (!found) reply.set_now(reply.now() + "; " + cannot_read(found.error()));
     return reply;
   }
   if (jobs.empty()) return nothing_named(what, found);

@@ -7,6 +7,7 @@
 
 #include "roles/server/reasons.h"
 #include "roles/server/situation.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 
@@ -38,11 +39,13 @@ class WhyIdle {
                                                    const std::string& prefix);
 
 // What the database has to be asked for explain(); none: what is known here is enough.
-[[nodiscard]] std::optional<FindJobs> search_for(const Situation& pool, const std::string& what);
+[[nodiscard]] std::optional<FindJobs> search_for(const Situation& pool, const std::string& what,
+                                                 const wire::JobViewer& viewer = {});
 
 // Why the job or machine whose name begins so is as it is, and what happened to it; of what is over
 // as the database has found it, as far as it could. A failure, if there is none, or more than one.
 [[nodiscard]] pb::WhyReply explain(const Situation& pool, const Reasons& reasons,
-                                   const std::string& what, const Result<FoundJobs>& found);
+                                   const std::string& what, const Result<FoundJobs>& found,
+                                   const wire::JobViewer& viewer = {});
 
 }  // namespace muster::roles::server

@@ -5,10 +5,12 @@
 namespace muster::roles::server {
 
 std::set<std::string> jobs_named(const JobTable& jobs, const FoundJobs& found,
-                                 const std::string& prefix) {
+                                 const std::string& prefix, const wire::JobViewer& viewer) {
   std::set<std::string> names;
   if (prefix.empty()) return names;
-  for (std::string& id : jobs.named(prefix)) names.insert(std::move(id));
+  for (std::string& id : jobs.named(prefix)) {
+    if (wire::may_see(viewer, jobs.at(id).row)) names.insert(std::move(id));
+  }
   for (const pb::JobRow& row : found.rows) {
     if (row.job().starts_with(prefix)) names.insert(row.job());
   }

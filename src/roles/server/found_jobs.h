@@ -4,13 +4,15 @@
 #include <string>
 
 #include "roles/server/job_table.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 
-// Jobs whose names begin so: those of the table, and what the database has found. None is called
-// nothing.
+// Jobs whose ids begin with `prefix`: those of the table that the viewer may see, and those that
+// the database found. An empty prefix matches none.
 [[nodiscard]] std::set<std::string> jobs_named(const JobTable& jobs, const FoundJobs& found,
-                                               const std::string& prefix);
+                                               const std::string& prefix,
+                                               const wire::JobViewer& viewer);
 
 // What was found of this job; null: nothing.
 [[nodiscard]] const pb::JobRow* row_of(const FoundJobs& found, const std::string& job);

@@ -88,6 +88,11 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
     hasher.add_field("shared");
     for (const std::string& owner : owners) hasher.add_field(owner);
   }
+  if (request.is_private()) {
+    // Upper case keeps this label apart from the owners above, whose keys are in lower case.
+    hasher.add_field("PRIVATE");
+    hasher.add_field(key_of(researcher));
+  }
   return to_hex(hasher.finish().substr(0, 8));
 }
 

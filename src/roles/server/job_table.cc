@@ -78,6 +78,7 @@ void JobTable::write(JobChange change, Effects& effects) {
   if (job.row.run() == 0) {
     job.row.set_job(change.row.job());
     job.row.set_researcher(change.row.researcher());
+    if (change.row.request().is_private()) job.row.mutable_request()->set_is_private(true);
   }
   job.is_writing = true;
   pending_.write(std::move(change), effects);

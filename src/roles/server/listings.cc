@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "roles/server/explain.h"
+#include "roles/server/hidden_jobs.h"
 #include "roles/server/leaving.h"
 #include "wire/role_flag.h"
 #include "wire/run_key.h"
@@ -95,11 +96,12 @@ std::vector<std::string_view> machines_to_list(const Situation& pool, const pb::
   return machines;
 }
 
-void list_jobs(const Situation& pool, pb::PoolStatus& status) {
+void list_jobs(const Situation& pool, const wire::JobViewer& viewer, pb::PoolStatus& status) {
   uint32_t left_out = 0;
   Room half(kMostFound / 2);  // Of many jobs: there are machines, too.
   for (const std::string& id : pool.jobs.live()) {
     const pb::JobRow& row = pool.jobs.at(id).row;
+    if (!wire::may_see(viewer, row)) continue;
     half.take(row) ? void(*status.add_jobs() = row) : void(++left_out);
   }
   status.set_left_out(left_out);
@@ -136,15 +138,17 @@ pb::PoolState pool_state(const Situation& pool, const pb::PoolRow& row, const st
   return state;
 }
 
-pb::PoolStatus pool_status(const Situation& pool, const pb::GetStatus& asked, int64_t now_ms) {
+pb::PoolStatus pool_status(const Situation& pool, const pb::GetStatus& asked, int64_t now_ms,
+                           const wire::JobViewer& viewer) {
   pb::PoolStatus out;
   *out.mutable_view() = pool.view.view();
-  if (asked.after().empty()) list_jobs(pool, out);
+  if (asked.after().empty()) list_jobs(pool, viewer, out);
   Room room(out.ByteSizeLong());
   const WhyIdle why(pool);
   const auto machines = machines_to_list(pool, asked, now_ms);
   for (auto next = machines.begin(); next != machines.end(); ++next) {
     pb::Machine described = describe(pool, why, std::string(*next));
+    hide_jobs(pool.jobs, viewer, described);
     if (!room.take(described)) {
       if (out.machines_size() > 0) out.set_next(out.machines().rbegin()->machine());
       out.set_behind(static_cast<uint32_t>(std::distance(next, machines.end())));
@@ -166,9 +170,11 @@ void count_all(const Situation& pool, Gauges& gauges) {
   }
 }
 
-pb::JobList job_list(const JobTable& jobs, const FoundJobs& found) {
+pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer) {
   std::vector<const pb::JobRow*> rows;
-  for (const std::string& id : jobs.live()) rows.push_back(&jobs.at(id).row);
+  for (const std::string& id : jobs.live()) {
+    if (wire::may_see(viewer, jobs.at(id).row)) rows.push_back(&jobs.at(id).row);
+  }
   for (const pb::JobRow& row : found.rows) {
     if (!jobs.live().contains(row.job())) rows.push_back(&row);
   }

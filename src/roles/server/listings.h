@@ -5,6 +5,7 @@
 
 #include "roles/counts.h"
 #include "roles/server/situation.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 
@@ -20,13 +21,14 @@ namespace muster::roles::server {
 // What goes on, and who is there, in order of their ids. `now_ms`: Unix time. Version, wanted
 // copies and the disk are the caller's.
 [[nodiscard]] pb::PoolStatus pool_status(const Situation& pool, const pb::GetStatus& asked,
-                                         int64_t now_ms);
+                                         int64_t now_ms, const wire::JobViewer& viewer = {});
 
 // The same in numbers.
 void count_all(const Situation& pool, Gauges& gauges);
 
 // The latest run of each job, those that were accepted last first: as far as they go on as it is
 // known here, the others as the database has `found` them.
-[[nodiscard]] pb::JobList job_list(const JobTable& jobs, const FoundJobs& found);
+[[nodiscard]] pb::JobList job_list(const JobTable& jobs, const FoundJobs& found,
+                                   const wire::JobViewer& viewer = {});
 
 }  // namespace muster::roles::server

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/digest.h"
 #include "base/json.h"
 #include "roles/server/standings.h"
 #include "wire/group_scores.h"
@@ -10,6 +11,7 @@
 #include "wire/result_table.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 namespace {
@@ -60,7 +62,10 @@ std::string why_quarantined(const pb::MachineRow& row, bool is_outvoted) {
 std::string quarantine_id(const pb::MachineRow& row, int64_t tried_ms) {
   const pb::Charge* last = last_charge(row);
   if (last == nullptr) return std::to_string(tried_ms);
-  return last->job() + "." + std::to_string(last->run()) + "." + std::to_string(last->item());
+  const std::string id =
+      last->job() + "." + std::to_string(last->run()) + "." + std::to_string(last->item());
+  // The id becomes the email's Message-ID, which the machine's owner reads.
+  return last->difference() == wire::kPrivateDifference ? sha256(id).hex().substr(0, 16) : id;
 }
 
 }  // namespace

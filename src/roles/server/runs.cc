@@ -12,6 +12,7 @@
 #include "wire/model_needs.h"
 #include "wire/short_id.h"
 #include "wire/task_options.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 namespace {
@@ -205,7 +206,11 @@ void Runs::on_report_charge(Instant now, const std::string& from, const pb::Repo
   if (parts_.standings.is_news(charge)) {
     note_event(now, job->row, charge.machine(), "outvoted: " + charge.difference(), effects);
   }
-  parts_.standings.add_charge(from, report, effects);
+  pb::ReportCharge shown = report;
+  if (job->row.request().is_private()) {
+    shown.mutable_charge()->set_difference(wire::kPrivateDifference);
+  }
+  parts_.standings.add_charge(from, shown, effects);
 }
 
 void Runs::on_silent_store(Instant now, const std::string& from, const pb::SilentStore& silent,

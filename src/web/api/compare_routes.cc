@@ -187,8 +187,9 @@ Answer compare(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"a", "b", "task", "only", "limit", "cursor"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a));
-  MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b));
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, viewer));
+  MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, viewer));
   // An upload's task shares nothing with a built-in one, whatever it is called.
   if (wire::is_upload(a.row.request()) != wire::is_upload(b.row.request())) {
     return problem(ProblemKind::kConflict,

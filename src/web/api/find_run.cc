@@ -23,12 +23,13 @@ tl::expected<uint32_t, Problem> run_number(const std::string& text) {
 }
 
 tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& job,
-                                       std::optional<uint32_t> number) {
+                                       std::optional<uint32_t> number,
+                                       const wire::JobViewer& viewer) {
   if (!is_id(job)) {
     return problem(ProblemKind::kNotFound,
                    "'" + job + "' is not a job id. A job id has 16 hex digits.");
   }
-  MUSTER_ANSWER(auto row, sources.archive.run(job, number));
+  MUSTER_ANSWER(auto row, sources.archive.run(job, number, viewer));
   if (row) return as_now(sources, std::move(*row));
   const std::string which = number ? "run " + std::to_string(*number) + " of job '" : "job '";
   return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
@@ -65,17 +66,39 @@ std::optional<io::Archive::Place> read_run_name(const std::string& text) {
   return io::Archive::Place{.job = job, .number = std::stoull(run)};
 }
 
-tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured) {
-  const auto run = captured.find("run");
-  if (run == captured.end()) return find_run(sources, captured.at("job"), std::nullopt);
-  MUSTER_ANSWER(const uint32_t number, run_number(run->second));
-  return find_run(sources, captured.at("job"), number);
+wire::JobViewer job_viewer(const std::optional<Caller>& caller) {
+  if (!caller) return {};
+  return {.sees_all = caller->person.role == io::PersonRole::kOperator,
+          .name = caller->person.name};
 }
 
-tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& text) {
+tl::expected<wire::JobViewer, Problem> job_viewer(const ApiSources& sources,
+                                                  const Request& request) {
+  auto caller = sources.accounts.who(request);
+  if (caller) return job_viewer(*caller);
+  if (caller.error().kind == ProblemKind::kSignIn) return wire::JobViewer();
+  return to_problem(std::move(caller).error());
+}
+
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured,
+                                       const Request& request) {
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  return find_run(sources, captured, viewer);
+}
+
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured,
+                                       const wire::JobViewer& viewer) {
+  const auto run = captured.find("run");
+  if (run == captured.end()) return find_run(sources, captured.at("job"), std::nullopt, viewer);
+  MUSTER_ANSWER(const uint32_t number, run_number(run->second));
+  return find_run(sources, captured.at("job"), number, viewer);
+}
+
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& text,
+                                       const wire::JobViewer& viewer) {
   const size_t dot = std::min(text.find('.'), text.size());
   MUSTER_ANSWER(const uint32_t number, run_number(text.substr(std::min(dot + 1, text.size()))));
-  return find_run(sources, text.substr(0, dot), number);
+  return find_run(sources, text.substr(0, dot), number, viewer);
 }
 
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
@@ -121,8 +144,9 @@ tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::Jo
 }
 
 tl::expected<results::RunItems, Problem> find_run_items(const ApiSources& sources,
-                                                        const std::string& name) {
-  MUSTER_ANSWER(JobNow job, find_run(sources, name));
+                                                        const std::string& name,
+                                                        const wire::JobViewer& viewer) {
+  MUSTER_ANSWER(JobNow job, find_run(sources, name, viewer));
   if (job.row.state() != pb::JOB_STATE_DONE) {
     return problem(ProblemKind::kConflict,
                    "Run " + name + " has no results. Its state is " + job_state(job.row) + ".");

@@ -17,15 +17,28 @@ JobNow as_now(const ApiSources& sources, pb::JobRow row);
 // "JOB.RUN", as a parameter has it: the job's 16 digits and a number. None: it is none.
 std::optional<io::Archive::Place> read_run_name(const std::string& text);
 
-// The run that an address names by {job} and {run}; without the latter the latest.
-tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured);
+// Which private jobs the caller may see.
+wire::JobViewer job_viewer(const std::optional<Caller>& caller);
+// The same for the sender of a request. A request with an invalid token sees only public jobs.
+tl::expected<wire::JobViewer, Problem> job_viewer(const ApiSources& sources,
+                                                  const Request& request);
+
+// The run that an address names by {job} and {run}; without the latter the latest. A run that the
+// viewer may not see is not found, here and below.
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured,
+                                       const wire::JobViewer& viewer);
+// The same for the sender of a request.
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const Captured& captured,
+                                       const Request& request);
 // "JOB.RUN", as a parameter has it.
-tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& text);
+tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::string& text,
+                                       const wire::JobViewer& viewer);
 
 // The same of a run that is done, with what became of its items: kConflict where it is not, kGone
 // where that was not kept.
 tl::expected<results::RunItems, Problem> find_run_items(const ApiSources& sources,
-                                                        const std::string& text);
+                                                        const std::string& text,
+                                                        const wire::JobViewer& viewer = {});
 
 // A task of it, with what became of its items. Of a run that was done before these were kept:
 // kGone.

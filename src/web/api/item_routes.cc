@@ -33,7 +33,7 @@ Answer tell_marks(const ApiSources& sources, const Request& request, const Captu
   if (!name) parameters.refuse("task", "This parameter is required. Name a task.");
   MUSTER_ANSWER_CHECK(parameters);
   const std::string event = sources.events.last();
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(const RunTask task, find_task(sources, job.row, *name, std::nullopt));
   Json json{{"job", job.row.job()}, {"run", job.row.run()}, {"task", *name}, {"marks", task.marks}};
   if (!wire::is_over(job.row.state())) json["event"] = event;
@@ -133,7 +133,7 @@ Answer list_items(const ApiSources& sources, const Request& request, const Captu
   Parameters parameters(request, {"from", "only", "q", "limit", "cursor"});
   const ItemQuery query = read_item_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
   if (!query.text.empty() && task.text.status() == TextStatus::kPrivate) return text_is_private();
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
@@ -177,7 +177,7 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
   Parameters parameters(request, {"whole"});
   const bool whole = parameters.flag("whole");
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
   MUSTER_ANSWER(const int64_t number, item_number(task, captured.at("number")));
   MUSTER_ANSWER(const auto results, results_of(sources.archive, job.row, task.name(), {number}));
@@ -191,8 +191,9 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
 
 // ---- Files, and how to cite it.
 
-tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Captured& captured) {
-  MUSTER_ANSWER(JobNow job, find_run(sources, captured));
+tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Captured& captured,
+                                        const Request& request) {
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
   if (job.row.state() == pb::JOB_STATE_DONE) return job;
   return problem(ProblemKind::kConflict,
                  "This run has no results. Its state is " + job_state(job.row) + ".");
@@ -217,7 +218,7 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
-  MUSTER_ANSWER(JobNow job, find_done(sources, captured));
+  MUSTER_ANSWER(JobNow job, find_done(sources, captured, request));
   hide_path(caller, job.row);
   MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer_of(caller, job.row)));
   const std::string text =
@@ -256,7 +257,7 @@ Answer tell_samples(const ApiSources& sources, const Request& request, const Cap
                     const std::shared_ptr<std::atomic_flag>& writing) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_done(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_done(sources, captured, request));
   MUSTER_ANSWER(const RunTask task, task_for(sources, request, job.row, captured));
   MUSTER_ANSWER_DONE(check_text(task));
   const bool is_paged = !task.outline.pages.empty();
@@ -286,7 +287,7 @@ std::string site_of(const ApiSources& sources, const Request& request) {
 Answer cite_run(const ApiSources& sources, const Request& request, const Captured& captured) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_done(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_done(sources, captured, request));
   if (wire::is_upload(job.row.request())) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job has no citation, because the pool cannot confirm what its "

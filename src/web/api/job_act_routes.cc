@@ -40,6 +40,7 @@ pb::JobRequest read_request(Body& body, size_t least) {
     request.set_num_fewshot(static_cast<int32_t>(*shots));
   }
   if (body.has("default_fewshot")) request.set_default_fewshot(body.flag("default_fewshot"));
+  if (body.has("private")) request.set_is_private(body.flag("private"));
   if (body.is_word("redundancy", "auto")) {
     request.set_adaptive(true);
   } else if (const auto votes = body.number_if_any("redundancy", 1, wire::kMostRedundancy)) {
@@ -105,8 +106,9 @@ std::string key_of(const Caller& caller, std::string_view key) {
 }
 
 Answer submit(const ApiSources& sources, const Request& request, const Caller& caller) {
-  MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "default_fewshot", "redundancy", "force"}));
+  MUSTER_ANSWER(Body body,
+                Body::read(request, {"model", "tasks", "limit", "num_fewshot", "default_fewshot",
+                                     "redundancy", "force", "private"}));
   pb::Submit asked;
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
@@ -142,7 +144,7 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
 }
 
 Answer cancel(const ApiSources& sources, const Captured& captured, const Caller& caller) {
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, job_viewer(caller)));
   if (wire::is_over(job.row.state())) {
     return problem(ProblemKind::kConflict, "This run has already ended.");
   }
@@ -213,11 +215,13 @@ Work work_of(const pb::JobRequest& request) {
 
 // The latest runs for which the very same model was asked for, so that nobody has to ask the Hub.
 tl::expected<std::vector<pb::JobRow>, Problem> runs_of_model(const ApiSources& sources,
-                                                             const std::string& model) {
+                                                             const std::string& model,
+                                                             const Caller& caller) {
   constexpr size_t kMostSeen = 50;
   if (model.empty()) return std::vector<pb::JobRow>();
   io::Archive::Filter filter;
   filter.model = model.substr(0, model.find('@'));
+  filter.viewer.name = caller.person.name;  // Even an operator attaches only to their own runs.
   auto rows = sources.archive.runs(filter, {}, kMostSeen);
   if (!rows) return problem(rows.error());
   std::erase_if(*rows, [&](const pb::JobRow& row) {
@@ -243,10 +247,10 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   };
   const bool has_settings = wire::is_upload(other) || other.has_fewshot_seed() ||
                             other.has_sampling_seed() || !other.gen_kwargs().empty();
-  return !has_settings && are_equal(other.tasks(), request.tasks()) &&
-         are_equal(other.groups(), request.groups()) && shots_of(other) == shots_of(request) &&
-         other.has_limit() == request.has_limit() && other.limit() == request.limit() &&
-         other.has_num_fewshot() == request.has_num_fewshot() &&
+  return !has_settings && other.is_private() == request.is_private() &&
+         are_equal(other.tasks(), request.tasks()) && are_equal(other.groups(), request.groups()) &&
+         shots_of(other) == shots_of(request) && other.has_limit() == request.has_limit() &&
+         other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
          other.num_fewshot() == request.num_fewshot() && votes(other) == votes(request);
 }
 
@@ -307,16 +311,16 @@ std::string command_for(pb::JobRequest request) {
   return command_of(row);
 }
 
-Answer estimate(const ApiSources& sources, const Request& request, const Caller&) {
+Answer estimate(const ApiSources& sources, const Request& request, const Caller& caller) {
   MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "default_fewshot", "redundancy"}));
+                                                "default_fewshot", "redundancy", "private"}));
   pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));
   check_model(asked, body);  // What `body` refuses from here on is told, as an answer.
   const Work work = check_tasks(asked, body) ? work_of(asked) : Work();
   check_shots(asked, body);
-  MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model()));
+  MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model(), caller));
   const pb::ModelPin* model = runs.empty() ? nullptr : &runs.front().model();
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {
     return asks_the_same(asked, row.request());

@@ -150,6 +150,7 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
   const auto owner = parameters.text("owner", kMostText);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(query.caller, sources.accounts.who(request));
+  query.filter.viewer = job_viewer(query.caller);
   if (mine || owner) {
     MUSTER_ANSWER(query.filter.researcher, owner_asked_for(query.caller, owner));
     query.list += "\nof " + query.filter.researcher;
@@ -200,7 +201,7 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
   const auto size = static_cast<size_t>(page_size(parameters));
   const auto cursor = parameters.text("cursor", kMostCursor);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
   const std::string list = "reasons " + job.row.job() + "." + std::to_string(job.row.run());
@@ -227,7 +228,7 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
 tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured& captured,
                                        const std::optional<Caller>& caller) {
   const std::string event = sources.events.last();
-  MUSTER_ANSWER(JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
   hide_path(caller, job.row);
   MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
   MUSTER_ANSWER(const auto reasons,

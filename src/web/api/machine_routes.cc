@@ -75,7 +75,7 @@ Answer list_shares(const ApiSources& sources, const Request& request, const Capt
   const auto size = static_cast<size_t>(page_size(parameters));
   const auto cursor = parameters.text("cursor", kMostCursor);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_run(sources, captured));
+  MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   const Cursors cursors("shares");
   const std::string list = "shares " + job.row.job() + "." + std::to_string(job.row.run());
   ShareOrder last{-INT64_MAX, ""};  // Of those that were told.
@@ -161,11 +161,12 @@ tl::expected<Json, Problem> json_for(const ApiSources& sources, const PoolNow& n
 
 using Shares = std::vector<io::MachineArchive::Share>;
 tl::expected<Json, Problem> helped_with(const ApiSources& sources, const PoolNow& now,
-                                        const Result<Shares>& shares) {
+                                        const Result<Shares>& shares,
+                                        const wire::JobViewer& viewer) {
   if (!shares) return problem(shares.error());
   Json helped = Json::array();
   for (const auto& share : *shares) {
-    MUSTER_ANSWER(const auto run, sources.archive.run(share.job, share.run));
+    MUSTER_ANSWER(const auto run, sources.archive.run(share.job, share.run, viewer));
     if (run) helped.push_back(share_json(lent_to(&now, *run), *run, share));
   }
   return helped;
@@ -242,7 +243,8 @@ tl::expected<Json, Problem> detail_of(const ApiSources& sources, const PoolNow& 
   if (!json) return json;
   const auto sum = sources.accounts.machines.sum(id, 0);
   if (!sum) return problem(sum.error());
-  auto helped = helped_with(sources, now, sources.accounts.machines.of_machine(id, kMostHelped));
+  auto helped = helped_with(sources, now, sources.accounts.machines.of_machine(id, kMostHelped),
+                            job_viewer(caller));
   if (!helped) return helped;
   auto charges = charges_against(sources, machine.machine);
   if (!charges) return charges;
@@ -287,7 +289,8 @@ Answer list_own(const ApiSources& sources, const Request& request, const Caller&
   MUSTER_ANSWER(const auto totals, archive.sum(machines.names, since));
   page["totals"] = sum_json(totals);
   MUSTER_ANSWER(page["helped_with"],
-                helped_with(sources, *now, archive.of_machines(machines.names, kMostHelped)));
+                helped_with(sources, *now, archive.of_machines(machines.names, kMostHelped),
+                            job_viewer(caller)));
   for (auto next = machines.by_id.upper_bound(after); next != machines.by_id.end(); ++next) {
     const auto& [id, machine] = *next;
     if (page["items"].size() == size) {

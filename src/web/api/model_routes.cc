@@ -45,7 +45,8 @@ Answer list_models(const ApiSources& sources, const Request& request) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *cursor, Json::array({"", ""})));
     after = {place.at(0).get<std::string>(), place.at(1).get<std::string>()};
   }
-  MUSTER_ANSWER(const auto models, sources.archive.models(text, after, size + 1));
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  MUSTER_ANSWER(const auto models, sources.archive.models(text, after, size + 1, viewer));
   Json page{{"items", Json::array()}, {"next", nullptr}};
   for (const auto& model : models) {
     if (page["items"].size() == size) {
@@ -196,8 +197,10 @@ std::vector<pb::JobRow>::const_iterator latest_run(const std::vector<pb::JobRow>
 
 // The latest, one at least.
 tl::expected<std::vector<pb::JobRow>, Problem> find_model_runs(const ApiSources& sources,
+                                                               const Request& request,
                                                                const Captured& captured) {
-  const io::Archive::Filter filter = filter_of(captured);
+  io::Archive::Filter filter = filter_of(captured);
+  MUSTER_ANSWER(filter.viewer, job_viewer(sources, request));
   MUSTER_ANSWER(auto rows, sources.archive.runs(filter, {}, kMostModelRuns));
   const std::string asked = "'" + filter.model + filter.commit + "'";
   if (rows.empty()) {
@@ -219,7 +222,7 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   Parameters parameters(request, {"commit"});
   const std::string wanted = parameters.text("commit", 64).value_or("");
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const auto rows, find_model_runs(sources, captured));
+  MUSTER_ANSWER(const auto rows, find_model_runs(sources, request, captured));
   const std::string& name = rows.front().model().name();
   const auto latest = latest_run(rows, wanted);
   if (latest == rows.end()) {

@@ -12,11 +12,13 @@
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/cursors.h"
+#include "web/api/find_run.h"
 #include "web/api/given_lately.h"
 #include "web/api/parameters.h"
 #include "web/http/json_reply.h"
 #include "web/json/pool_json.h"
 #include "web/json/reason_json.h"
+#include "web/live/private_topics.h"
 
 namespace muster::web {
 namespace {
@@ -187,7 +189,9 @@ Answer list_machine_reasons(const ApiSources& sources, const Request& request,
     before = {place.at(0).get<int64_t>(), place.at(1).get<std::string>(),
               place.at(2).get<uint64_t>()};
   }
-  MUSTER_ANSWER(const auto reasons, sources.archive.reasons_about(machine, before, size + 1));
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  MUSTER_ANSWER(const auto reasons,
+                sources.archive.reasons_about(machine, before, size + 1, viewer));
   Json page{{"items", Json::array()}, {"next", nullptr}};
   for (const pb::Reason& reason : reasons) {
     if (page["items"].size() == size) {
@@ -235,7 +239,10 @@ Answer follow_events(const ApiSources& sources, const Request& request) {
   const std::string after =
       again.empty() ? parameters.text("after", kMostText).value_or("") : std::string(again);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(auto events, open_stream(sources, request, {topics.begin(), topics.end()}, after));
+  // Public events do not need the database, so they continue while it is unavailable.
+  const wire::JobViewer viewer = job_viewer(sources, request).value_or(wire::JobViewer());
+  MUSTER_ANSWER(auto events,
+                open_stream(sources, request, topics_to_follow(topics, viewer), after));
   if (!events) {
     return to_problem(
         Problem{.kind = ProblemKind::kTooManyRequests,

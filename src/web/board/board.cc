@@ -11,6 +11,7 @@
 #include "wire/metric_traits.h"
 #include "wire/model_needs.h"
 #include "wire/task_options.h"
+#include "wire/visibility.h"
 
 namespace muster::web {
 namespace {
@@ -48,6 +49,7 @@ bool is_of_plain_model(const pb::JobRow& run) {
 std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
+  if (run.request().is_private()) return "The run is private.";
   return why_not_default(run.request(), task);
 }
 
@@ -81,7 +83,7 @@ std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const p
 }
 
 void Board::add(const pb::JobRow& job) {
-  if (!is_of_plain_model(job)) return;
+  if (!is_of_plain_model(job) || !wire::may_see({}, job)) return;
   const pb::ModelPin& pin = job.model();
   Row& row = rows_[{pin.name(), pin.commit(), pin.dtype()}];
   row.model = {pin.name(), pin.commit(), pin.dtype()};

@@ -272,6 +272,7 @@ Json job_json(const JobNow& job) {
             {"by", nullptr},
             {"mine", false},
             {"scores", main_scores_json(row)}};
+  if (request.is_private()) json["private"] = true;
   return json;
 }
 
@@ -333,6 +334,7 @@ std::string command_of(const pb::JobRow& row) {
     command += " --num_fewshot " + std::to_string(*shots);
   }
   command += setting_flags(request);
+  if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
   return request.redundancy() == 0 || request.redundancy() == kVotesUnlessAsked
              ? command

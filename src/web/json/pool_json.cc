@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "web/json/job_json.h"
 #include "wire/role_flag.h"
+#include "wire/visibility.h"
 
 namespace muster::web {
 namespace {
@@ -57,9 +58,12 @@ Json job_counts(const PoolNow& now) {
     const auto runs = now.runs.find(state);
     return runs == now.runs.end() ? 0 : runs->second;
   };
-  int64_t waiting = 0;
-  for (const auto& [id, job] : now.jobs) waiting += job_state(job.row) == "waiting" ? 1 : 0;
-  int64_t live = static_cast<int64_t>(now.jobs.size());
+  int64_t waiting = 0, live = 0;
+  for (const auto& [id, job] : now.jobs) {
+    if (!wire::may_see({}, job.row)) continue;
+    ++live;
+    waiting += job_state(job.row) == "waiting" ? 1 : 0;
+  }
   if (now.left_out > 0) live = std::max<int64_t>(live, of("running"));
   return {{"waiting", waiting},
           {"running", live - waiting},
@@ -112,7 +116,17 @@ const char* stores(const PoolNow& now, const std::string& machine) {
 
 Json job_of(const PoolNow& now, const pb::Machine& machine) {
   const auto job = now.jobs.find(machine.job());
-  return job == now.jobs.end() ? Json(nullptr) : job_ref_json(job->second.row);
+  const bool is_public = job != now.jobs.end() && wire::may_see({}, job->second.row);
+  return is_public ? job_ref_json(job->second.row) : Json(nullptr);
+}
+
+// The server's text about a machine. A job that the last status did not list may be private too.
+std::string public_text(const PoolNow& now, const std::string& text) {
+  return wire::without_hidden_jobs(text, [&](const std::string& prefix) {
+    const auto job = now.jobs.lower_bound(prefix);
+    return job != now.jobs.end() && job->first.starts_with(prefix) &&
+           wire::may_see({}, job->second.row);
+  });
 }
 
 Json or_null(int64_t number) { return number > 0 ? Json(number) : Json(nullptr); }
@@ -187,8 +201,8 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
             {"state", to_word(known.state)},
             {"leaving", machine.leaving()},
             {"paused", machine.paused()},
-            {"says", machine.state()},
-            {"reason", machine.reason()},
+            {"says", public_text(now, machine.state())},
+            {"reason", public_text(now, machine.reason())},
             {"since_ms", or_null(known.since_ms)},
             {"job", job_of(now, machine)},
             {"role", or_null(machine.role_flag())},
@@ -211,11 +225,16 @@ Json machine_json(const PoolNow& now, const MachineNow& known) {
 
 // since_ms: in this state.
 Json machine_event(const PoolNow& now, const MachineNow& known) {
-  return {{"machine", known.machine.machine()},    {"number", known.number},
-          {"state", to_word(known.state)},         {"leaving", known.machine.leaving()},
-          {"since_ms", or_null(known.since_ms)},   {"says", known.machine.state()},
-          {"reason", known.machine.reason()},      {"job", job_of(now, known.machine)},
-          {"joined", known.first_ms == now.at_ms}, {"paused", known.machine.paused()}};
+  return {{"machine", known.machine.machine()},
+          {"number", known.number},
+          {"state", to_word(known.state)},
+          {"leaving", known.machine.leaving()},
+          {"since_ms", or_null(known.since_ms)},
+          {"says", public_text(now, known.machine.state())},
+          {"reason", public_text(now, known.machine.reason())},
+          {"job", job_of(now, known.machine)},
+          {"joined", known.first_ms == now.at_ms},
+          {"paused", known.machine.paused()}};
 }
 
 }  // namespace muster::web

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/json.h"
+#include "web/live/private_topics.h"
 
 namespace muster::web {
 namespace {
@@ -61,7 +62,7 @@ std::shared_ptr<EventQueue> EventLog::follow(std::set<std::string> topics, std::
   auto queue = std::make_shared<EventQueue>();
   if (!replay(topics, after, *queue)) {
     queue = std::make_shared<EventQueue>();
-    queue->push(beginning("resync", Json{{"topics", topics}}.dump()));
+    queue->push(beginning("resync", Json{{"topics", requested_topics(topics)}}.dump()));
   }
   make_room_for_reader();
   readers_.push_back({std::move(topics), network, queue});

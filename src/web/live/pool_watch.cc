@@ -7,6 +7,7 @@
 #include "web/items/run_task.h"
 #include "web/json/job_json.h"
 #include "web/json/pool_json.h"
+#include "web/live/private_topics.h"
 #include "wire/job_state.h"
 
 namespace muster::web {
@@ -127,7 +128,9 @@ void PoolWatch::tell(const PoolHistory::Changes& changes) {
   has_told_ = true;
   tell_machines(changes.machines);
   for (const std::string& job : changes.jobs) {
-    sources_.events.tell({"pool", "job:" + job}, "job", job_event(now.jobs.at(job)).dump());
+    const JobNow& live = now.jobs.at(job);
+    sources_.events.tell(topics_to_publish({"pool", "job:" + job}, live.row), "job",
+                         job_event(live).dump());
   }
   tell_marks(changes.jobs);
   tell_settled();
@@ -166,8 +169,9 @@ void PoolWatch::tell_marks(const pb::JobRow& row) {
   const auto marks = sources_.archive.marks(row.job(), row.run());
   if (!marks) return;  // Said by read_database().
   for (const MarksHistory::Change& change : marks_.note(row.job(), row.run(), *marks)) {
-    sources_.events.tell({"job:" + row.job()}, "marks", marks_event(row, change).dump());
-    if (change.settled >= 0) newest_ = {row, change.task, change.settled};
+    sources_.events.tell(topics_to_publish({"job:" + row.job()}, row), "marks",
+                         marks_event(row, change).dump());
+    if (change.settled >= 0 && wire::may_see({}, row)) newest_ = {row, change.task, change.settled};
   }
 }
 
@@ -189,13 +193,14 @@ void PoolWatch::tell_over() {
 
 // False: it goes on, or cannot be read now. It is looked for again.
 bool PoolWatch::tell_end(const std::string& job) {
-  const auto row = sources_.archive.run(job, std::nullopt);
+  const auto row = sources_.archive.run(job, std::nullopt, wire::JobViewer::all_seeing());
   if (!row) return false;
   if (!*row) return true;
   if (!wire::is_over((*row)->state())) return false;
   history_.note_end(**row);
   tell_marks(**row);
-  sources_.events.tell({"pool", "job:" + job}, "job", job_event({.row = **row}).dump());
+  sources_.events.tell(topics_to_publish({"pool", "job:" + job}, **row), "job",
+                       job_event({.row = **row}).dump());
   return true;
 }
 

@@ -1,0 +1,51 @@
+#include "roles/server/hidden_jobs.h"
+
+#include <algorithm>
+
+namespace muster::roles::server {
+namespace {
+
+std::string visible_text(const JobTable& jobs, const wire::JobViewer& viewer,
+                         const std::string& text) {
+  return wire::without_hidden_jobs(text, [&](const std::string& prefix) {
+    return std::ranges::all_of(jobs.named(prefix), [&](const std::string& id) {
+      return wire::may_see(viewer, jobs.at(id).row);
+    });
+  });
+}
+
+bool is_hidden_job(const JobTable& jobs, const wire::JobViewer& viewer, const std::string& id) {
+  const JobTable::Job* job = jobs.find(id);
+  return job != nullptr && !wire::may_see(viewer, job->row);
+}
+
+template <typename List, typename Predicate>
+void erase_messages(List& list, Predicate is_erased) {
+  list.erase(std::remove_if(list.begin(), list.end(), is_erased), list.end());
+}
+
+}  // namespace
+
+const JobTable::Job* find_visible(const JobTable& jobs, const std::string& id,
+                                  const wire::JobViewer& viewer) {
+  return is_hidden_job(jobs, viewer, id) ? nullptr : jobs.find(id);
+}
+
+void hide_jobs(const JobTable& jobs, const wire::JobViewer& viewer, pb::Machine& machine) {
+  if (viewer.sees_all) return;
+  if (is_hidden_job(jobs, viewer, machine.job())) machine.clear_job();
+  machine.set_state(visible_text(jobs, viewer, machine.state()));
+  machine.set_reason(visible_text(jobs, viewer, machine.reason()));
+  erase_messages(*machine.mutable_charges(), [](const pb::Charge& charge) {
+    return charge.difference() == wire::kPrivateDifference;
+  });
+}
+
+void hide_jobs(const JobTable& jobs, const wire::JobViewer& viewer, pb::WhyReply& reply) {
+  reply.set_now(visible_text(jobs, viewer, reply.now()));
+  erase_messages(*reply.mutable_reasons(), [&](const pb::Reason& reason) {
+    return is_hidden_job(jobs, viewer, reason.job());
+  });
+}
+
+}  // namespace muster::roles::server
