@@ -3,6 +3,7 @@
   import Footer from './parts/Footer.svelte';
   import Header from './parts/Header.svelte';
   import Keys from './parts/Keys.svelte';
+  import NeedsSignIn from './parts/NeedsSignIn.svelte';
   import { match, place, scroll_back, take_scroll } from './router.svelte.ts';
   import { session } from './lib/session.svelte.ts';
 
@@ -11,6 +12,9 @@
   let failed = $state(false);
   let is_first = true;
   let announced = $state('');
+
+  const kOpenToVisitors = /^\/(sign-in|register|verify|unsubscribe|forgot|reset|docs)(\/|$)/;
+  const must_sign_in = $derived(session.site.requires_sign_in && !session.user && !kOpenToVisitors.test(place.path));
 
   onMount(() => void session.ask());
 
@@ -67,6 +71,10 @@
     <h1>This page could not be loaded</h1>
     <p class="second">The server is unavailable, or it was upgraded after you opened this tab.</p>
     <p><button onclick={() => location.reload()}>Reload</button></p>
+  {:else if must_sign_in}
+    {#key place.path}
+      <NeedsSignIn title="Sign in" why="This pool is private. Sign in to see its runs, machines and leaderboard." />
+    {/key}
   {:else if Page}
     {#key place.path}
       <Page {params} />

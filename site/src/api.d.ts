@@ -596,6 +596,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/auth/accept-invitation": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create an account with an invitation
+         * @description The account is confirmed and has the invitation's address and role. Returns 403 if registration is closed, 409 if the name or the address is taken, and 410 if the invitation was used, was revoked or has expired.
+         */
+        post: operations["acceptInvitation"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/auth/verify": {
         parameters: {
             query?: never;
@@ -1147,6 +1167,84 @@ export interface paths {
          * @description Returns 409 if you are the only operator.
          */
         patch: operations["patchUser"];
+        trace?: never;
+    };
+    "/operator/users/{id}/confirm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Confirm a new account or a new address without an email
+         * @description Returns 409 if nothing awaits confirmation, or if another account has the address.
+         */
+        post: operations["confirmUser"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/operator/users/{id}/reset-link": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Create a link that sets a user's password
+         * @description The link works once, for 1 hour. Returns 409 if the account is disabled or not confirmed.
+         */
+        post: operations["createResetLink"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/operator/invitations": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the open invitations */
+        get: operations["listInvitations"];
+        put?: never;
+        /**
+         * Invite an email address
+         * @description The link works once, for 7 days, and replaces an earlier invitation of the address. Returns 409 if the address has an account, if 200 invitations are open, or if registration is closed.
+         */
+        post: operations["createInvitation"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/operator/invitations/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /** Revoke an invitation */
+        delete: operations["revokeInvitation"];
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/operator/tokens": {
@@ -1947,6 +2045,8 @@ export interface components {
             scores: components["schemas"]["Score"][];
             /** @description The tasks as the user named them: a requested group replaces its tasks. */
             selection?: components["schemas"]["TaskName"][];
+            /** @description True if only the job's owner and operators see it. Absent otherwise. */
+            private?: boolean;
             /** @description Whether the submitter built the requests, with the lm-eval plugin or from a file. Such a job is never ranked, whatever its tasks are called. */
             uploaded?: boolean;
         };
@@ -3147,6 +3247,8 @@ export interface components {
             user: components["schemas"]["User"] | null;
             /** @description The value for the X-Muster-CSRF header, or null if no user is signed in. */
             csrf: string | null;
+            /** @description Present only in the response of GET /session. */
+            site?: components["schemas"]["Site"];
             /** @description Features that the website does not support. The server does not currently send this field. */
             lacks?: ("accounts" | "items" | "shares" | "samples" | "pins" | "machines" | "submit" | "operator")[];
             /**
@@ -3444,6 +3546,8 @@ export interface components {
              * @default false
              */
             force: boolean;
+            /** @description Show the run only to you and the operators. The server may make every run private. */
+            private?: boolean;
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
         };
@@ -3472,6 +3576,8 @@ export interface components {
              * @default 2
              */
             redundancy: number | "auto";
+            /** @description Show the run only to you and the operators. The server may make every run private. */
+            private?: boolean;
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
         };
@@ -3539,6 +3645,8 @@ export interface components {
             email: string;
             /** @description Whether the email address is confirmed. */
             email_verified: boolean;
+            /** @description A new address that awaits confirmation, or null. */
+            email_pending?: string | null;
             role: components["schemas"]["UserRole"];
             /**
              * Format: int64
@@ -3571,6 +3679,79 @@ export interface components {
             /** @description The entries, in the requested order. */
             items: components["schemas"]["OperatorUser"][];
             next: components["schemas"]["Next"];
+        };
+        /** @description How this website admits users. */
+        Site: {
+            /**
+             * @description Who can create an account: anyone, the holder of an invitation, or nobody.
+             * @enum {string}
+             */
+            registration: "open" | "invite" | "closed";
+            /** @description Whether visitors must sign in to see the pool. */
+            requires_sign_in: boolean;
+            /** @description Whether a mailer is running. Without one, operators confirm accounts and create reset links. */
+            has_mailer: boolean;
+        };
+        /** @description Permission for one email address to create one account. */
+        Invitation: {
+            /** @description The resource's id. */
+            id: string;
+            /** @description The invited address. */
+            email: string;
+            role: components["schemas"]["UserRole"];
+            /**
+             * Format: int64
+             * @description When it was created. Milliseconds since 1970, UTC.
+             */
+            created_at_ms: number;
+            /**
+             * Format: int64
+             * @description When it expires. Milliseconds since 1970, UTC.
+             */
+            expires_at_ms: number;
+        };
+        /** @description An invitation that was just created. */
+        NewInvitation: components["schemas"]["Invitation"] & {
+            /** @description A path on this website, with the token. It cannot be read again. */
+            link: string;
+            /** @description Whether a mailer is running and sends the link. */
+            emailed: boolean;
+        };
+        /** @description The open invitations. */
+        InvitationList: {
+            /** @description The newest first. */
+            items: components["schemas"]["Invitation"][];
+        };
+        /** @description A request to invite an email address. */
+        InvitationRequest: {
+            /**
+             * Format: email
+             * @description An email address.
+             */
+            email: string;
+            role: components["schemas"]["UserRole"];
+        };
+        /** @description A request to create an account with an invitation. */
+        AcceptInvitationRequest: {
+            /** @description The token from the link. */
+            token: string;
+            /** @description Up to 64 bytes in any script, without control characters, '@', or leading or trailing spaces. Names are compared after NFKC normalization and case folding. */
+            name: string;
+            /**
+             * Format: password
+             * @description At least 12 characters. Common passwords are refused.
+             */
+            password: string;
+        };
+        /** @description A link that sets a new password. */
+        ResetLink: {
+            /** @description A path on this website, with the token. It cannot be read again. */
+            link: string;
+            /**
+             * Format: int64
+             * @description When it expires. Milliseconds since 1970, UTC.
+             */
+            expires_at_ms: number;
         };
         /** @description A request to change an account. */
         OperatorUserPatch: {
@@ -6485,6 +6666,42 @@ export interface operations {
             503: components["responses"]["Unavailable"];
         };
     };
+    acceptInvitation: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** @description The token from the link, a name and a password. */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["AcceptInvitationRequest"];
+            };
+        };
+        responses: {
+            /** @description The user is signed in. The session cookie is set. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Session"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            409: components["responses"]["Conflict"];
+            410: components["responses"]["Gone"];
+            413: components["responses"]["TooLarge"];
+            415: components["responses"]["UnsupportedMediaType"];
+            422: components["responses"]["Unprocessable"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
     verify: {
         parameters: {
             query?: never;
@@ -7794,6 +8011,169 @@ export interface operations {
             413: components["responses"]["TooLarge"];
             415: components["responses"]["UnsupportedMediaType"];
             422: components["responses"]["Unprocessable"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    confirmUser: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The resource's id. */
+                id: components["parameters"]["id"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The confirmed account. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["User"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    createResetLink: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The resource's id. */
+                id: components["parameters"]["id"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The link. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ResetLink"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    listInvitations: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The invitations, the newest first. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["InvitationList"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    createInvitation: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path?: never;
+            cookie?: never;
+        };
+        /** @description The address and the role of the new account. */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["InvitationRequest"];
+            };
+        };
+        responses: {
+            /** @description The invitation and its link. */
+            201: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["NewInvitation"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            409: components["responses"]["Conflict"];
+            413: components["responses"]["TooLarge"];
+            415: components["responses"]["UnsupportedMediaType"];
+            422: components["responses"]["Unprocessable"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    revokeInvitation: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The resource's id. */
+                id: components["parameters"]["id"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The request succeeded. */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
             429: components["responses"]["TooManyRequests"];
             500: components["responses"]["Internal"];
             503: components["responses"]["Unavailable"];

@@ -37,7 +37,7 @@ async function register(page: Page, name: string, email: string) {
   await look(page, 'register-short');
   await page.getByLabel('Password', { exact: true }).fill(kPassword);
   await page.getByRole('button', { name: 'Create account' }).click();
-  await page.getByRole('heading', { name: 'Check your email' }).waitFor();
+  await page.getByRole('heading', { name: 'Ask an operator to confirm your account' }).waitFor();
   await look(page, 'register-sent');
 }
 

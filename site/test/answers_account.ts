@@ -19,6 +19,7 @@ const commands = [
   { kind: 'docker', command: 'docker run -d --restart=unless-stopped -e MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 $(docker run --rm --gpus=all muster-worker:0.1.0 --version > /dev/null 2>&1 && echo --gpus=all) muster-worker:0.1.0 worker --status_port 8787 --ip pool.example --port 30000' },
   { kind: 'program', command: 'MUSTER_TOKEN=muster_x7k1Zp3vVwqgJ0s5 muster worker --ip pool.example --port 30000' }];
 const kinds = ['job_done', 'job_failed', 'job_waiting', 'machine_silent', 'machine_back', 'machine_quarantined', 'weekly'] as const;
+const invitation = { id: 'i0', email: 'new@example.org', role: 'researcher', created_at_ms: fx.kNow, expires_at_ms: fx.kNow + 7 * kDay };
 const users = ['Ada', 'Grace', fx.kHostile.arabic, 'x'.repeat(96)].map((name, i) => ({ id: `u${i}`, name, email: `user${i}@example.org`, email_verified: i !== 2, role: i === 0 ? 'operator' : i === 3 ? 'lender' : 'researcher', created_at_ms: fx.kNow - i * 20 * kDay, seen_at_ms: i === 2 ? null : fx.kNow - i * 3_600_000, disabled_at_ms: i === 3 ? fx.kNow - kDay : null, machines: i, jobs: 12 * i }));
 const mails = ['dead', 'dead', 'due', 'sent'].map((state, i) => ({ id: `m${i}`, kind: i === 2 ? 'job_done' : 'verify', to: `user${i}@example.org`, user: i === 0 ? null : { name: 'Grace' }, state, attempts: state === 'dead' ? 12 : i, next_at_ms: state === 'due' ? fx.kNow + 60_000 : null, created_at_ms: fx.kNow - (i + 1) * 3_600_000, sent_at_ms: state === 'sent' ? fx.kNow : null, error: state === 'dead' ? '550 5.1.1 no such user here' : '' }));
 
@@ -49,6 +50,11 @@ export const account: Record<string, Ask> = {
   listJoinTokens: signed_in((_p, q, _b, s) => ok(paged(s.owned === 'some' ? [join_token(1, 'open'), join_token(2, 'used')] : [], q))),
   createJoinToken: signed_in(() => ({ status: 201, body: { ...join_token(1, 'open'), secret: 'muster_x7k1Zp3vVwqgJ0s5', commands }, headers: { Location: '/me/join-tokens/j1' } })),
   getJoinToken: signed_in((p) => ok(join_token(1, p['id'] === 'j2' ? 'used' : 'open'))), revokeJoinToken: signed_in(() => done),
+  listInvitations: operator(() => ok({ items: [invitation] })), revokeInvitation: operator(() => done),
+  createInvitation: operator((_p, _q, b) => ({ status: 201, body: { ...invitation, ...(b as object), link: '/register?invitation=' + 'i'.repeat(43), emailed: false } })),
+  acceptInvitation: (_p, _q, _b, s) => ok(session({ ...s, user: 'lender' })),
+  confirmUser: operator((p, _q, _b, s) => ok({ ...session(s).user, id: p['id'] })),
+  createResetLink: operator(() => ok({ link: '/reset?token=' + 'r'.repeat(43), expires_at_ms: fx.kNow + 3_600_000 })),
   listUsers: operator((_p, q) => ok(paged(users, q))), patchUser: operator((p, _q, b) => ok({ ...users.find((user) => user.id === p['id']), role: (b as { role?: string }).role ?? 'researcher' })),
   listAllTokens: operator((_p, q) => ok(paged([join_token(1, 'open'), ...(q.get('all') === 'true' ? [join_token(2, 'used')] : [])], q))),
   createPoolToken: operator(() => ({ status: 201, body: { ...join_token(3, 'open'), secret: 'muster_x7k3Zp3vVwqgJ0s5', commands }, headers: { Location: '/operator/tokens/j3' } })), revokePoolToken: operator(() => done),

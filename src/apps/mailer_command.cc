@@ -89,6 +89,7 @@ Status send_mails(const MailerOptions& options) {
              }));
   if (!key) return {};
   io::MailQueue mails(connection, loop);
+  if (!options.smtp.empty()) mails.announce_mailer();
   const io::StopSignal::Ending ending_mails(signal, "the database");
   io::Smtp smtp(smtp_flags, loop);
   const io::StopSignal::Ending ending_smtp(signal, "the mail server");

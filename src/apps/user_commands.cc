@@ -1,5 +1,9 @@
-// user create, list, disable: accounts, of whoever may open the pool's database.
+// user create, invite, confirm, reset, list, disable: accounts, of whoever may open the pool's
+// database.
 #include <iostream>
+#include <memory>
+#include <string>
+#include <utility>
 
 #include "apps/commands.h"
 #include "apps/pool_state.h"
@@ -8,6 +12,7 @@
 #include "cli/secret_prompt.h"
 #include "cli/table.h"
 #include "cli/times.h"
+#include "io/database/invitations.h"
 #include "io/database/people.h"
 #include "io/database/person_keys.h"
 #include "io/database/token_archive.h"
@@ -23,7 +28,8 @@ constexpr size_t kPage = 200;
 struct UserOptions {
   std::string name, email, role = "researcher", state_dir;
   PoolStateFlags state;
-  bool password_stdin = false, json = false;
+  std::string url = "http://127.0.0.1:30001";  // Of the website.
+  bool password_stdin = false, json = false, revoke = false;
 
   [[nodiscard]] Result<io::DatabaseAddress> database() const {
     return state.address(state_dir.empty() ? io::StateDir::default_path("server")
@@ -99,9 +105,89 @@ Status create(const UserOptions& options) {
   return {};
 }
 
+Result<io::Person> find_user(io::People& people, const std::string& name) {
+  MUSTER_TRY(auto person, people.find_by_name(name, io::unix_ms_now()));
+  if (!person) return fail(Code::kNotFound, "there is no user named '" + name + "'");
+  return std::move(*person);
+}
+
+// Prints the link on standard output, and `note` on standard error.
+void print_user_link(const UserOptions& options, const std::string& path, Json json,
+                     const std::string& note) {
+  const std::string link = options.url.substr(0, options.url.find_last_not_of('/') + 1) + path;
+  json["link"] = link;
+  std::cout << (options.json ? json.dump(-1, ' ', true) : link) << "\n";
+  if (!options.json) std::cerr << "muster: " << note << "\n";
+}
+
+Status revoke_user_invitation(io::Invitations& invitations, const UserOptions& options) {
+  MUSTER_TRY(const bool was_open, invitations.revoke(options.email, command_line()));
+  if (!was_open) return fail(Code::kNotFound, options.email + " has no open invitation");
+  std::cout << (options.json ? Json{{"revoked", options.email}}.dump(-1, ' ', true)
+                             : "the invitation of " + options.email + " is revoked")
+            << "\n";
+  return {};
+}
+
+Status invite_user(const UserOptions& options) {
+  if (const auto fits = io::check_address(options.email); !fits) {
+    return fail(fits.error().in("'" + options.email + "'"));
+  }
+  MUSTER_TRY(const auto database, options.database());
+  io::SharedConnection connection(database);
+  io::Invitations invitations(connection);
+  if (options.revoke) return revoke_user_invitation(invitations, options);
+  const auto role = io::to_person_role(options.role).value_or(io::PersonRole::kLender);
+  MUSTER_TRY(const auto created, invitations.create(options.email, role, command_line()));
+  const int64_t expires_ms = created.invitation.expires_ms;
+  const std::string delivery = created.is_emailed ? "the mailer is sending it to "
+                                                  : "no mailer is running, so send it yourself to ";
+  print_user_link(options, created.link,
+                  {{"email", options.email},
+                   {"role", options.role},
+                   {"expires_ms", expires_ms},
+                   {"emailed", created.is_emailed}},
+                  "the link works once, until " + cli::local_time(expires_ms) + "; " + delivery +
+                      options.email);
+  return {};
+}
+
+Status confirm_user(const UserOptions& options) {
+  MUSTER_TRY(const auto database, options.database());
+  io::SharedConnection connection(database);
+  io::People people(connection);
+  MUSTER_TRY(const io::Person before, find_user(people, options.name));
+  MUSTER_TRY(const io::Person person, people.confirm(before.id, command_line()));
+  if (options.json) {
+    std::cout << Json{{"user", person.id}, {"name", person.name}, {"email", person.email}}.dump(
+                     -1, ' ', true)
+              << "\n";
+  } else {
+    std::cout << person.name << " is confirmed with the address " << person.email << "\n";
+  }
+  return {};
+}
+
+Status reset_user_password(const UserOptions& options) {
+  MUSTER_TRY(const auto database, options.database());
+  io::SharedConnection connection(database);
+  io::People people(connection);
+  MUSTER_TRY(const io::Person person, find_user(people, options.name));
+  const io::Asker asker = command_line();
+  MUSTER_TRY(const std::string path, people.create_reset_link(person.id, asker));
+  print_user_link(
+      options, path,
+      {{"user", person.id},
+       {"name", person.name},
+       {"expires_ms", asker.now_ms + io::People::kResetMs}},
+      "give the link to " + person.name + "; it sets a new password once, within 1 hour");
+  return {};
+}
+
 std::string state_of(const io::Person& person) {
   if (person.disabled_ms != 0) return "disabled";
-  return person.verified_ms == 0 ? "not confirmed" : "good";
+  if (person.verified_ms == 0) return "not confirmed";
+  return person.pending_email.empty() ? "good" : "changing to " + person.pending_email;
 }
 
 Status list(const UserOptions& options) {
@@ -112,7 +198,7 @@ Status list(const UserOptions& options) {
   cli::Table table({{"Name"}, {"E-mail"}, {"Role"}, {"State"}, {"Since"}, {"Seen"}});
   std::string after;
   while (true) {
-    MUSTER_TRY(const auto page, people.list("", after, kPage));
+    MUSTER_TRY(const auto page, people.list("", after, kPage, io::unix_ms_now()));
     for (const auto& [person, seen_ms, runs] : page) {
       if (options.json) rows.push_back(person_json(person, seen_ms, runs));
       table.add_row({person.name, person.email, std::string(io::to_word(person.role)),
@@ -143,23 +229,22 @@ Status disable(const UserOptions& options) {
   MUSTER_TRY(const auto database, options.database());
   io::SharedConnection connection(database);
   io::People people(connection);
-  MUSTER_TRY(const auto person, people.find_by_name(options.name, io::unix_ms_now()));
-  if (!person) return fail(Code::kNotFound, "there is no user named '" + options.name + "'");
+  MUSTER_TRY(const io::Person person, find_user(people, options.name));
   MUSTER_TRY(const auto changed,
-             people.change(person->id, {.role = {}, .is_disabled = true}, command_line()));
+             people.change(person.id, {.role = {}, .is_disabled = true}, command_line()));
   if (changed == io::People::Changed::kOnlyOperator) {
-    return fail(Code::kUnsupported, person->name +
+    return fail(Code::kUnsupported, person.name +
                                         " is the pool's only operator; first create another with "
                                         "'muster user create --role operator'");
   }
-  MUSTER_TRY(const auto tokens, good_tokens(connection, person->name));
+  MUSTER_TRY(const auto tokens, good_tokens(connection, person.name));
   if (options.json) {
-    std::cout << Json{{"user", person->id}, {"name", person->name}, {"tokens", tokens}}.dump(
-                     -1, ' ', true)
+    std::cout << Json{{"user", person.id}, {"name", person.name}, {"tokens", tokens}}.dump(-1, ' ',
+                                                                                           true)
               << "\n";
     return {};
   }
-  std::cout << person->name << " is signed out everywhere and can no longer sign in\n";
+  std::cout << person.name << " is signed out everywhere and can no longer sign in\n";
   for (const auto& token : tokens) {
     std::cout << "one of the user's tokens is still active; revoke it with: muster token revoke "
               << token << "\n";
@@ -177,12 +262,72 @@ CLI::App* add(CLI::App& user, const char* name, const char* what,
   return command;
 }
 
+void add_user_name(CLI::App& command, UserOptions& options) {
+  command.add_option("NAME", options.name, "The user's name")
+      ->required()
+      ->check(cli::line_of_text(cli::kMostNameBytes));
+}
+
+void add_user_role(CLI::App& command, UserOptions& options) {
+  command
+      .add_option("--role", options.role,
+                  "A lender can lend machines, a researcher can also evaluate models, and an "
+                  "operator can do everything")
+      ->check(CLI::IsMember({"lender", "researcher", "operator"}))
+      ->capture_default_str();
+}
+
+void add_website_url(CLI::App& command, UserOptions& options) {
+  constexpr size_t kMaxUrlBytes = 500;
+  const auto check_scheme = [](const std::string& url) {
+    return url.starts_with("http://") || url.starts_with("https://")
+               ? ""
+               : "must begin with http:// or https://";
+  };
+  command.add_option("--url", options.url, "The website's public URL, for the link")
+      ->type_name("URL")
+      ->check(cli::line_of_text(kMaxUrlBytes))
+      ->check(CLI::Validator(check_scheme, ""))
+      ->capture_default_str();
+}
+
+CLI::App* add_invite_command(CLI::App& user, const std::shared_ptr<UserOptions>& options) {
+  auto* command =
+      add(user, "invite",
+          "Print a link that creates one account, and email it if a mailer is running", options);
+  command->add_option("EMAIL", options->email, "The address to invite")
+      ->required()
+      ->check(cli::line_of_text(io::kMostAddressBytes));
+  add_user_role(*command, *options);
+  add_website_url(*command, *options);
+  command->add_flag("--revoke", options->revoke, "Revoke the address's invitation instead");
+  command->footer("Example:\n  muster user invite bob@example.org --url https://pool.example.org");
+  return command;
+}
+
+CLI::App* add_confirm_command(CLI::App& user, const std::shared_ptr<UserOptions>& options) {
+  auto* command =
+      add(user, "confirm", "Confirm a new account or a new address without an email", options);
+  add_user_name(*command, *options);
+  command->footer("Example:\n  muster user confirm Bob");
+  return command;
+}
+
+CLI::App* add_reset_command(CLI::App& user, const std::shared_ptr<UserOptions>& options) {
+  auto* command = add(user, "reset", "Print a link with which a user sets a new password", options);
+  add_user_name(*command, *options);
+  add_website_url(*command, *options);
+  command->footer("Example:\n  muster user reset Bob --url https://pool.example.org");
+  return command;
+}
+
 }  // namespace
 
 void add_user_commands(CLI::App& app, cli::Commands& commands) {
   constexpr const char* kExample =
       "Example:\n  muster user create Ada --email ada@example.org --role operator";
-  auto* user = app.add_subcommand("user", "Create, list or disable website accounts");
+  auto* user =
+      app.add_subcommand("user", "Create, invite, confirm, list or disable website accounts");
   user->require_subcommand(1);
   user->footer(kExample);
   const auto creating = std::make_shared<UserOptions>(), listing = std::make_shared<UserOptions>(),
@@ -195,11 +340,7 @@ void add_user_commands(CLI::App& app, cli::Commands& commands) {
   made->add_option("--email", creating->email, "The user's email address")
       ->required()
       ->check(cli::line_of_text(io::kMostAddressBytes));
-  made->add_option("--role", creating->role,
-                   "A lender can lend machines, a researcher can also evaluate models, and an "
-                   "operator can do everything")
-      ->check(CLI::IsMember({"lender", "researcher", "operator"}))
-      ->capture_default_str();
+  add_user_role(*made, *creating);
   made->add_flag("--password_stdin", creating->password_stdin,
                  "Read the password from the first line of standard input");
   made->footer(kExample);
@@ -208,11 +349,16 @@ void add_user_commands(CLI::App& app, cli::Commands& commands) {
   listed->footer("Example:\n  muster user list --json");
   auto* disabled =
       add(*user, "disable", "Sign a user out everywhere and block further sign-ins", disabling);
-  disabled->add_option("NAME", disabling->name, "The user's name")
-      ->required()
-      ->check(cli::line_of_text(cli::kMostNameBytes));
+  add_user_name(*disabled, *disabling);
   disabled->footer("Example:\n  muster user disable Ada");
+  const auto admitting = std::make_shared<UserOptions>();
+  const auto* invited = add_invite_command(*user, admitting);
+  const auto* confirmed = add_confirm_command(*user, admitting);
+  const auto* reset = add_reset_command(*user, admitting);
   commands["user"] = [=] {
+    if (invited->parsed()) return invite_user(*admitting);
+    if (confirmed->parsed()) return confirm_user(*admitting);
+    if (reset->parsed()) return reset_user_password(*admitting);
     if (made->parsed()) return create(*creating);
     return listed->parsed() ? list(*listing) : disable(*disabling);
   };

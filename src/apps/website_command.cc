@@ -24,6 +24,8 @@ struct WebsiteOptions {
   std::string listen = "127.0.0.1", certificate, key, machines_reach;
   std::vector<std::string> trusted_proxies;
   std::string downloads;
+  std::string registration = "open";
+  bool require_sign_in = false;
 };
 
 void warn(const std::string& news) { spdlog::warn(printable(news, 1000)); }
@@ -52,6 +54,13 @@ void warn_of_plain_text(const Address& address) {
   spdlog::warn(
       "the website is served in plain text, so others on the network can read and change it; pass "
       "--tls_cert and --tls_key, or put a TLS proxy in front");
+}
+
+web::AccessPolicy access_policy_of(const WebsiteOptions& options) {
+  web::AccessPolicy policy{.requires_sign_in = options.require_sign_in};
+  if (options.registration == "invite") policy.registration = web::Registration::kInvite;
+  if (options.registration == "closed") policy.registration = web::Registration::kClosed;
+  return policy;
 }
 
 CLI::Validator address_or_network() {
@@ -85,7 +94,8 @@ Status serve_pages(const WebsiteOptions& options) {
                                                      .acts = acting.acts(),
                                                      .trusted_proxies = options.trusted_proxies,
                                                      .downloads = std::move(downloads),
-                                                     .on_news = warn}));
+                                                     .on_news = warn,
+                                                     .policy = access_policy_of(options)}));
   const io::StopSignal::Ending ending_website(daemon->signal(), "open browser connections");
   if (!is_over_tls) warn_of_plain_text(address);
   spdlog::info("the website is at {}://{}", is_over_tls ? "https" : "http",
@@ -125,6 +135,14 @@ void add_website_command(CLI::App& app, cli::Commands& commands) {
                    "--ip, or the host in the browser's URL if --ip is local or has no dot)")
       ->envname("MUSTER_ADDRESS")
       ->check(cli::host_with_port());
+  command
+      ->add_option(
+          "--registration", options->registration,
+          "Who can create an account: anyone, only users whom an operator invites, or nobody")
+      ->check(CLI::IsMember({"open", "invite", "closed"}))
+      ->capture_default_str();
+  command->add_flag("--require_sign_in", options->require_sign_in,
+                    "Show nothing of the pool to visitors who have not signed in");
   auto* certificate =
       command
           ->add_option("--tls_cert", options->certificate,

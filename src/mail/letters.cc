@@ -211,6 +211,16 @@ Said reset(const Json& fact, const Site& site) {
            Link{"Set a new password", text(fact, "link")},
            "If you did not request this, ignore this email. Your password will not change."}};
 }
+// With inviter, which may be empty, and expires_ms.
+Said invitation(const Json& fact, const Site& site) {
+  const std::string inviter = text(fact, "inviter");
+  return {"Your invitation to " + site.name,
+          {(inviter.empty() ? "An operator" : inviter) + " has invited you to " + site.name +
+               ", a pool of machines that evaluates language models. The link works once, until " +
+               moment(fact, "expires_ms") + ".",
+           Link{"Create your account", text(fact, "link")},
+           "If you do not want an account, ignore this email."}};
+}
 Said known_address(const Json& fact, const Site& site) {
   return {"You already have an account at " + site.name,
           {"This email address was entered for a new account at " + site.name +
@@ -260,6 +270,8 @@ constexpr Composer kComposers[] = {
     {"operator_attention", operator_attention, "problems need attention", kYourPool},
     {"verify", verify, "email addresses to confirm", kYourAccount},
     {"reset", reset, "password reset requests", kYourAccount},
+    {"invitation", invitation, "invitations",
+     "You are receiving this email because an operator entered your address."},
     {"known_address", known_address, "sign-up attempts with your email address", kYourAccount},
     {"changed", changed, "changes to your account", kYourAccount}};
 

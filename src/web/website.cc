@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <random>
+#include <string_view>
 
 #include "base/digest.h"
 #include "io/unix_time.h"
@@ -33,6 +34,14 @@ void secure(Reply& reply) {
   reply.fields.emplace_back("Content-Security-Policy", kPolicy);
 }
 
+// A reply to a user may contain private runs, so no shared cache may store it.
+void keep_from_shared_caches(const Request& request, Reply& reply) {
+  if (request.field("cookie").empty() && request.field("authorization").empty()) return;
+  for (auto& [name, value] : reply.fields) {
+    if (name == "Cache-Control" && value == "no-cache") value = "private, no-cache";
+  }
+}
+
 // Of an answer that says nothing of it, who is on the way may think that it is good for a while.
 void ask_each_time(Reply& reply) {
   const bool says = std::any_of(reply.fields.begin(), reply.fields.end(),
@@ -45,12 +54,25 @@ bool is_of_api(const Request& request) {
   return !segments.empty() && segments[0] == "api";
 }
 
+// The routes that visitors need to sign in, and those that say nothing about the pool.
+bool is_open_to_visitors(const Request& request) {
+  constexpr std::string_view kOpen[] = {"session",  "auth",         "unsubscribe",
+                                        "problems", "openapi.json", "downloads"};
+  const auto& segments = request.target.segments;
+  return segments.size() > kApiSegments && std::ranges::count(kOpen, segments[kApiSegments]) > 0;
+}
+
 Answer api_answer(const Routes& routes, Accounts& accounts, const Request& request) {
   const auto& segments = request.target.segments;
   const bool is_ours = segments.size() >= kApiSegments && segments[1] == "v1";
   if (!is_ours)
     return problem(ProblemKind::kNotFound, "This path does not exist. The API is at /api/v1.");
-  return accounts.counted(request, [&] { return routes.answer(request, kApiSegments); });
+  return accounts.counted(request, [&]() -> Answer {
+    if (accounts.policy().requires_sign_in && !is_open_to_visitors(request)) {
+      MUSTER_ANSWER_DONE(accounts.somebody(request));
+    }
+    return routes.answer(request, kApiSegments);
+  });
 }
 
 Answer page_answer(Accounts& accounts, const Downloads& downloads, const Request& request) {
@@ -80,7 +102,8 @@ Website::Website(Options options)
       accounts_({.database = options.database,
                  .acts = bounded(std::move(options.acts), kMostActs),
                  .trusted_proxies = std::move(options.trusted_proxies),
-                 .now_ms = io::unix_ms_now}),
+                 .now_ms = io::unix_ms_now,
+                 .policy = options.policy}),
       events_(new_boot()),
       downloads_(std::move(options.downloads)),
       watch_({.status = std::move(options.status),
@@ -125,6 +148,7 @@ Status Website::listen(HttpServer::Options options) {
                                                       : page_answer(accounts_, downloads_, request);
                                Reply reply = answer ? *answer : refuse(answer.error(), request);
                                ask_each_time(reply);
+                               if (is_of_api(request)) keep_from_shared_caches(request, reply);
                                secure(reply);
                                if (accounts_.client(request).is_secure) {
                                  reply.fields.emplace_back("Strict-Transport-Security", kOnlyTls);

@@ -31,6 +31,7 @@ class Website {
     std::vector<std::string> trusted_proxies;  // Their X-Forwarded-* are believed (client_of()).
     Path downloads;  // The folder of what everybody may have; empty: none.
     std::function<void(const std::string& news)> on_news;
+    AccessPolicy policy;
   };
   // kUnavailable: the port is in use.
   static Result<std::unique_ptr<Website>> open(Options options);

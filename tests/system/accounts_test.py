@@ -1,5 +1,6 @@
 """Accounts beside a pool of real processes, on both kinds of database: from registering to being deleted, and what
 nobody can do to another."""
+import email
 import http.client
 import json
 import os
@@ -11,6 +12,7 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
+from pool.mail_server import MailServer  # noqa: E402
 from pool.processes import free_port  # noqa: E402
 from pool.test_cases import PoolTest, PostgresTest  # noqa: E402
 from pool.waiting import eventually  # noqa: E402
@@ -59,12 +61,12 @@ class Browser:
 class Accounts:
     """What each kind of database has to do; `database()` is its address, `sql()` the lines of an answer."""
 
-    def open_website(self):
+    def open_website(self, *flags):
         self.port_of_pages = free_port()
         self.website = self.start("website", "--listen", f"127.0.0.1:{self.port_of_pages}", "--database", self.database(),
-                                  "--trusted_proxy", "127.0.0.1", "--address", "pool.example:30000")
+                                  "--trusted_proxy", "127.0.0.1", "--address", "pool.example:30000", *flags)
         self.website.wait_for("the website is at http://")
-        eventually(lambda: self.browser().status("GET", "/pool") == 200, "nothing is known of the pool")
+        eventually(lambda: self.browser().status("GET", "/pool") in (200, 401), "nothing is known of the pool")
 
     def browser(self, *arguments, **more):
         return Browser(self.port_of_pages, *arguments, **more)
@@ -283,6 +285,72 @@ class Accounts:
         self.assertEqual(self.sql("SELECT COUNT(*) FROM users")[0], "1")
         self.assertEqual(ada.status("GET", "/me"), 200)
 
+    def user_command(self, *words):
+        return self.muster("user", *words, "--database", self.database())
+
+    def accept(self, link, name):
+        """The status, and the new user."""
+        asked = {"token": link.strip().split("invitation=")[1], "name": name, "password": PASSWORD}
+        status, _, said = self.browser().ask("POST", "/auth/accept-invitation", asked)
+        return status, said.get("user")
+
+    def test_an_operator_replaces_the_mailer(self):
+        ops, ada = self.signed_in("Ops", "operator"), self.browser("192.0.2.8")
+        self.assertEqual(ada.ask("GET", "/session")[2]["site"], {"registration": "open", "requires_sign_in": False, "has_mailer": False})
+        for name, address in (("Ada", "ada@example.org"), ("Eve", "Ops@example.org")):
+            self.assertEqual(ada.status("POST", "/auth/register", {"name": name, "email": address, "password": PASSWORD}), 202)
+        self.assertIn("ask an operator to confirm", ada.ask("POST", "/auth/sign-in", {"login": "Ada", "password": PASSWORD})[2]["detail"])
+        self.assert_fails(self.user_command("confirm", "Eve"), 78, "belongs to another account")
+        self.assert_fails(self.user_command("reset", "Ada"), 78, "confirm the account first")
+        self.assertEqual(self.user_command("confirm", "ada").returncode, 0)
+        self.assert_fails(self.user_command("confirm", "Ada"), 78, "already confirmed")
+        self.assertEqual(ada.sign_in("Ada"), 200)
+
+        self.assertEqual(ada.status("POST", "/me/email", {"email": "new@example.org", "password": PASSWORD}), 202)
+        listed = ops.ask("GET", "/operator/users?q=Ada")[2]["items"][0]
+        self.assertEqual(listed["email_pending"], "new@example.org")
+        for action in ("confirm", "reset-link"):
+            self.assertEqual(ada.status("POST", f"/operator/users/{listed['id']}/{action}"), 403)
+        self.assertEqual(ops.ask("POST", f"/operator/users/{listed['id']}/confirm")[2]["email"], "new@example.org")
+
+        link = self.user_command("reset", "Ada", "--url", "https://pool.example/").stdout.strip()
+        self.assertRegex(link, r"^https://pool.example/reset\?token=")
+        self.assertEqual(ada.status("POST", "/auth/reset", {"token": link.split("=")[1], "password": ANOTHER}), 204)
+        self.assertEqual(ada.sign_in("new@example.org", ANOTHER), 200)
+
+    def test_an_invitation_works_once_until_it_expires(self):
+        self.website.stop()
+        self.open_website("--registration", "invite", "--require_sign_in")
+        ops, stranger = self.signed_in("Ops", "operator"), self.browser()
+        self.assertEqual(stranger.status("POST", "/auth/register", {"name": "Eve", "email": "eve@example.org", "password": PASSWORD}), 403)
+        for path in ("/pool", "/jobs", "/leaderboard.csv", "/machines", "/models", "/events?topics=pool"):
+            self.assertEqual(stranger.status("GET", path), 401, path)
+        self.assertEqual(ops.status("GET", "/jobs"), 200)
+
+        self.assert_fails(self.user_command("invite", "ops@example.org"), 78, "already belongs to the account Ops")
+        replaced = self.user_command("invite", "ada@example.org")
+        self.assertIn("no mailer is running", replaced.stderr)
+        status, _, made = ops.ask("POST", "/operator/invitations", {"email": "Ada@example.org", "role": "lender"})
+        self.assertEqual((status, made["emailed"]), (201, False))
+        self.assertEqual([one["id"] for one in ops.ask("GET", "/operator/invitations")[2]["items"]], [made["id"]])
+        self.assertEqual(self.accept(replaced.stdout, "Ada")[0], 410)
+        self.muster("token", "create", "--role", "researcher", "--owner", "Grace")
+        for taken in ("ops", "Grace"):
+            self.assertEqual(self.accept(made["link"], taken)[0], 409, taken)
+        status, user = self.accept(made["link"], "Ada")
+        self.assertEqual((status, user["email"], user["role"], user["email_verified"]), (200, "Ada@example.org", "lender", True))
+        self.assertEqual(self.accept(made["link"], "Bob")[0], 410)
+
+        revoked, expired = (self.user_command("invite", email).stdout for email in ("bob@example.org", "cy@example.org"))
+        self.assertEqual(self.user_command("invite", "BOB@example.org", "--revoke").returncode, 0)
+        self.sql("UPDATE invitations SET expires_ms = created_ms WHERE email = 'cy@example.org'")
+        self.assertEqual((self.accept(revoked, "Bob")[0], self.accept(expired, "Cy")[0]), (410, 410))
+
+        link = self.user_command("invite", "bob@example.org").stdout
+        self.website.stop()
+        self.open_website("--registration", "closed")
+        self.assertEqual(self.accept(link, "Bob")[0], 403)
+
     def test_the_command_line(self):
         self.assert_fails(self.create("Eve", password="password1234"), 2, "too common")
         self.assert_fails(self.create("a@b"), 2, "without '@'")
@@ -308,6 +376,18 @@ class OnSqlite(Accounts, PoolTest):
         self.server = self.start("server")
         self.server.wait_for("serving on")
         self.open_website()
+
+    def test_a_mailer_sends_the_invitation(self):
+        smtp = MailServer()
+        self.addCleanup(smtp.stop)
+        self.start("mailer", "--smtp", f"smtp://127.0.0.1:{smtp.port}", "--from", "muster@pool.example", "--url", "https://pool.example",
+                   "--database", self.database())
+        eventually(lambda: self.browser().ask("GET", "/session")[2]["site"]["has_mailer"], "the mailer is not seen")
+        made = json.loads(self.user_command("invite", "ada@example.org", "--url", "https://pool.example", "--json").stdout)
+        self.assertTrue(made["emailed"])
+        message = email.message_from_string(eventually(lambda: smtp.mails, "no email is sent")[0])
+        self.assertIn(made["link"], message.get_payload()[0].get_payload(decode=True).decode())
+        eventually(lambda: "invitation=" not in self.sql("SELECT data FROM outbox")[0], "the link stays in the outbox")
 
     def test_in_a_browser(self):
         done = subprocess.run([NODE, os.path.join(TREE, "site/test/accounts.ts"), f"http://127.0.0.1:{self.port_of_pages}",

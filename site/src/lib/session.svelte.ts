@@ -7,6 +7,8 @@ class Session {
   user = $state.raw<Schemas['User'] | null>(null);
   known = $state(false);  // The server has answered.
   problem = $state.raw<Problem | null>(null);  // Why it has not.
+  // How the website admits users. Until the server has answered, it is assumed to be open.
+  site = $state.raw<Schemas['Site']>({ registration: 'open', requires_sign_in: false, has_mailer: true });
   private missing = $state.raw<readonly string[]>([]);
   #wait_s = kFirstWait_s;
   #retry: ReturnType<typeof setTimeout> | undefined;
@@ -18,6 +20,7 @@ class Session {
     this.known = true;
     this.problem = null;
     if (session.lacks) this.missing = session.lacks;  // Whoever signs out changes nothing about that.
+    if (session.site) this.site = session.site;
     use_csrf(session.csrf, () => this.#ask_anew());
   }
   // Whoever was signed in here is not any more.
@@ -40,6 +43,11 @@ class Session {
     clearTimeout(this.#retry);
     this.#retry = setTimeout(() => void this.ask(), 1000 * Math.max(got.wait_s, this.#wait_s) * (1 + Math.random() / 4));
     this.#wait_s = Math.min(2 * this.#wait_s, kMostWait_s);
+  }
+  // The mailer may have started or stopped since the page was opened.
+  async refresh_site() {
+    const got = await answer(GET('/session'));
+    if (got?.data?.site) this.site = got.data.site;
   }
   // What this website cannot do yet is not offered.
   lacks(what: NonNullable<Schemas['Session']['lacks']>[number]): boolean {

@@ -3,6 +3,7 @@
   import Sheet from '../parts/Sheet.svelte';
   import { POST, answer } from '../lib/api.ts';
   import { Form, email_problem } from '../lib/form.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
   let email = $state('');
   let is_sent = $state(false);
   const form = new Form();
@@ -17,6 +18,9 @@
 <Sheet title={is_sent ? 'Check your email' : 'Reset your password'}>
   {#if is_sent}
     <p>If <strong>{email.trim()}</strong> belongs to an account, it will receive a reset link. The link works once and expires after one hour.</p>
+  {:else if !session.site.has_mailer}
+    <p>Email is not set up for this pool. Ask an operator for a link that resets your password.</p>
+    <p class="second small-text">An operator creates it on the operator page, or with <code>muster user reset NAME</code>.</p>
   {:else}
     <form class="stack" onsubmit={ask} novalidate>
       <Field label="Email" type="email" bind:value={email} problem={form.wrong('email')} autocomplete="email" name="email" />

@@ -88,6 +88,7 @@
     if (data.limit !== null) query.set('limit', String(data.limit));
     if (typeof data.shots_to_repeat === 'number') query.set('shots', String(data.shots_to_repeat));
     query.set('votes', data.adaptive ? 'auto' : String(data.votes_wanted));
+    if (data.private) query.set('private', '1');
     return `/submit?${query}`;
   }
   // Of a run that ended early. What settled last may not have been told any more.
@@ -114,6 +115,7 @@
       </div>
       <p class="facts second small-text">
         <span class="job">job <Ident id={data.job} what="job" /></span><span>run {data.run}{#if data.runs.length > 1}{' of '}<a href="#runs">{data.runs.length}</a>{/if}</span>
+        {#if data.private}<strong>private: only its owner and operators see it</strong>{/if}
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
         <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>

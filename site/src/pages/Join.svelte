@@ -1,5 +1,6 @@
 <script lang="ts">
   // Lend a machine: how, and what is risked? The page waits with you until the machine is there.
+  import RegisterLink from '../parts/RegisterLink.svelte';
   import BeforeJoining from '../parts/BeforeJoining.svelte';
   import Command from '../parts/Command.svelte';
   import Downloads from '../parts/Downloads.svelte';
@@ -94,7 +95,7 @@
         <Command command="muster token create --owner NAME {kind === 'program' ? '--print_join_command' : '--print_docker_command'}" label="Copy" />
       {:else if !session.user}
         <p>Sign in to create a join command. <span class="second">Its token admits one machine and is valid for 24 hours.</span></p>
-        <p class="row"><a class="button primary" href="/sign-in?back=/join">Sign in</a><a class="button" href="/register">Create account</a></p>
+        <p class="row"><a class="button primary" href="/sign-in?back=/join">Sign in</a><RegisterLink /></p>
       {:else if !token}
         <p><button class="primary" disabled={is_busy} onclick={make}>Create join command</button></p>
       {:else}

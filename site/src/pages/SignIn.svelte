@@ -1,5 +1,6 @@
 <script lang="ts">
   import Field from '../parts/Field.svelte';
+  import RegisterLink from '../parts/RegisterLink.svelte';
   import Sheet from '../parts/Sheet.svelte';
   import { POST, answer } from '../lib/api.ts';
   import { Form } from '../lib/form.svelte.ts';
@@ -27,5 +28,5 @@
     {#if form.says !== ''}<p role="alert">{form.says}</p>{/if}
     <p class="row apart"><button class="primary" disabled={form.is_busy}>Sign in</button><a href="/forgot">Forgot your password?</a></p>
   </form>
-  <p class="second small-text">No account yet? <a href="/register">Create an account</a></p>
+  <p class="second small-text">{#if session.site.registration === 'open'}No account yet? <a href="/register">Create an account</a>{:else}<RegisterLink />{/if}</p>
 </Sheet>

@@ -23,6 +23,7 @@
   let limit = $state(place.query.get('limit') ?? '');
   let shots = $state(place.query.get('shots') ?? '');
   let votes = $state<string>((kVotes.find(([value]) => value === place.query.get('votes')) ?? kVotes[0])[0]);
+  let is_private = $state(place.query.has('private'));
   let estimate = $state.raw<Schemas['Estimate'] | null>(null);
   let estimate_problem = $state('');
   const form = new Form();
@@ -32,7 +33,7 @@
   const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
-    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes),
+    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes), private: is_private,
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
   const key = $derived.by(() => (void request, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
@@ -73,6 +74,7 @@
     if (limit.trim() !== '') query.set('limit', limit.trim());
     if (shots.trim() !== '') query.set('shots', shots.trim());
     if (votes !== kVotes[0][0]) query.set('votes', votes);
+    if (is_private) query.set('private', '1');
     const text = query.toString().replaceAll('%2F', '/').replaceAll('%2C', ',');
     const url = place_of(text);
     untrack(() => url !== location.pathname + location.search && go(url, { replace: true }));
@@ -113,6 +115,10 @@
           <Field label="Limit (items per task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
           <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" inputmode="numeric" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
+        </div>
+        <div>
+          <label><input type="checkbox" bind:checked={is_private} aria-describedby="private-hint" /> Private run</label>
+          <p id="private-hint" class="second small-text">Only you and the operators see the run, and it is not on the leaderboard. The machines that compute it still see the model and the prompts.</p>
         </div>
       </div>
       <WhoAsks />

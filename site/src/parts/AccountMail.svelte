@@ -3,6 +3,7 @@
   import { GET, PUT, answer, type Problem, type Schemas } from '../lib/api.ts';
   import { kHowWords, kMailWords } from '../lib/mail.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { session } from '../lib/session.svelte.ts';
   import Shown from './Shown.svelte';
   let { user }: { user: Schemas['User'] } = $props();
   const hows = ['at-once', 'daily', 'off'] as const;
@@ -34,6 +35,7 @@
 <section class="card stack">
   <h2 class="row">Notifications <span class="second small-text" role="status">{says}</span></h2>
   <p class="second small-text">Notifications go to {user.email}. Security emails about your password, address and tokens are always sent.</p>
+  {#if !session.site.has_mailer}<p>Email is not set up for this pool, so nothing is sent until an operator starts a mailer.</p>{/if}
   {#if problem}<p role="alert">The setting could not be saved: {problem.detail ?? problem.title}</p>{/if}
   <Shown of={settings} what="Your settings" bars={7}>
     {#snippet children(data)}

@@ -22,7 +22,9 @@
     email_says = '';
     const got = await email_form.send(event.currentTarget, { email: email_problem(email.trim()), password: password === '' ? 'Enter your password.' : '' }, () => answer(POST('/me/email', { body: { email: email.trim(), password } })));
     if (got === null) return;
-    email_says = `A confirmation link will be sent to ${email.trim()}. Your address remains ${user.email} until you open it.`;
+    email_says = session.site.has_mailer
+      ? `A confirmation link will be sent to ${email.trim()}. Your address remains ${user.email} until you open it.`
+      : `Email is not set up for this pool. Ask an operator to confirm ${email.trim()} within 24 hours. Your address remains ${user.email} until then.`;
     session.user = { ...user, email_pending: email.trim() };
     password = '';
   }

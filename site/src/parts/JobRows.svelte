@@ -43,6 +43,7 @@
         <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? task_names(job, 20) : job.model.name, job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : job.model.name, job.model)}</a>
         {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}</span>
         {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
+        {#if job.private}<span class="second small-text">private</span>{/if}
       </div>
       <div class="how">
         {#if job.state === 'running'}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { GET, PATCH, answer, type Schemas } from '../lib/api.ts';
+  import { GET, PATCH, POST, answer, type Schemas } from '../lib/api.ts';
   import { Form } from '../lib/form.svelte.ts';
   import { count } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
@@ -7,8 +7,10 @@
   import { place } from '../router.svelte.ts';
   import Confirm from './Confirm.svelte';
   import Empty from './Empty.svelte';
+  import OperatorInvitations from './OperatorInvitations.svelte';
   import Pager from './Pager.svelte';
   import Search from './Search.svelte';
+  import Secret from './Secret.svelte';
   import Shown from './Shown.svelte';
   import When from './When.svelte';
   const page = resource((signal) => GET('/operator/users', { params: { query: { q: place.query.get('q') ?? undefined, cursor: place.query.get('cursor') ?? undefined } }, signal }));
@@ -19,9 +21,11 @@
   ];
   const form = new Form();
   let confirm = $state<Confirm>();
-  let meant = $state.raw<{ user: Schemas['OperatorUser']; change: Schemas['OperatorUserPatch']; act: string; says: string } | null>(null);
+  type Change = Schemas['OperatorUserPatch'] | 'confirm' | 'reset';
+  let reset = $state.raw<{ id: string; link: string } | null>(null);
+  let meant = $state.raw<{ user: Schemas['OperatorUser']; change: Change; act: string; says: string } | null>(null);
 
-  function ask(user: Schemas['OperatorUser'], change: Schemas['OperatorUserPatch'], act: string, says: string) {
+  function ask(user: Schemas['OperatorUser'], change: Change, act: string, says: string) {
     meant = { user, change, act, says };
     form.problem = null;  // It was of another act.
     confirm?.ask();
@@ -29,12 +33,21 @@
   async function changed(): Promise<boolean> {
     if (!meant) return false;
     const { user, change } = meant;
-    const got = await form.send(null, {}, () => answer(PATCH('/operator/users/{id}', { params: { path: { id: user.id } }, body: change })));
+    const params = { path: { id: user.id } };
+    if (change === 'reset') {
+      const made = await form.send(null, {}, () => answer(POST('/operator/users/{id}/reset-link', { params })));
+      if (made !== null && made !== true) reset = { id: user.id, link: location.origin + made.link };
+      return made !== null;
+    }
+    const got = change === 'confirm'
+      ? await form.send(null, {}, () => answer(POST('/operator/users/{id}/confirm', { params })))
+      : await form.send(null, {}, () => answer(PATCH('/operator/users/{id}', { params, body: change })));
     if (got !== null) void page.load();
     return got !== null;
   }
 </script>
 
+<OperatorInvitations />
 <Search label="Search by name or email" />
 <section class="card" aria-label="Users">
   <Shown of={page} what="The list of users" bars={6}>
@@ -47,17 +60,21 @@
             {#each data.items as user (user.id)}
               <tr>
                 <td><a class="name cut" dir="auto" title={user.name} href="/operator/audit?actor={encodeURIComponent(user.name)}">{user.name}</a>{#if user.disabled_at_ms !== null}<br /><span class="second">disabled</span>{/if}<span class="narrow second">{user.role}, {user.email}{user.email_verified ? '' : ' (not confirmed)'}</span></td>
-                <td class="wide">{user.email}{#if !user.email_verified}<br /><span class="second">not confirmed</span>{/if}</td><td class="wide">{user.role}</td>
+                <td class="wide">{user.email}{#if !user.email_verified}<br /><span class="second">not confirmed</span>{:else if user.email_pending}<br /><span class="second">changing to {user.email_pending}</span>{/if}</td><td class="wide">{user.role}</td>
                 <td class="right wide"><a href="/operator/machines?owner={encodeURIComponent(user.name)}">{count(user.machines)}</a></td><td class="right wide"><a href="/operator/jobs?owner={encodeURIComponent(user.name)}">{count(user.jobs)}</a></td>
                 <td class="wide">{#if user.seen_at_ms === null}never{:else}<When ms={user.seen_at_ms} />{/if}</td>
                 <td><div class="acts">
+                  {#if !user.email_verified}<button class="small" onclick={() => ask(user, 'confirm', 'Confirm account', `Anyone can type any address. Confirm only if you know that the owner of ${user.email} created this account.`)}>Confirm account</button>
+                  {:else if user.email_pending}<button class="small" onclick={() => ask(user, 'confirm', 'Confirm address', `The account’s address will become ${user.email_pending}.`)}>Confirm address</button>{/if}
                   {#if user.name !== session.user?.name}
+                    {#if user.email_verified && user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, 'reset', 'Create reset link', 'Anyone who opens the link within 1 hour can set this account’s password. Give it only to the account’s owner.')}>Create reset link</button>{/if}
                     {#if user.disabled_at_ms === null}<button class="small" onclick={() => ask(user, { disabled: true }, 'Disable', 'This user will be signed out on all devices and cannot sign in again. Their machines stay in the pool.')}>Disable</button>
                     {:else}<button class="small" onclick={() => ask(user, { disabled: false }, 'Enable', 'This user will be able to sign in again.')}>Enable</button>{/if}
                     {#each kRoles as { role, act, says } (role)}{#if role !== user.role}<button class="small" onclick={() => ask(user, { role }, act, says)}>{act}</button>{/if}{/each}
                   {/if}
                 </div></td>
               </tr>
+              {#if reset?.id === user.id}<tr><td colspan="7"><Secret secret={reset.link} what="the reset link" /></td></tr>{/if}
             {/each}
           </tbody>
         </table>

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "io/database/mail_rows.h"
+#include "io/database/mailer_presence.h"
 #include "io/database/weekly_mails.h"
 #include "io/unix_time.h"
 
@@ -22,6 +23,16 @@ MailQueue::MailQueue(SharedConnection& connection, host::Inbox& inbox)
           },
           kMostWaiting) {}
 
+// A heartbeat that cannot be written is tried again at the next poll.
+void MailQueue::send_heartbeat(int64_t now_ms) {
+  if (!is_announced_ || std::abs(now_ms - heartbeat_ms_) < kMailerHeartbeatMs) return;
+  const Status written = connection_.write([&](soci::session& sql) -> Status {
+    note_mailer_running(sql, now_ms);
+    return {};
+  });
+  if (written) heartbeat_ms_ = now_ms;
+}
+
 // A few recipients in each transaction: it holds up nobody who writes. What fails is posted at the
 // next look, and keeps no other mail back.
 void MailQueue::look_for_weeklies(int64_t now_ms) {
@@ -39,6 +50,7 @@ void MailQueue::look_for_weeklies(int64_t now_ms) {
 
 // Who only looks holds up nobody who writes.
 Result<std::vector<roles::DueMail>> MailQueue::take(const roles::TakeMails& take) {
+  send_heartbeat(take.now_ms);
   look_for_weeklies(take.now_ms);
   MUSTER_TRY(const bool is_due, connection_.read([&](soci::session& sql) -> Result<bool> {
     return has_due_mails(sql, take.now_ms);

@@ -26,17 +26,23 @@ class MailQueue final : public host::MailQueue {
   // Whether the database answered the last time. Of any thread.
   [[nodiscard]] bool is_reachable() const { return is_reachable_; }
 
+  // Tells the website from now on that emails are being sent (mailer_presence.h). Of any thread.
+  void announce_mailer() { is_announced_ = true; }
+
   void take(pb::Role owner, const roles::TakeMails& take) override;
   void settle(pb::Role owner, const roles::SettleMails& settle) override;
 
  private:
   using Work = std::function<void()>;
+  void send_heartbeat(int64_t now_ms);
   void look_for_weeklies(int64_t now_ms);
   Result<std::vector<roles::DueMail>> take(const roles::TakeMails& take);
 
   SharedConnection& connection_;
   host::Inbox& inbox_;
   std::atomic<bool> is_reachable_ = true;
+  std::atomic<bool> is_announced_ = false;
+  int64_t heartbeat_ms_ = 0;            // Of its thread.
   int64_t looked_for_weeklies_ms_ = 0;  // Of its thread.
   WorkThread<Work> thread_;
 };

@@ -176,7 +176,8 @@ std::vector<Picked> all_together(soci::session& sql, const std::string& together
 // The word in it is kept nowhere else, and lets in whoever reads it. The rest is for operators.
 void forget_link(soci::session& sql, const std::string& id) {
   std::string said;
-  sql << "SELECT data FROM outbox WHERE message_id = :id AND kind IN ('verify', 'reset')",
+  sql << "SELECT data FROM outbox WHERE message_id = :id AND kind IN ('verify', 'reset', "
+         "'invitation')",
       soci::use(id), soci::into(said);
   if (!sql.got_data()) return;
   const auto data = parse_json(said, kMostData);

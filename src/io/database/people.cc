@@ -4,6 +4,7 @@
 
 #include "io/database/audit_log.h"
 #include "io/database/drawn_words.h"
+#include "io/database/invitations.h"
 #include "io/database/mail_rows.h"
 #include "io/database/person_keys.h"
 #include "io/database/person_rows.h"
@@ -145,6 +146,38 @@ void verify(soci::session& sql, const std::string& user, int64_t now_ms) {
       soci::use(user);
 }
 
+// False: another confirmed account has the address.
+bool change_address(soci::session& sql, const Person& person, const std::string& email,
+                    const Asker& asker) {
+  const std::string key = key_of(email);
+  const auto holder = read_person(sql, "email_key", key, asker.now_ms);
+  if (is_anothers(holder, person)) return false;
+  drop_unverified(sql, holder);
+  spend_links(sql, Purpose::kEmail, person.id, asker.now_ms);
+  sql << "UPDATE users SET email = :email, email_key = :key WHERE user_id = :id", soci::use(email),
+      soci::use(key), soci::use(person.id);
+  verify(sql, person.id, asker.now_ms);
+  for (const std::string& address : {person.email, email}) {
+    post_changed(sql, person, address, "address", asker);
+  }
+  return true;
+}
+
+// False: the user registered with the address of another account.
+bool confirm_registration(soci::session& sql, const Person& person, int64_t now_ms) {
+  const auto holder = read_person(sql, "email_key", key_of(person.email), now_ms);
+  if (!holder || holder->id != person.id) return false;
+  spend_links(sql, Purpose::kVerify, person.id, now_ms);
+  verify(sql, person.id, now_ms);
+  return true;
+}
+
+Result<Person> read_account(soci::session& sql, const std::string& id, int64_t now_ms) {
+  auto person = read_person(sql, "user_id", id, now_ms);
+  if (!person) return fail(Code::kNotFound, "no account has this id");
+  return std::move(*person);
+}
+
 // As when it was checked, which takes a while: he may have set another one meanwhile.
 bool has_same_password(soci::session& sql, const Person& checked, int64_t now_ms) {
   const auto person = read_person(sql, "user_id", checked.id, now_ms);
@@ -236,7 +269,7 @@ Result<std::set<std::string>> People::with_account(const std::set<std::string>& 
 }
 
 Result<std::vector<People::Listed>> People::list(const std::string& text, const std::string& after,
-                                                 size_t most) {
+                                                 size_t most, int64_t now_ms) {
   const std::string pattern = pattern_of(key_of(text));
   return connection_.read([&](soci::session& sql) -> Result<std::vector<Listed>> {
     std::vector<std::string> keys;
@@ -251,7 +284,7 @@ Result<std::vector<People::Listed>> People::list(const std::string& text, const 
     while (statement.fetch()) keys.push_back(name_key);
     std::vector<Listed> listed;
     for (const std::string& each : keys) {
-      if (auto person = read_person(sql, "name_key", each, 0)) {
+      if (auto person = read_person(sql, "name_key", each, now_ms)) {
         listed.push_back(read_listed(sql, std::move(*person)));
       }
     }
@@ -318,6 +351,33 @@ Result<People::Came> People::create(const Newcomer& newcomer, const Asker& asker
   });
 }
 
+Result<std::optional<People::Came>> People::accept_invitation(const std::string& token,
+                                                              Newcomer newcomer,
+                                                              const Asker& asker) {
+  using Outcome = std::optional<Came>;
+  return connection_.write([&](soci::session& sql) -> Result<Outcome> {
+    const auto invitation = read_invitation(sql, token, asker.now_ms);
+    if (!invitation) return Outcome();
+    newcomer.email = invitation->email;
+    newcomer.role = invitation->role;
+    const std::string name_key = key_of(newcomer.name), email_key = key_of(newcomer.email);
+    const auto by_name = read_person(sql, "name_key", name_key, asker.now_ms);
+    const auto by_email = read_person(sql, "email_key", email_key, asker.now_ms);
+    if (by_email && by_email->verified_ms != 0) return Outcome(Came::kAddressTaken);
+    const bool is_free =
+        !by_name || makes_room(by_name, asker.now_ms) || (by_email && by_email->id == by_name->id);
+    if (!is_free || read_owners(sql).contains(name_key)) return Outcome(Came::kNameTaken);
+    drop_unverified(sql, by_name);
+    drop_unverified(sql, by_email);
+    Person person = to_person(newcomer, asker.now_ms);
+    person.verified_ms = asker.now_ms;
+    if (!insert_person(sql, person, email_key)) return Outcome(Came::kNameTaken);
+    drop_invitation(sql, *invitation);
+    note(sql, asker, "invitation.accept", person.name, invitation->id);
+    return Outcome(Came::kNew);
+  });
+}
+
 Result<People::Gone> People::remove(const Person& person, const Asker& asker) {
   return connection_.write([&](soci::session& sql) -> Result<Gone> {
     if (!has_same_password(sql, person, asker.now_ms)) return Gone::kOtherPassword;
@@ -362,17 +422,7 @@ Result<People::Link> People::use_verify_link(const std::string& word, const Pers
     }
     const auto link = read_link(sql, Purpose::kEmail, word, asker.now_ms);
     if (!link) return Link::kNotGood;
-    const std::string key = key_of(link->email);
-    const auto holder = read_person(sql, "email_key", key, asker.now_ms);
-    if (is_anothers(holder, person)) return Link::kAddressTaken;
-    drop_unverified(sql, holder);
-    spend_links(sql, Purpose::kEmail, person.id, asker.now_ms);
-    sql << "UPDATE users SET email = :email, email_key = :key WHERE user_id = :id",
-        soci::use(link->email), soci::use(key), soci::use(person.id);
-    verify(sql, person.id, asker.now_ms);
-    for (const std::string& address : {person.email, link->email}) {
-      post_changed(sql, person, address, "address", asker);
-    }
+    if (!change_address(sql, person, link->email, asker)) return Link::kAddressTaken;
     note(sql, {person.name, asker.address, asker.now_ms}, "email", person.name);
     return Link::kDone;
   });
@@ -416,6 +466,45 @@ Result<People::Link> People::use_reset_link(const std::string& word, const std::
     post_changed(sql, *person, person->email, "password", asker);
     note(sql, {person->name, asker.address, asker.now_ms}, "reset", person->name);
     return Link::kDone;
+  });
+}
+
+// ---- What an operator does in place of an email.
+
+Result<Person> People::confirm(const std::string& id, const Asker& asker) {
+  return connection_.write([&](soci::session& sql) -> Result<Person> {
+    MUSTER_TRY(const Person person, read_account(sql, id, asker.now_ms));
+    const bool is_new = person.verified_ms == 0;
+    const std::string& email = is_new ? person.email : person.pending_email;
+    if (email.empty()) {
+      return fail(
+          Code::kUnsupported,
+          person.name +
+              " is already confirmed, and has not asked for a new address in the last 24 hours");
+    }
+    const bool is_done = is_new ? confirm_registration(sql, person, asker.now_ms)
+                                : change_address(sql, person, email, asker);
+    if (!is_done) {
+      return fail(Code::kUnsupported, email + " belongs to another account; ask " + person.name +
+                                          " to enter another address");
+    }
+    note(sql, asker, "user.confirm", person.name, is_new ? "account" : "new address");
+    return read_account(sql, id, asker.now_ms);
+  });
+}
+
+Result<std::string> People::create_reset_link(const std::string& id, const Asker& asker) {
+  return connection_.write([&](soci::session& sql) -> Result<std::string> {
+    MUSTER_TRY(const Person person, read_account(sql, id, asker.now_ms));
+    if (person.disabled_ms != 0) {
+      return fail(Code::kUnsupported, person.name + " is disabled; enable the account first");
+    }
+    if (person.verified_ms == 0) {
+      return fail(Code::kUnsupported, person.name + " is not confirmed; confirm the account first");
+    }
+    note(sql, asker, "user.reset", person.name);
+    return "/reset?token=" +
+           insert_link(sql, Purpose::kReset, {person.id, person.email}, asker.now_ms);
   });
 }
 

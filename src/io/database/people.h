@@ -58,7 +58,8 @@ class People {
   };
   Result<std::optional<Listed>> find_listed(const std::string& id, int64_t now_ms);
   // In order of their keys, behind `after`; with `text` in the name or the address.
-  Result<std::vector<Listed>> list(const std::string& text, const std::string& after, size_t most);
+  Result<std::vector<Listed>> list(const std::string& text, const std::string& after, size_t most,
+                                   int64_t now_ms = 0);
 
   // ---- Coming and going.
 
@@ -77,6 +78,10 @@ class People {
   // As the command line does: at once, and without a mail. It may give somebody the name under
   // which he owned things before.
   Result<Came> create(const Newcomer& newcomer, const Asker& asker);
+  // Creates a confirmed account with the invitation's address and role, and deletes the invitation.
+  // None: the token is unknown, used, revoked or expired. Otherwise only kNew uses it up.
+  Result<std::optional<Came>> accept_invitation(const std::string& token, Newcomer newcomer,
+                                                const Asker& asker);
   enum class Gone { kDone, kOnlyOperator, kOtherPassword };
   // Signs him out everywhere. His jobs and results stay. Needs his password.
   Result<Gone> remove(const Person& person, const Asker& asker);
@@ -97,6 +102,16 @@ class People {
   // shows that the address is his.
   Result<Link> use_reset_link(const std::string& word, const std::string& password,
                               const Asker& asker);
+
+  // ---- What an operator does in place of an email.
+
+  // Confirms a new account, or else the new address that the user has asked for. Returns the
+  // changed account. kUnsupported: nothing awaits confirmation, or another account has the address.
+  // kNotFound: no account has this id.
+  Result<Person> confirm(const std::string& id, const Asker& asker);
+  // The path of a link that sets a new password, valid for kResetMs. kUnsupported: the account is
+  // disabled or not confirmed. kNotFound: no account has this id.
+  Result<std::string> create_reset_link(const std::string& id, const Asker& asker);
 
   // ---- Changes.
 

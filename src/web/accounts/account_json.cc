@@ -57,6 +57,7 @@ Json operator_user_json(const io::People::Listed& listed, int64_t machines) {
           {"name", person.name},
           {"email", person.email},
           {"email_verified", person.verified_ms != 0},
+          {"email_pending", text_or_null(person.pending_email)},
           {"role", io::to_word(person.role)},
           {"created_at_ms", person.created_ms},
           {"seen_at_ms", ms_or_null(listed.seen_ms)},

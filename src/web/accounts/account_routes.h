@@ -12,6 +12,7 @@ void add_sign_in_routes(Routes& routes, const ApiSources& sources);
 void add_me_routes(Routes& routes, const ApiSources& sources);
 void add_token_routes(Routes& routes, const ApiSources& sources);
 void add_people_routes(Routes& routes, const ApiSources& sources);
+void add_admission_routes(Routes& routes, const ApiSources& sources);
 void add_mail_routes(Routes& routes, const ApiSources& sources);
 void add_operator_routes(Routes& routes, const ApiSources& sources);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/lower_case.h"
+#include "io/database/mailer_presence.h"
 #include "web/accounts/session_cookie.h"
 #include "web/api/body.h"
 
@@ -35,12 +36,20 @@ Accounts::Accounts(Options options)
     : options_(std::move(options)),
       connection_(options_.database),
       people(connection_),
+      invitations(connection_),
       sessions(connection_),
       preferences(connection_),
       audit(connection_),
       token_archive(connection_),
       mails(connection_),
       machines(connection_) {}
+
+bool Accounts::has_mailer() {
+  const auto is_running = [&](soci::session& sql) -> Result<bool> {
+    return io::is_mailer_running(sql, now_ms());
+  };
+  return connection_.read(is_running).value_or(true);
+}
 
 Status Accounts::note(const Caller& caller, const std::string& action, const std::string& target,
                       const std::string& detail) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "io/database/audit_log.h"
+#include "io/database/invitations.h"
 #include "io/database/machine_archive.h"
 #include "io/database/mail_archive.h"
 #include "io/database/people.h"
@@ -14,6 +15,7 @@
 #include "io/database/sessions.h"
 #include "io/database/shared_connection.h"
 #include "io/database/token_archive.h"
+#include "web/accounts/access_policy.h"
 #include "web/accounts/passwords.h"
 #include "web/accounts/pool_acts.h"
 #include "web/accounts/rate_limits.h"
@@ -43,6 +45,7 @@ class Accounts {
     PoolActs acts;
     std::vector<std::string> trusted_proxies;  // As client_of() reads them.
     std::function<int64_t()> now_ms;           // Unix time.
+    AccessPolicy policy;
   };
   explicit Accounts(Options options);
   Accounts(const Accounts&) = delete;
@@ -83,6 +86,9 @@ class Accounts {
   Status note(const Caller& caller, const std::string& action, const std::string& target,
               const std::string& detail = "");
   [[nodiscard]] const PoolActs& acts() const { return options_.acts; }
+  [[nodiscard]] const AccessPolicy& policy() const { return options_.policy; }
+  // Whether a mailer is running. True while the database is unavailable.
+  [[nodiscard]] bool has_mailer();
 
  private:
   tl::expected<Caller, Problem> find_by_token(std::string_view field, const Client& client);
@@ -95,6 +101,7 @@ class Accounts {
 
  public:
   io::People people;
+  io::Invitations invitations;
   io::Sessions sessions;
   io::Preferences preferences;
   io::AuditLog audit;

@@ -37,7 +37,8 @@ Answer list_users(const ApiSources& sources, const Request& request, const Calle
     MUSTER_ANSWER(const Json place, cursors.read(list, *cursor, ""));
     after = place.get<std::string>();
   }
-  MUSTER_ANSWER(const auto users, sources.accounts.people.list(text, after, size + 1));
+  MUSTER_ANSWER(const auto users,
+                sources.accounts.people.list(text, after, size + 1, sources.accounts.now_ms()));
   auto machines = count_machines(sources);
   Json page{{"items", Json::array()}, {"next", nullptr}};
   for (const auto& user : users) {

@@ -30,7 +30,12 @@ Answer tell_session(const ApiSources& sources, const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
-  return private_json(session_json(caller));
+  const AccessPolicy& policy = sources.accounts.policy();
+  Json json = session_json(caller);
+  json["site"] = {{"registration", to_word(policy.registration)},
+                  {"requires_sign_in", policy.requires_sign_in},
+                  {"has_mailer", sources.accounts.has_mailer()}};
+  return private_json(json);
 }
 
 // ---- Making an account.
@@ -79,10 +84,20 @@ tl::expected<std::string, Problem> hash_for(Accounts& accounts, const std::strin
   return hash;
 }
 
+tl::unexpected<Problem> registration_refused(Registration registration) {
+  return problem(
+      ProblemKind::kForbidden,
+      registration == Registration::kInvite
+          ? "This pool accepts new users only by invitation. Ask an operator to invite you."
+          : "Registration is closed. Ask an operator to create an account for you.");
+}
+
 // The password is hashed whoever the address belongs to: that takes as long.
 Answer register_person(const ApiSources& sources, const Request& request) {
   Accounts& accounts = sources.accounts;
   MUSTER_ANSWER_DONE(Accounts::check_page(request));
+  const Registration registration = accounts.policy().registration;
+  if (registration != Registration::kOpen) return registration_refused(registration);
   MUSTER_ANSWER(Body body, Body::read(request, {"name", "email", "password"}));
   io::People::Newcomer newcomer{.name = body.text("name", kNameText),
                                 .email = body.text("email", kAddressText)};
@@ -152,6 +167,11 @@ Answer find_person(Accounts& accounts, const Request& request, const std::string
   person = std::move(*found);
   MUSTER_ANSWER_DONE(check_enabled(person));
   if (person.verified_ms != 0) return Reply{};
+  if (!accounts.has_mailer()) {
+    return problem(ProblemKind::kForbidden,
+                   "Your account is not confirmed yet. Email is not set up for this pool, so ask "
+                   "an operator to confirm it.");
+  }
   return problem(ProblemKind::kForbidden,
                  "Your email address is not confirmed yet. Use the link in the confirmation email, "
                  "or register again to get a new link.");
@@ -220,6 +240,45 @@ Answer verify(const ApiSources& sources, const Request& request) {
   const bool is_in = caller && caller->session && caller->person.id == person->id;
   if (is_in) return private_json(session_json(caller));
   return begin_session(accounts, request, *person, another_password());
+}
+
+// ---- Accepting an invitation.
+
+Answer invitation_gone() {
+  return problem(ProblemKind::kGone,
+                 "This invitation has been used, was revoked or is older than 7 days. Ask an "
+                 "operator for a new one.");
+}
+
+Answer accept_invitation(const ApiSources& sources, const Request& request) {
+  Accounts& accounts = sources.accounts;
+  MUSTER_ANSWER_DONE(Accounts::check_page(request));
+  const Registration registration = accounts.policy().registration;
+  if (registration == Registration::kClosed) return registration_refused(registration);
+  MUSTER_ANSWER(Body body, Body::read(request, {"token", "name", "password"}));
+  const std::string token = body.text("token", kLinkText), name = body.text("name", kNameText),
+                    password = body.text("password", kNewPasswordText);
+  MUSTER_ANSWER_CHECK(body);
+  MUSTER_ANSWER_DONE(check_field("name", io::check_name(name)));
+  MUSTER_ANSWER_DONE(check_new_password("password", password));
+  const io::Asker asker = stranger(accounts, request);
+  MUSTER_ANSWER_DONE(accounts.spend(kLinks, network_of(asker.address)));
+  // The token is checked first, because hashing the password costs more.
+  MUSTER_ANSWER(const auto invitation, accounts.invitations.find(token, asker.now_ms));
+  if (!invitation) return invitation_gone();
+  if (has_machine(sources, name)) return taken();
+  MUSTER_ANSWER(const std::string hash, accounts.passwords.hash(password));
+  MUSTER_ANSWER(const auto came, accounts.people.accept_invitation(
+                                     token, {.name = name, .email = "", .password = hash}, asker));
+  if (!came) return invitation_gone();
+  if (*came == io::People::Came::kNameTaken) return taken();
+  if (*came == io::People::Came::kAddressTaken) {
+    return problem(ProblemKind::kConflict,
+                   "The invited email address already has an account. Sign in instead.");
+  }
+  MUSTER_ANSWER(const auto person, accounts.people.find_by_name(name, asker.now_ms));
+  if (!person) return no_fit(name);
+  return begin_session(accounts, request, *person, no_fit(name));
 }
 
 // ---- A password that was forgotten.
@@ -303,6 +362,7 @@ void add_sign_in_routes(Routes& routes, const ApiSources& sources) {
   };
   add("GET", "/session", tell_session);
   add("POST", "/auth/register", register_person);
+  add("POST", "/auth/accept-invitation", accept_invitation);
   add("POST", "/auth/verify", verify);
   add("POST", "/auth/sign-in", sign_in);
   add("POST", "/auth/forgot", forgot);

@@ -21,6 +21,7 @@ Routes api_routes(const ApiSources& sources) {
   add_me_routes(routes, sources);
   add_token_routes(routes, sources);
   add_people_routes(routes, sources);
+  add_admission_routes(routes, sources);
   add_mail_routes(routes, sources);
   add_operator_routes(routes, sources);
   return routes;
