@@ -99,6 +99,8 @@ class PrivateRuns(HubPoolTest):
             text = None if method == "GET" else json.dumps(body or {})
             connection.request(method, "/api/v1" + path, text, fields | headers)
             reply = connection.getresponse()
+            if reply.status == 503 and "/leaderboard." in path:  # The previous export is still being closed.
+                return self.api(method, path, headers, body)
             if reply.status == 200 and headers:
                 self.assertRegex(reply.getheader("Cache-Control"), "private|no-store", path)
             return reply.status, re.sub(r'"request":"\w+"', "", reply.read().decode())
@@ -179,7 +181,8 @@ class PrivateRuns(HubPoolTest):
         self.add_worker("Eve", formula_engine.PROGRAM)  # The other two outvote it.
         self.server.wait_for(" joined", 5)
         listed = json.loads(self.muster("status", "--json").stdout)["machines"]
-        self.machines = [machine["machine"] for machine in listed if machine["owner"] in ("one", "Eve")]
+        by_owner = {machine["owner"]: machine["machine"] for machine in listed}
+        self.machines = [by_owner["one"], by_owner["Eve"]]
         self.engine.scores.close()
         topics = ",".join(["pool", "board", *(f"machine:{machine}" for machine in self.machines)])
         streams = [self.follow(topics, {}), self.follow(topics, self.bearer(self.eve))]
@@ -195,6 +198,7 @@ class PrivateRuns(HubPoolTest):
         self.assert_hidden_in_api(job)
         self.assert_hidden_in_commands(job)
 
+        eventually(lambda: "it voted" in self.muster("why", by_owner["Eve"]).stdout, "Eve's machine has not voted")
         self.engine.scores.open()
         self.assertEqual(run.end(WAIT_S)[0], 0)
         own_stream.read_until('"state":"done"')

@@ -84,6 +84,7 @@
   <Filters name="state" {choices} label="Filter jobs" />
   <Search label="Search by model or job ID" />
 </div>
+{#if page.data?.items.some((job) => job.private)}<p class="second small-text">The counts do not include private runs.</p>{/if}
 {#if filters.machine}<p class="second">Showing jobs that machine <a class="mono" href="/machines/{filters.machine}">{filters.machine.slice(0, 8)}</a> worked on. <a href="/jobs">All jobs</a></p>{/if}
 {#if filters.model}<p class="second">Showing jobs for {filters.model}. <a href="/jobs">All jobs</a></p>{/if}
 <NewRows count={fresh} again={() => void page.load()} />
