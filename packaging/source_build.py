@@ -41,6 +41,7 @@ HEADERS = {
     "libsodium-dev": "sodium.h",
     "libssl-dev": "openssl/ssl.h",
     "zlib1g-dev": "zlib.h",
+    "libtomlplusplus-dev": "toml++/toml.h",
 }
 # The compiler needs about this much for the largest translation unit.
 BYTES_PER_JOB = 2 << 30

@@ -13,7 +13,7 @@ ROOT = Path(__file__).resolve().parent.parent
 COMPONENTS = ("muster", "worker", "parquet")
 LICENCES = "share/licenses/muster"
 # These are compiled into the programs, so ldd does not list them.
-HEADER_PACKAGES = ("nlohmann-json3-dev", "libcli11-dev", "libexpected-dev", "libhwy-dev")
+HEADER_PACKAGES = ("nlohmann-json3-dev", "libcli11-dev", "libexpected-dev", "libhwy-dev", "libtomlplusplus-dev")
 BOOST_HEADER = "/usr/include/boost/version.hpp"
 
 

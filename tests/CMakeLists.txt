@@ -1,4 +1,5 @@
 set(CMAKE_UNITY_BUILD OFF)
+add_link_options(${MUSTER_TEST_LINKER})
 # Unit tests sit beside their code; here is what spans several folders.
 add_executable(sim_seeds sim/seeds.cc)
 target_link_libraries(sim_seeds PRIVATE muster_sim)
@@ -89,6 +90,9 @@ if(MUSTER_WHOLE)
   add_rows(insider "${CMAKE_SOURCE_DIR}/build/deps/insider/bin/python")
   # What users of such systems met, by its number.
   add_rows(faults "${Python3_EXECUTABLE}")
+  # The wheel, the .deb and the tarball. ./dev test install adds the installations that download or compile.
+  add_test(NAME install.packages COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/install/packages_test.py" --verbose)
+  set_tests_properties(install.packages PROPERTIES ENVIRONMENT "MUSTER_BIN=${bin};MUSTER_MODELS=${models}" TIMEOUT 900)
   # The documentation tools, and that the command reference matches the help texts.
   add_test(NAME docs.tools COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/tools/docs_test.py")
   add_test(NAME docs.cli_reference COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/cli_reference.py"

@@ -5,7 +5,8 @@
 namespace muster {
 
 // The end of every message that reports a missing transformers engine.
-inline constexpr char kInstallTransformersEngine[] = "install it with './dev setup transformers'";
+inline constexpr char kInstallTransformersEngine[] =
+    "install it with './dev setup transformers' or the wheel's extra [transformers]";
 
 // The program muster-engine-transformers, or an empty path if it is not installed.
 //

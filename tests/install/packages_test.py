@@ -1,0 +1,193 @@
+"""The wheel, the .deb and the tarball, each installed outside the checkout. Nothing is downloaded or compiled.
+
+The packages are those in MUSTER_DIST, or else they are made from the build that MUSTER_BIN belongs to.
+"""
+
+import gzip
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+import zipfile
+from pathlib import Path
+from unittest import mock
+
+from installed import DEPS, JOB, ROOT, InstalledTest, only
+
+from pool.processes import Pool
+from pool.programs import BIN, NEOX
+from pool.waiting import eventually
+
+sys.path.insert(0, str(ROOT / "packaging"))
+import source_build
+
+DIST = os.environ.get("MUSTER_DIST")
+GLIBC = re.compile(r"(lib(c|m|mvec|dl|pthread|rt|resolv|util)|/.*/ld-linux[\w-]*)\.so\.\d")
+
+
+def package(pattern):
+    global DIST
+    if not DIST:
+        folder = tempfile.TemporaryDirectory(prefix="muster-dist-")
+        unittest.addModuleCleanup(folder.cleanup)
+        tool = [DEPS / "packaging/bin/python", ROOT / "packaging/make_packages.py"]
+        subprocess.run([*tool, Path(BIN).parent, folder.name, "--fast"], check=True)
+        DIST = folder.name
+    return only(DIST, pattern)
+
+
+def write_script(path, text=""):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!/bin/sh\n{text}\n")
+    path.chmod(0o755)
+
+
+class Wheel(InstalledTest):
+    def test_is_small_and_names_what_it_needs(self):
+        wheel = package("*.whl")
+        self.assertLess(wheel.stat().st_size, 40_000_000)
+        self.assertRegex(wheel.name, r"-py3-none-manylinux_2_3\d_")
+        with zipfile.ZipFile(wheel) as archive:
+            names = "\n".join(archive.namelist())
+            metadata = archive.read(re.search(r".*/METADATA", names)[0]).decode()
+        self.assertNotIn("libarrow", names)
+        for licence in ("libssl3", "libstdc++6", "libcli11-dev"):
+            self.assertRegex(names, f"share/licenses/muster/{re.escape(licence)}.*copyright")
+        self.assertEqual(re.findall(r"^Requires-Dist: (\w+)[^;\n]*$", metadata, re.MULTILINE), ["pyarrow"])
+        self.assertRegex(metadata, r"Requires-Dist: torch==.*extra == .transformers.")
+
+    def test_runs_a_job_and_finds_its_parts_without_path(self):
+        bin_dir = self.pip_install("--no-deps", "--no-index", package("*.whl"))
+        self.assert_runs_job(bin_dir)
+        for program in ("muster", "muster-engine"):
+            loaded = re.findall(r"(\S+) => (/.+) \(", self.call("ldd", bin_dir / program).stdout)
+            foreign = [name for name, path in loaded if not path.startswith(str(self.folder))]
+            self.assertEqual([name for name in foreign if not GLIBC.fullmatch(name)], [])
+
+        self.assertIn("pyarrow is not installed", self.call(bin_dir / "muster-parquet", "file", code=1).stderr)
+        # These have pyarrow, and the plugin's tqdm.
+        folders = [DEPS / "arrow", only(DEPS, "python/lib/*/site-packages")]
+        only(bin_dir.parent, "lib/*/site-packages").joinpath("deps.pth").write_text("\n".join(map(str, folders)))
+        self.assert_reads_parquet(bin_dir)
+        script = (
+            "import sys; from unittest.mock import Mock; "
+            "sys.modules['lm_eval_muster.model'] = sys.modules['lm_eval_muster.items'] = Mock(); "  # They need lm-eval.
+            "from lm_eval_muster.client import find_program; print(find_program())"
+        )
+        self.assertEqual(self.call(bin_dir / "python", "-c", script).stdout, f"{bin_dir}/muster\n")
+
+        (self.folder / "in").write_text('{"context": "a", "continuation": " b"}\n')
+        score = [bin_dir / "muster-engine", "score", "--model", NEOX, "--requests", "in", "--output", "out"]
+        self.assertIn("install it with", self.call(*score, "--engine", "transformers", code=78).stderr)
+        write_script(bin_dir / "gguf-dump")  # The extra installs this.
+        write_script(bin_dir / "muster-engine-transformers", "exit 42")
+        self.call(*score, "--engine", "transformers", code=42)
+
+
+class Tarball(InstalledTest):
+    def test_runs_a_job_and_has_a_manual_and_completion(self):
+        self.call("tar", "-xf", package("*.tar.gz"))
+        self.assert_runs_job(self.folder / "muster/bin")
+        self.assert_reads_parquet(self.folder / "muster/bin")
+        manual = gzip.decompress((self.folder / "muster/share/man/man1/muster.1.gz").read_bytes()).decode()
+        self.assertIn(".SS muster token create\n", manual)
+        self.assertIn(".TP\n\\fB\\-\\-port\\fR \\fIPORT\\fR\nThe server", manual)
+        self.assertEqual(self.completions("wor"), ["worker"])
+        self.assertEqual(self.completions("token", "cr"), ["create"])
+        self.assertEqual(self.completions("worker", "--insecure", "--dev"), ["--device"])
+        self.assertEqual(self.completions("worker", "--device", "c"), ["cpu", "cuda"])
+        self.assertEqual(self.completions("worker", "--state_dir", ""), [])  # bash then offers files.
+
+    def completions(self, *words):
+        script = (
+            ". muster/share/bash-completion/completions/muster; "
+            'COMP_WORDS=(muster "$@") COMP_CWORD=$#; _muster; echo "${COMPREPLY[@]}"'
+        )
+        return self.call("bash", "-c", script, "bash", *words).stdout.split()
+
+
+@unittest.skipUnless(os.geteuid() == 0, "dpkg needs root")
+class Deb(InstalledTest):
+    """dpkg installs into a folder, and a stand-in for systemctl records its arguments."""
+
+    def setUp(self):
+        super().setUp()
+        self.root, self.calls = self.folder / "root", self.folder / "calls"
+        for folder in ("var/lib/dpkg", "run/systemd/system", "etc"):
+            (self.root / folder).mkdir(parents=True)
+        for name in ("passwd", "group"):
+            (self.root / "etc" / name).touch()
+        write_script(self.folder / "bin/systemctl", f'echo "$@" >> {self.calls}')
+        self.environment["PATH"] = f"{self.folder}/bin:{self.environment['PATH']}"
+
+    def dpkg(self, *arguments):
+        """Returns the calls of systemctl."""
+        self.calls.write_text("")
+        force = "--force-script-chrootless,depends,unsafe-io"
+        self.call("dpkg", f"--root={self.root}", f"--log={self.folder}/log", force, *arguments)
+        return self.calls.read_text().splitlines()
+
+    def start_daemons(self, pool):
+        """Starts a server, two storage nodes and a coordinator."""
+        state = self.root / "var/lib/muster"
+        server = pool.start("server", state=str(state / "server"))
+        server.wait_for("serving on")
+        for name in ("first", "second"):
+            pool.start("worker", "--role", "storage", "--drain", "0", state=str(state / name))
+        pool.start("coordinator", "--drain", "0", state=str(state / "coordinator"))
+        server.wait_for("joined", 3)
+
+    def test_a_job_survives_an_upgrade_and_a_removal(self):
+        deb, bin_dir, settings = package("*.deb"), self.root / "usr/bin", self.root / "etc/muster/muster.toml"
+        self.assertEqual(self.dpkg("--install", deb), ["daemon-reload"])
+        self.assertRegex((self.root / "etc/passwd").read_text(), "(?m)^muster:.*:/var/lib/muster:")
+        self.assertEqual(settings.parent.stat().st_mode & 0o777, 0o750)
+        settings.write_text("# edited\n")
+        pool = Pool(bin_dir)
+        self.addCleanup(pool.close)
+        self.start_daemons(pool)
+        run = pool.begin_run(*JOB)
+        eventually(lambda: "random-neox" in pool.muster("jobs").stdout, "the job was not accepted")
+
+        self.assertIn("--no-block try-restart muster.service muster-worker.service", self.dpkg("--install", deb))
+        self.assertEqual(settings.read_text(), "# edited\n")
+        self.assertTrue(all(daemon.alive() for daemon in pool.daemons))
+
+        self.assertIn("stop muster-worker.service muster.service", self.dpkg("--purge", "muster"))
+        self.assertFalse((bin_dir / "muster").exists())
+        pool.forget_daemons()
+
+        self.dpkg("--install", deb)
+        self.start_daemons(pool)
+        for _ in range(2):
+            pool.start("worker", "--role", "compute", "--threads", "1")
+        code, table, messages = run.end()
+        self.assertEqual(code, 0, messages)
+        self.assert_is_table_of_job(table, bin_dir)
+
+
+class Definitions(InstalledTest):
+    def test_a_source_build_names_every_missing_package_that_dev_installs(self):
+        dev = (ROOT / "dev").read_text()
+        lists = " ".join(re.findall(r"^(?:LIBRARIES|PROGRAM_PACKAGES)=\(([^)]*)\)", dev, re.MULTILINE))
+        needed = {name for name in lists.split() if not name.startswith(('"', "python", "ca-certificates"))}
+        with mock.patch.dict(os.environ, PATH=str(self.folder)), self.assertRaises(SystemExit) as stopped:
+            source_build.check_system_packages([self.folder])
+        named = re.search(r"sudo apt-get install --no-install-recommends (.*)", stopped.exception.code)[1]
+        self.assertEqual(set(named.split()), needed)
+        source_build.check_system_packages(source_build.include_folders())
+
+    def test_a_source_build_has_the_pins_of_dev(self):
+        project, dev = tomllib.loads((ROOT / "pyproject.toml").read_text()), (ROOT / "dev").read_text()
+        pins = [pin for pin in project["build-system"]["requires"] if "==" in pin]
+        for pin in [*pins, source_build.OLMO]:
+            self.assertIn(f"={pin}\n", dev)
+        (pyarrow,) = project["project"]["dependencies"]
+        self.assertIn("ARROW=" + pyarrow.rstrip("*"), dev)
+
+
+if __name__ == "__main__":
+    unittest.main()
