@@ -4,6 +4,8 @@
 #include <set>
 #include <string>
 
+#include "wire/checker_note.h"
+
 namespace muster::wire {
 namespace {
 
@@ -43,13 +45,14 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
     score.set_version(group.version());
     score.set_items(group.items());
     score.set_documents(group.documents());
-    score.set_note(result.note());
     *score.mutable_metrics() = group.metrics();
     const std::set<std::string> members = descendants_of(result, group);
     size_t added = 0;
     for (const pb::TaskResult& task : result.tasks()) {
       if (members.contains(task.task())) add_member(task, added++ == 0, score);
     }
+    const bool generates = score.output_type() == "generate_until";
+    score.set_note(generates ? result.note() : without_checker_note(result.note()));
   }
   return scores;
 }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/printable.h"
+#include "wire/checker_note.h"
 #include "wire/metric_traits.h"
 #include "wire/result_outline.h"
 
@@ -168,9 +169,9 @@ void add_count_lines(const std::vector<OutlineEntry>& outline, std::vector<std::
 // A task's note ends with the job's note, which is shown once.
 std::string own_note(const pb::TaskResult& task, const std::string& job_note) {
   std::string note = task.note();
-  if (const size_t at = note.rfind(job_note); at != std::string::npos) {
-    note.erase(at, job_note.size());
-  }
+  const std::string shared =
+      note.find(job_note) != std::string::npos ? job_note : without_checker_note(job_note);
+  if (const size_t at = note.rfind(shared); at != std::string::npos) note.erase(at, shared.size());
   if (note.ends_with("; ")) note.resize(note.size() - 2);
   return note.starts_with("; ") ? note.substr(2) : note;
 }

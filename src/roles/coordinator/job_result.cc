@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/item_result.h"
+#include "wire/checker_note.h"
 #include "wire/run_key.h"
 
 namespace muster::roles::coordinator {
@@ -113,7 +114,9 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     add_classes(own, items.rules(), added);
     add_tolerance(own, task.scoring, added);
     add_note(note_on_ties(added, row.model().dtype()), added);
-    add_note(note, added);
+    const bool generates = task.scoring.output == eval::Output::kGenerate ||
+                           std::ranges::any_of(own, &Item::generates);
+    add_note(generates ? note : wire::without_checker_note(note), added);
   }
   out.set_note(note);
   *out.mutable_model() = row.model();

@@ -14,7 +14,8 @@ Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks>
 // votes it is and of which classes. Pure.
 //
 //   seconds  the job took under this coordinator
-//   note     on the model (model_note.h); each task has it behind its own
+//   note     on the model (model_note.h); each task has it behind its own, but only tasks that
+//            generate text have the part about generated texts
 pb::JobResult job_result(const pb::JobRow& row, const Items& items, double seconds,
                          const std::string& note);
 

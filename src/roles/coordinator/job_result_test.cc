@@ -7,6 +7,9 @@
 
 #include "eval/task_data.h"
 #include "roles/coordinator/reuse.h"
+#include "wire/checker_note.h"
+#include "wire/group_scores.h"
+#include "wire/result_table.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -81,6 +84,25 @@ TEST_F(JobResultTest, EachTaskHasWhatIsOddAboutTheModel) {
   EXPECT_EQ(out.note(), "an odd head");
   EXPECT_EQ(out.tasks(0).note(), "note 1; an odd head");
   EXPECT_EQ(out.tasks(1).note(), "note 2; an odd head");
+}
+
+TEST_F(JobResultTest, OnlyTasksThatGenerateHaveTheNoteAboutCheckedGenerations) {
+  freeze({1, 1});
+  settle(0, true);
+  settle(1, true);
+  (*tasks)[1].scoring.output = eval::Output::kGenerate;
+  const std::string note = "an odd head; " + wire::checker_note(2);
+  pb::JobResult out = result(note);
+  EXPECT_EQ(out.note(), note);
+  EXPECT_EQ(out.tasks(0).note(), "note 1; an odd head");
+  EXPECT_EQ(out.tasks(1).note(), "note 2; " + note);
+  EXPECT_EQ(result(wire::checker_note(1)).tasks(0).note(), "note 1");
+  EXPECT_EQ(std::ranges::count(wire::result_table(out).legend, std::string("task 1: note 1")), 1);
+
+  pb::GroupResult& group = *out.add_groups();
+  group.add_children("task 1");
+  group.add_metrics();
+  EXPECT_EQ(wire::group_scores(out).at(0).note(), "an odd head");
 }
 
 // The last bits of a sum depend on its order.

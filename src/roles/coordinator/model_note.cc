@@ -5,6 +5,7 @@
 #include <set>
 
 #include "roles/coordinator/judging.h"
+#include "wire/checker_note.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -46,11 +47,7 @@ bool rests_on_a_reader(const Item& item) {
 }
 
 std::string note_on_checkers(const Items& items) {
-  const auto count = std::count_if(items.begin(), items.end(), rests_on_a_reader);
-  if (count == 0) return "";
-  return std::to_string(count) + (count == 1 ? " generated text was" : " generated texts were") +
-         " checked by a storage node or a machine of its owner, which can read the first answer, "
-         "because no other machine was available";
+  return wire::checker_note(std::count_if(items.begin(), items.end(), rests_on_a_reader));
 }
 
 }  // namespace
