@@ -43,6 +43,13 @@
   // Whether a run that is done has a row in this view.
   const is_shown = ({ job, scores }: Schemas['ResultEvent']): boolean =>
     job.model.toLowerCase().includes((view.q ?? '').toLowerCase()) && scores.some((value) => !value.not_ranked && is_in_view(value.task) && (view.show === 'all' || value.n >= value.documents));
+  // A pool that has only partial runs shows those at first. The reader can still choose full runs.
+  let is_first_answer = true;
+  $effect(() => {
+    if (!board.data || !is_first_answer) return;
+    is_first_answer = false;
+    if (board.data.items.length === 0 && board.data.models > 0 && !view.show && !view.q) go(with_query({ show: 'all' }), { replace: true });
+  });
   let fresh = $state(0);
   listen(() => ['board'], {
     result: (event) => {

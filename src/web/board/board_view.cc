@@ -31,6 +31,16 @@ bool is_better(const BoardRow& a, const BoardRow& b, bool is_lower) {
   return a.row->model < b.row->model;
 }
 
+// The number of models in each column of a board that has only partial runs. Otherwise empty.
+std::map<ColumnKey, int64_t> only_partial_columns(const Board& board) {
+  std::map<ColumnKey, int64_t> columns;
+  if (!board.columns().empty()) return columns;
+  for (const auto& [model, row] : board.rows()) {
+    for (const auto& [column, cell] : row.partial) ++columns[column];
+  }
+  return columns;
+}
+
 }  // namespace
 
 std::vector<BoardRow> rows_of(const Board& board, const BoardQuery& query) {
@@ -84,10 +94,13 @@ ColumnKey main_column(const Board& board, const std::string& task) {
   if (const eval::Task* known = first_task_of(task)) {
     own = {task, known->main_metric, static_cast<int32_t>(known->default_fewshot)};
   }
-  if (board.columns().contains(own)) return own;
+  std::map<ColumnKey, int64_t> columns = only_partial_columns(board);
+  std::erase_if(columns, [&](const auto& column) { return column.first.task != task; });
+  columns.merge(columns_of(board, task));
+  if (columns.contains(own)) return own;
   std::pair<bool, int64_t> most;  // Another metric only where there is none of the main one.
   ColumnKey found = own;
-  for (const auto& [column, models] : columns_of(board, task)) {
+  for (const auto& [column, models] : columns) {
     const std::pair of_column(column.metric == own.metric, models);
     if (of_column <= most) continue;
     most = of_column;
@@ -98,7 +111,8 @@ ColumnKey main_column(const Board& board, const std::string& task) {
 
 std::vector<std::string> usual_tasks(const Board& board, size_t most) {
   std::map<std::string, int64_t> models;
-  for (const auto& [column, count] : board.columns()) {
+  const std::map<ColumnKey, int64_t> partial = only_partial_columns(board);
+  for (const auto& [column, count] : partial.empty() ? board.columns() : partial) {
     models[column.task] = std::max(models[column.task], count);
   }
   // A group that has results stands for its subjects.
