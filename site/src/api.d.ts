@@ -422,6 +422,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/models/{organisation}/{name}/sweeps": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Get a model's scores over training steps
+         * @description A series has one score at two or more checkpoints: revisions of a Hub model such as step1000, or sibling directories of one researcher such as checkpoint-500. Its runs have the same items, prompts, generation settings, dtype and model options. Uploaded jobs are in no series. The latest 1,000 runs are considered.
+         */
+        get: operations["getModelSweeps"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/tasks": {
         parameters: {
             query?: never;
@@ -1454,6 +1474,11 @@ export interface components {
              * @example float32
              */
             dtype: string;
+            /**
+             * @description The end of a directory's path as it was typed. Present only in a job, and only for its owner and operators.
+             * @example ./run-a/checkpoint-500
+             */
+            label?: string;
             /**
              * @description The branch or tag that the run requested. Absent for a directory, for older runs, and where the object describes a model instead of a run.
              * @example step1000
@@ -2811,6 +2836,94 @@ export interface components {
                 commit: string;
                 cell: components["schemas"]["Cell"];
             }[];
+        };
+        /** @description The score of one checkpoint, from the latest of its comparable runs. */
+        SweepPoint: {
+            /**
+             * Format: int64
+             * @description The number in the checkpoint's name.
+             */
+            step: number;
+            /**
+             * @description The revision or the directory's name.
+             * @example step1000
+             */
+            name: string;
+            /** @description The job's id. */
+            job: string;
+            /**
+             * Format: int64
+             * @description The run's number.
+             */
+            run: number;
+            /** @description The value, or null if it is NaN or infinite. */
+            value: number | null;
+            /** @description The standard error, or null if there is none. */
+            stderr: number | null;
+            /** @description The confidence interval, or null if unknown. */
+            interval: components["schemas"]["Interval"] | null;
+            /**
+             * Format: int64
+             * @description The smallest number of agreeing votes on any item.
+             */
+            votes: number;
+            /**
+             * Format: int64
+             * @description Votes required per item.
+             */
+            votes_wanted: number;
+        };
+        /** @description The main metric of one task or group over the checkpoints of one training run. */
+        SweepSeries: {
+            /** @description Identifies the series. It stays the same when checkpoints are added. */
+            id: string;
+            /**
+             * @description The checkpoints' names, with * for the step.
+             * @example checkpoint-*
+             */
+            checkpoints: string;
+            /**
+             * @description What the steps count.
+             * @enum {string}
+             */
+            unit: "step" | "iteration" | "epoch";
+            /** @description The floating-point type of the runs. */
+            dtype: string;
+            /** @description The runs' model options. May be empty. */
+            options: string;
+            /** @description How the runs' seeds or generation settings differ from the defaults. May be empty. */
+            note: string;
+            task: components["schemas"]["TaskName"];
+            /** @description The metric's name in lm-eval. */
+            metric: string;
+            /** @description lm-eval's filter. */
+            filter: string;
+            /**
+             * Format: int64
+             * @description The number of few-shot examples.
+             */
+            shots: number;
+            /**
+             * Format: int64
+             * @description The number of items evaluated.
+             */
+            n: number;
+            /**
+             * Format: int64
+             * @description The number of items in the full split.
+             */
+            documents: number;
+            /** @description Whether higher values are better. */
+            higher_is_better: boolean;
+            /** @description The expected value of random guessing, or null if not applicable. */
+            chance: number | null;
+            /** @description The checkpoints, by step. */
+            points: components["schemas"]["SweepPoint"][];
+        };
+        /** @description A model's series. */
+        SweepList: {
+            /** @description The series, beginning with those of the model's latest run. */
+            items: components["schemas"]["SweepSeries"][];
         };
         /** @description A model with its scores and runs. */
         ModelDetail: components["schemas"]["ModelEntry"] & {
@@ -6164,6 +6277,39 @@ export interface operations {
                      *     }
                      */
                     "application/json": components["schemas"]["ModelDetail"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            404: components["responses"]["NotFound"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    getModelSweeps: {
+        parameters: {
+            query?: {
+                /** @description A job id. Only the series that this job belongs to are returned. */
+                job?: string;
+            };
+            header?: never;
+            path: {
+                /** @description ORG in ORG/NAME. Use '-' for a one-word name such as gpt2, and 'dir' for a local directory. */
+                organisation: string;
+                /** @description NAME in ORG/NAME, or the digest of a local directory. */
+                name: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The series. The list is empty if the model is in no sweep. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["SweepList"];
                 };
             };
             400: components["responses"]["BadRequest"];

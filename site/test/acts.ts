@@ -180,6 +180,26 @@ await test('a wrong answer and the correct choice differ by symbol and colour', 
   assert.notEqual(wrong[0], correct[0]);
   assert.notEqual(wrong[1], correct[1]);
 });
+await test('a job of a sweep links to its series, which has a task selector and a table', '', async (page) => {
+  await shown(page, run(8));
+  assert.match((await page.locator('main h1').textContent())!, /@step3000/);
+  await page.getByRole('link', { name: 'See the scores over training' }).click();
+  const card = page.getByRole('region', { name: 'Scores over training' });
+  await card.getByText('Show as a table').click();
+  assert.deepEqual(await card.getByRole('table').getByRole('link').allTextContents(), ['1,000', '2,000', '3,000', '4,000']);
+  assert.match((await card.locator('tr.chosen').textContent())!, /step3000/);
+  await card.getByLabel('Task').selectOption({ label: 'wikitext' });
+  await card.getByRole('img', { name: /^wikitext goes from .* at step 0 to 40\.0000 at step 143,000/ }).waitFor();
+  assert.match(await at(page), new RegExp(`sweep=${hex(3, 16)}`));
+});
+await test('a leaderboard without a full run opens with the partial runs', '', async (page) => {
+  await page.route((url) => url.pathname === '/api/v1/leaderboard' && !url.searchParams.has('show'), async (route) => {
+    await route.fulfill({ json: { ...await (await route.fetch()).json() as object, items: [] } });
+  });
+  await shown(page, '/leaderboard');
+  await until('partial runs are included', async () => (await at(page)) === '/leaderboard?show=all');
+  await page.locator('main [data-row]').first().waitFor();
+});
 await test('at 390 px, names stay whole and choices use the full width', '', async (page) => {
   await page.setViewportSize({ width: 390, height: 844 });
   for (const url of [run(5), '/models/HuggingFaceTB/SmolLM2-135M-Instruct', `${run(5)}/items/tinyHellaswag/2`]) {

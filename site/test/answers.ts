@@ -4,6 +4,7 @@ import { kDescription } from './contract.ts';
 import * as fx from './fixtures.ts';
 import { item_for, row_for } from './fixtures_items.ts';
 import { comparison, leaderboard, model_detail, model_page } from './answers_results.ts';
+import { model_sweeps } from './answers_sweeps.ts';
 import { account } from './answers_account.ts';
 
 export interface Reply { status: number; body?: unknown; type?: string; headers?: Record<string, string> }
@@ -129,6 +130,7 @@ const kAnswers: Record<string, Ask> = {
   getLeaderboardCsv: () => ({ status: 200, type: 'text/csv', body: 'rank_best,rank_worst,model\r\n1,3,org/model-a\r\n' }),
   listModels: (_p, q, _b, s) => model_page(q, s),
   getModel: (p, q, _b, s) => model_detail(p, q, s),
+  getModelSweeps: (p, q) => model_sweeps(p, q),
   listTasks: () => ok(fx.task_list()),
   compare: (_p, q, _b, s) => comparison(q, s),
   listProblems: () => ok({ items: kProblems }),

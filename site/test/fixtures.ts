@@ -247,7 +247,7 @@ export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] 
   const outermost = has_groups(fixture) ? [T('exams'), ...fixture.tasks.filter((task) => !kExams.includes(task))] : fixture.tasks;
   const per_s = fixture.state === 'running' ? work_on(fixture, scenario).items_per_s : null;
   return {
-    job: fixture.job, run: fixture.run, state: fixture.state, reason: fixture.reason, model: model(fixture.model), tasks: fixture.tasks.map((task) => task.task), limit: fixture.limit,
+    job: fixture.job, run: fixture.run, state: fixture.state, reason: fixture.reason, model: fixture === kJobs[8] && !kIsShowcase ? { ...model(fixture.model), revision: 'step3000' } : model(fixture.model), tasks: fixture.tasks.map((task) => task.task), limit: fixture.limit,
     selection: outermost.map((task) => task.task), uploaded: is_upload(fixture),
     settled, total: fixture.begun ? total : null, requests: fixture.begun ? total * 4 : null, votes_wanted: 2, adaptive: false, items_per_s: per_s, seconds_left: per_s && settled / total > 0.05 ? (total - settled) / per_s : null,
     accepted_at_ms: fixture.accepted, ended_at_ms: fixture.ended, by: fixture.by === null || scenario.user === 'none' ? null : { name: kPeople[fixture.by]! }, mine: scenario.user !== 'none' && fixture.by === 0,

@@ -92,6 +92,8 @@ export const kViews: View[] = [
   { name: 'docs-problems', url: '/docs/problems/not-found' },
   { name: 'not-found', url: '/nowhere/at/all', expects: 404 },
   { name: 'model', url: '/models/EleutherAI/pythia-14m' },
+  { name: 'model-sweep', url: '/models/EleutherAI/pythia-31m' },
+  { name: 'model-sweep-perplexity', url: `/models/EleutherAI/pythia-31m?sweep=${hex(3, 16)}`, does: (page) => page.getByText('Show as a table').click() },
   { name: 'model-never-run', url: '/models/openlab/tiny-llama-42m' },
   { name: 'model-directory', url: `/models/dir/${model(13).commit}` },
   { name: 'model-error', url: '/models/EleutherAI/pythia-14m', pool: 'fail=/models', expects: 503 },

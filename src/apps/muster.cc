@@ -14,6 +14,7 @@
 #include "cli/command.h"
 #include "cli/help.h"
 #include "cli/requests_command.h"
+#include "cli/results_command.h"
 #include "cli/run_command.h"
 #include "identity/channels/server_credentials.h"
 
@@ -32,7 +33,7 @@ static void group_commands(CLI::App& app) {
     for (const char* name : names) app.get_subcommand(name)->group(heading);
   };
   group(muster::cli::kForResearchers,
-        {"run", "ls", "status", "jobs", "cancel", "why", "compare", "login", "logout"});
+        {"run", "ls", "status", "jobs", "cancel", "why", "results", "compare", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
                                      "machine", "pardon", "user", "backup", "restore"});
@@ -56,6 +57,7 @@ int main(int argc, char** argv) {
   muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
+  muster::cli::add_results_command(app, commands);
   muster::cli::add_compare_command(app, commands);
   muster::cli::add_machine_commands(app, commands);
   muster::cli::add_token_commands(app, commands);

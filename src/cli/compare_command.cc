@@ -1,11 +1,12 @@
 // Which of two runs is better, by the items that both answered.
-#include <charconv>
 #include <cstdio>
+#include <optional>
 #include <set>
 
 #include "base/printable.h"
 #include "cli/command.h"
 #include "cli/flag_checks.h"
+#include "cli/run_lookup.h"
 #include "cli/run_tasks.h"
 #include "cli/server_address.h"
 #include "client/pool_client.h"
@@ -28,30 +29,11 @@ struct CompareOptions {
   bool json = false;
 };
 
-struct RunName {
-  std::string job;
-  uint32_t run = 0;  // 0: the latest.
-};
-
-// JOB or JOB.RUN.
-Result<RunName> parse_run(const std::string& text) {
-  const size_t dot = text.find('.');
-  RunName name{.job = text.substr(0, dot)};
-  if (dot == std::string::npos) return name;
-  const char *begin = text.data() + dot + 1, *end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(begin, end, name.run);
-  if (error == std::errc() && last == end && name.run > 0) return name;
-  return fail(Code::kInvalidArgument,
-              "'" + text + "' is not a run; write JOB or JOB.RUN, such as 3fa9c2d1.2");
-}
-
 std::string name_of(const RunItems& run) {
   return run.row.job() + "." + std::to_string(run.row.run());
 }
 
-Result<RunItems> fetch(client::PoolClient& pool, const std::string& text) {
-  MUSTER_TRY(const RunName name, parse_run(text));
-  MUSTER_TRY(auto reply, pool.items(name.job, name.run));
+Result<RunItems> finished_run(pb::ItemsReply reply) {
   RunItems run{.row = std::move(*reply.mutable_row()), .tasks = {}};
   if (run.row.state() != pb::JOB_STATE_DONE) {
     return fail(Code::kFailed, "run " + name_of(run) + " has no results to compare; its state is " +
@@ -62,6 +44,45 @@ Result<RunItems> fetch(client::PoolClient& pool, const std::string& text) {
   return fail(Code::kNotFound, "run " + name_of(run) +
                                    " has no per-item results, because an earlier release of muster "
                                    "ran it; repeat it with 'muster run --force'");
+}
+
+// What one argument stands for: a run, or the finished runs of a model.
+struct ComparedSide {
+  std::string text;
+  std::optional<RunItems> run;
+  std::vector<pb::JobRow> candidates;  // At least one.
+};
+
+// A job id takes precedence over a model of the same name.
+Result<ComparedSide> find_side(client::PoolClient& pool, const std::string& text) {
+  std::optional<Error> as_job;
+  if (may_be_job_id(text)) {
+    auto reply = parse_run_name(text).and_then(
+        [&](const RunName& name) { return pool.items(name.job, name.run); });
+    if (reply) {
+      MUSTER_TRY(const RunItems run, finished_run(std::move(*reply)));
+      return ComparedSide{text, run, {run.row}};
+    }
+    as_job = reply.error();
+    const bool is_no_job = as_job->code == Code::kNotFound || !parse_run_name(text);
+    if (!is_no_job) return fail(*as_job);
+  }
+  MUSTER_TRY(const auto jobs, pool.list());
+  auto rows = find_model_runs(jobs, text);
+  if (rows) return ComparedSide{text, std::nullopt, std::move(*rows)};
+  return fail(as_job && rows.error().code == Code::kNotFound ? *as_job : rows.error());
+}
+
+Result<RunItems> fetch(client::PoolClient& pool, const ComparedSide& side, const pb::JobRow& row) {
+  if (side.run) return *side.run;
+  const std::string why = side.candidates.size() == 1
+                              ? "its latest finished job"
+                              : "which of its " + std::to_string(side.candidates.size()) +
+                                    " finished jobs has most in common with the other run";
+  std::fprintf(stderr, "muster: for '%s', using job %s, %s\n",
+               printable(side.text, kMostModelBytes).c_str(), printable(row.job()).c_str(),
+               why.c_str());
+  return pool.items(row.job(), row.run()).and_then(finished_run);
 }
 
 // As this program builds the task.
@@ -188,8 +209,11 @@ void print_result(const TaskComparison& one, bool are_many) {
 Status compare(const CompareOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
-  MUSTER_TRY(const RunItems a, fetch(pool, options.a));
-  MUSTER_TRY(const RunItems b, fetch(pool, options.b));
+  MUSTER_TRY(const ComparedSide side_a, find_side(pool, options.a));
+  MUSTER_TRY(const ComparedSide side_b, find_side(pool, options.b));
+  const RunPair pair = best_pair(side_a.candidates, side_b.candidates, options.task);
+  MUSTER_TRY(const RunItems a, fetch(pool, side_a, *pair.a));
+  MUSTER_TRY(const RunItems b, fetch(pool, side_b, *pair.b));
   MUSTER_TRY_STATUS(check_metric(a, options.metric));
   Status failure;
   auto all = results::compare_runs(a, b, is_ours, pool_sources(pool, options.metric, failure));
@@ -226,13 +250,14 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   auto* command =
       app.add_subcommand("compare", "Compare two runs item by item, with a significance test");
   command
-      ->add_option("job", options->a,
-                   "Run A: a job id or its prefix, or JOB.RUN for an earlier run")
+      ->add_option(
+          "job", options->a,
+          "Run A: a job id or its prefix, JOB.RUN for an earlier run, or a model as in --llm_name")
       ->required()
-      ->check(line_of_text(kMostNameBytes));
+      ->check(line_of_text(kMostModelBytes));
   command->add_option("other_job", options->b, "Run B, in the same form")
       ->required()
-      ->check(line_of_text(kMostNameBytes));
+      ->check(line_of_text(kMostModelBytes));
   command->add_option("--task", options->task, "Compare only this task or group")
       ->check(line_of_text(kMostNameBytes));
   command

@@ -5,12 +5,13 @@
 
 #include <atomic>
 #include <cstdio>
+#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
 
+#include "base/printable.h"
 #include "base/signals.h"
-#include "cli/progress.h"
 #include "cli/result_files.h"
 #include "cli/results.h"
 #include "cli/run_tasks.h"
@@ -22,6 +23,27 @@ namespace muster::cli {
 namespace {
 
 std::atomic<client::PoolClient*> interruptible = nullptr;
+std::atomic<bool> was_interrupted = false;
+
+// Never destroyed, because the signal thread may read it while the program exits.
+struct LastWords {
+  std::mutex mutex;
+  std::string text;
+};
+LastWords& last_words() {
+  static auto* const words = new LastWords;
+  return *words;
+}
+
+void print_last_words() {
+  const std::lock_guard lock(last_words().mutex);
+  if (last_words().text.empty()) return;
+  std::fprintf(stderr, "\nmuster: %s\n", printable(last_words().text, 4000).c_str());
+}
+
+Json results_of_job(client::PoolClient& pool, const pb::JobRow& row, const JobOutput& output) {
+  return results::results_json(row, output.names, read_task_configs(pool, row));
+}
 
 class JobFollower {
  public:
@@ -32,42 +54,43 @@ class JobFollower {
     return conclude();
   }
 
+  Status resume(const pb::JobRow& row) {
+    row_ = row;
+    if (!wire::is_over(row.state())) {
+      const InterruptScope scope(pool_);
+      MUSTER_TRY_STATUS(follow_or_detach(row.job()));
+    }
+    MUSTER_TRY_STATUS(outcome());
+    return conclude();
+  }
+
   // Returns the row of a job that has succeeded.
   Result<pb::JobRow> wait(const pb::JobRequest& request) {
-    interruptible = &pool_;
-    const auto reply = pool_.submit(request);
-    if (reply) announce(*reply);
-    if (!output_.json) pool_.on_unchanged = [this] { view_.show(row_); };
-    const Status followed = reply ? follow(reply->job()) : fail(reply.error());
-    interruptible = nullptr;
-    pool_.on_unchanged = nullptr;
-    view_.clear();
-    const bool is_left = reply && !followed && followed.error().code == Code::kInterrupted;
-    MUSTER_TRY_STATUS(is_left ? detached(reply->job()) : followed);
-    if (row_.state() == pb::JOB_STATE_DONE) return row_;
-    const std::string state(wire::to_word(row_.state()));
-    if (output_.json) print(Json{{"type", "done"}, {"state", state}, {"reason", row_.reason()}});
-    return fail(Code::kFailed, "job " + row_.job() + " " + state + ": " + row_.reason());
+    const InterruptScope scope(pool_);
+    MUSTER_TRY(const auto reply, pool_.submit(request));
+    if (output_.json) print_json_line(accepted_line(reply));
+    view_.say(acceptance_text(reply));
+    MUSTER_TRY_STATUS(follow_or_detach(reply.job()));
+    MUSTER_TRY_STATUS(outcome());
+    return row_;
   }
 
  private:
-  void announce(const pb::SubmitReply& reply) {
-    const char* how = !reply.attached() ? "accepted"
-                      : reply.state() == pb::JOB_STATE_DONE
-                          ? "has already finished; use --force to run it again"
-                          : "is already running; attached to it";
-    if (output_.json) {
-      print(Json{{"type", "accepted"},
-                 {"job", reply.job()},
-                 {"run", reply.run()},
-                 {"attached", reply.attached()}});
-    }
-    view_.say("job " + reply.job() + " " + how);
+  Status follow_or_detach(const std::string& job) {
+    if (!output_.json) pool_.on_unchanged = [this] { view_.show(row_); };
+    Status followed = follow(job);
+    pool_.on_unchanged = nullptr;
+    view_.clear();
+    return !followed && followed.error().code == Code::kInterrupted ? detached(job) : followed;
   }
 
-  static void print(const Json& line) {
-    std::printf("%s\n", line.dump(-1, ' ', true).c_str());
-    std::fflush(stdout);
+  [[nodiscard]] Status outcome() const {
+    if (row_.state() == pb::JOB_STATE_DONE) return {};
+    if (output_.json) {
+      print_json_line(Json{
+          {"type", "done"}, {"state", wire::to_word(row_.state())}, {"reason", row_.reason()}});
+    }
+    return fail(job_failure(row_));
   }
 
   // Watches until the job is over, through lost servers and coordinators.
@@ -99,10 +122,7 @@ class JobFollower {
     over_ = wire::is_over(row_.state());
     if (over_) return false;
     if (output_.json) {
-      print(Json{{"type", "progress"},
-                 {"settled", row_.settled_items()},
-                 {"total", row_.total_items()},
-                 {"reason", row_.reason()}});
+      print_json_line(progress_line(row_));
     } else {
       view_.show(row_);
     }
@@ -118,38 +138,17 @@ class JobFollower {
   }
 
   Status conclude() {
-    const bool needs_json = output_.json || !output_.output_path.empty();
-    const Json json =
-        needs_json ? results::results_json(row_, output_.names, read_task_configs(pool_, row_))
-                   : Json();
     // Write the files before the table, because stdout may be a closed pipe.
-    const Status written = output_.output_path.empty() ? Status() : write_files(json);
+    const Result<Path> written =
+        output_.output_path.empty() ? Path() : write_job_files(pool_, row_, output_, view_);
     if (output_.json) {
-      print(Json{{"type", "done"}, {"state", "done"}, {"results", json}});
+      print_json_line(Json{
+          {"type", "done"}, {"state", "done"}, {"results", results_of_job(pool_, row_, output_)}});
     } else {
       std::printf("%s", results_table(row_).c_str());
       std::fflush(stdout);
     }
-    return written;
-  }
-
-  // The results are written before the samples, which can fail, and again with their hashes.
-  Status write_files(Json json) {
-    MUSTER_TRY(const auto files,
-               ResultFiles::begin(expanded(output_.output_path), output_.names.result_name()));
-    MUSTER_TRY(const Path results, files.write_results(json));
-    view_.say("results written to " + results.string());
-    if (!output_.log_samples) return {};
-    for (const pb::TaskResult& result : row_.result().tasks()) {
-      MUSTER_TRY(const eval::TaskData task, read_run_task(pool_, row_, result));
-      MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
-        return pool_.answers(row_.job(), row_.run(), task.task, item);
-      }));
-      view_.say("samples written to " + samples.string());
-      json["task_hashes"][task.task] = results::task_hash(task);
-    }
-    MUSTER_TRY_STATUS(files.write_results(json));
-    return {};
+    return written ? Status() : fail(written.error());
   }
 
   client::PoolClient& pool_;
@@ -172,14 +171,30 @@ void watch_for_interrupt() {
     sigwait(&set, &signal);
     client::PoolClient* const pool = interruptible.load();
     if (pool == nullptr) _exit(130);  // Nothing is asked for yet, or all is there.
+    was_interrupted = true;
     pool->interrupt();
     // A client that is following a job detaches now. Limit the wait for a server that has not yet
     // accepted or rejected the job, for example because the Hub does not respond.
     constexpr timespec kPatience{3, 0};
     const bool is_again = sigtimedwait(&set, nullptr, &kPatience) > 0;
     if (!is_again && interruptible.load() == nullptr) sigwait(&set, &signal);
+    print_last_words();
     _exit(130);
   }).detach();
+}
+
+InterruptScope::InterruptScope(client::PoolClient& pool) { interruptible = &pool; }
+
+InterruptScope::~InterruptScope() {
+  interruptible = nullptr;
+  set_last_words("");
+}
+
+bool InterruptScope::is_interrupted() { return was_interrupted; }
+
+void InterruptScope::set_last_words(const std::string& text) {
+  const std::lock_guard lock(last_words().mutex);
+  last_words().text = text;
 }
 
 Status submit_and_follow(client::PoolClient& pool, const pb::JobRequest& request,
@@ -191,6 +206,72 @@ Result<pb::JobRow> submit_and_wait(client::PoolClient& pool, const pb::JobReques
                                    bool json) {
   const JobOutput output{.json = json};
   return JobFollower(pool, output).wait(request);
+}
+
+Status follow_and_report(client::PoolClient& pool, const pb::JobRow& row, const JobOutput& output) {
+  return JobFollower(pool, output).resume(row);
+}
+
+Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job) {
+  Result<pb::JobRow> row = fail(Code::kUnavailable, "lost the connection to the server");
+  MUSTER_TRY_STATUS(pool.watch(job, [&](const pb::JobUpdate& update) {
+    row = update.row();
+    if (update.has_failure()) row = fail(wire::to_error(update.failure()));
+    return false;
+  }));
+  return row;
+}
+
+// The results are written before the samples, which can fail, and again with their hashes.
+Result<Path> write_job_files(client::PoolClient& pool, const pb::JobRow& row,
+                             const JobOutput& output, ProgressView& view) {
+  Json json = results_of_job(pool, row, output);
+  MUSTER_TRY(const auto files,
+             ResultFiles::begin(expanded(output.output_path), output.names.result_name()));
+  MUSTER_TRY(Path results, files.write_results(json));
+  view.say("results written to " + results.string());
+  if (!output.log_samples) return results;
+  for (const pb::TaskResult& result : row.result().tasks()) {
+    MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
+    MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
+      return pool.answers(row.job(), row.run(), task.task, item);
+    }));
+    view.say("samples written to " + samples.string());
+    json["task_hashes"][task.task] = results::task_hash(task);
+  }
+  return files.write_results(json);
+}
+
+std::string acceptance_text(const pb::SubmitReply& reply) {
+  const char* how = !reply.attached() ? "accepted"
+                    : reply.state() == pb::JOB_STATE_DONE
+                        ? "has already finished; use --force to run it again"
+                        : "is already running; attached to it";
+  return "job " + reply.job() + " " + how;
+}
+
+Error job_failure(const pb::JobRow& row) {
+  return {Code::kFailed,
+          "job " + row.job() + " " + std::string(wire::to_word(row.state())) + ": " + row.reason()};
+}
+
+Json accepted_line(const pb::SubmitReply& reply) {
+  return {{"type", "accepted"},
+          {"job", reply.job()},
+          {"run", reply.run()},
+          {"attached", reply.attached()}};
+}
+
+Json progress_line(const pb::JobRow& row) {
+  return {{"type", "progress"},
+          {"settled", row.settled_items()},
+          {"total", row.total_items()},
+          {"reason", row.reason()}};
+}
+
+void print_json_line(const Json& line) {
+  std::printf("%s\n", line.dump(-1, ' ', true).c_str());
+  std::fflush(stdout);
 }
 
 }  // namespace muster::cli

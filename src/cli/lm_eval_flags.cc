@@ -206,15 +206,7 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
               "--model_args pretrained=");
 }
 
-}  // namespace
-
-void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
-  command
-      .add_option("--llm_name", flags.llm_name,
-                  "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory")
-      ->type_name("MODEL")
-      ->check(line_of_text(kMostModelBytes))
-      ->group(kModelGroup);
+void add_backend_flags(CLI::App& command, LmEvalFlags& flags) {
   command.add_option("-M,--model", flags.model, "lm-eval's backend: hf, huggingface or hf-auto")
       ->type_name("BACKEND")
       ->take_last()
@@ -229,8 +221,32 @@ void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
       ->group(kModelGroup);
 }
 
+}  // namespace
+
+void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
+  command
+      .add_option("--llm_name", flags.llm_name,
+                  "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory")
+      ->type_name("MODEL")
+      ->check(line_of_text(kMostModelBytes))
+      ->group(kModelGroup);
+  add_backend_flags(command, flags);
+}
+
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
-  add_model_flags(command, flags);
+  const auto set_names = [&flags](const std::vector<std::string>& names) {
+    flags.llm_names = names;
+    flags.llm_name = names.empty() ? "" : names.front();
+  };
+  command
+      .add_option_function<std::vector<std::string>>(
+          "--llm_name", set_names,
+          "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory. Several models, "
+          "or a pattern such as 'run/checkpoint-*', give one job each and a summary")
+      ->type_name("MODEL")
+      ->check(line_of_text(kMostModelBytes))
+      ->group(kModelGroup);
+  add_backend_flags(command, flags);
   add_task_flags(command, flags, run);
   add_output_flags(command, flags);
 }

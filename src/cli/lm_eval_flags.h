@@ -14,7 +14,8 @@ namespace muster::cli {
 
 // The flags' values as they were typed.
 struct LmEvalFlags {
-  std::string llm_name;  // muster's short form of --model_args pretrained=...
+  std::string llm_name;                // muster's short form of --model_args pretrained=...
+  std::vector<std::string> llm_names;  // For `muster run`: all its values. `llm_name` is the first.
   std::string model = "hf";
   std::vector<std::string> model_args;
   std::string seed;

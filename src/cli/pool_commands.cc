@@ -26,6 +26,7 @@ struct QuestionOptions {
   ServerAddress server;
   bool json = false;
   std::string job, machine;
+  std::vector<std::string> jobs;
 };
 
 std::string tasks_of(const pb::JobRow& row) {
@@ -121,18 +122,31 @@ Status show_jobs(const QuestionOptions& options) {
   return {};
 }
 
-Status cancel_job(const QuestionOptions& options) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
+Status cancel_job(client::PoolClient& pool, const std::string& job, bool json) {
   pb::CancelJob asked;
-  asked.set_job(options.job);
+  asked.set_job(job);
   MUSTER_TRY_STATUS(pool.cancel(asked));
-  if (options.json) {
-    std::printf("%s\n", Json{{"job", options.job}, {"state", "cancelled"}}.dump().c_str());
+  if (json) {
+    std::printf("%s\n", Json{{"job", job}, {"state", "cancelled"}}.dump().c_str());
   } else {
-    std::printf("job %s is cancelled\n", printable(options.job).c_str());
+    std::printf("job %s is cancelled\n", printable(job).c_str());
   }
   return {};
+}
+
+// A job that cannot be cancelled, for example because it has finished, does not stop the others.
+Status cancel_jobs(const QuestionOptions& options) {
+  MUSTER_TRY(const auto server, options.server.access_of_person());
+  client::PoolClient pool(server);
+  Status last_failure;
+  for (const std::string& job : options.jobs) {
+    Status cancelled = cancel_job(pool, job, options.json);
+    if (cancelled) continue;
+    if (options.jobs.size() == 1 || cancelled.error().code == Code::kUnavailable) return cancelled;
+    pool.on_news(cancelled.error().in(job).message);
+    last_failure = fail(cancelled.error().code, "");
+  }
+  return last_failure;
 }
 
 Status pardon_machine(const QuestionOptions& options) {
@@ -202,9 +216,9 @@ void add_pool_commands(CLI::App& app, Commands& commands) {
   add_question(app, commands, "jobs", "List the jobs and their states", show_jobs,
                std::make_shared<QuestionOptions>());
   auto options = std::make_shared<QuestionOptions>();
-  auto* cancel =
-      add_question(app, commands, "cancel", "Cancel a job", cancel_job, options, " 3fa9c2d1");
-  cancel->add_option("job", options->job, "The job's id, or a prefix of it")
+  auto* cancel = add_question(app, commands, "cancel", "Cancel one or more jobs", cancel_jobs,
+                              options, " 3fa9c2d1");
+  cancel->add_option("job", options->jobs, "The id of each job, or a prefix of it")
       ->required()
       ->check(line_of_text(kMostNameBytes));
   auto what = std::make_shared<QuestionOptions>();

@@ -82,7 +82,8 @@ void ProgressView::show(const pb::JobRow& row) {
   const std::string reason = reason_of(row), behind = reason.empty() ? "" : "  ";
   const size_t columns = terminal_ ? terminal_columns() : 0;
   if (columns >= kLeastColumns) {
-    std::fprintf(stderr, "\r\033[K%s", fitting(bar(row) + behind + reason, columns).c_str());
+    std::fprintf(stderr, "\r\033[K%s",
+                 fitting(prefix_ + bar(row) + behind + reason, columns).c_str());
     std::fflush(stderr);
     drawn_ = true;
     return;
@@ -91,7 +92,7 @@ void ProgressView::show(const pb::JobRow& row) {
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
   const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (!due || (!is_built && reason.empty())) return;
-  const std::string items = std::to_string(row.settled_items()) + " of " +
+  const std::string items = prefix_ + std::to_string(row.settled_items()) + " of " +
                             std::to_string(row.total_items()) + " items settled" + rate(row) +
                             behind;
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());

@@ -14,6 +14,8 @@ class ProgressView {
   ProgressView();
   // The state of the job, whether it has changed or not.
   void show(const pb::JobRow& row);
+  // Text that precedes the bar or the line, for a sweep.
+  void set_prefix(const std::string& prefix) { prefix_ = prefix; }
   // A sentence that stays.
   void say(const std::string& text);
   // Takes the bar away.
@@ -28,7 +30,7 @@ class ProgressView {
   bool drawn_ = false, was_unassigned_ = false;
   int64_t first_settled_ = -1, last_settled_ = -1;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{};
-  std::string last_reason_;
+  std::string last_reason_, prefix_;
 };
 
 }  // namespace muster::cli

@@ -35,18 +35,35 @@ std::string model_folder(const std::string& model) {
   return name;
 }
 
-}  // namespace
-
-Result<ResultFiles> ResultFiles::begin(const Path& output_path, const std::string& model) {
-  const bool names_file = output_path.extension() == ".json";
-  Path folder = names_file ? output_path.parent_path() : output_path / model_folder(model);
+Result<Path> create_output_folder(Path folder) {
   if (folder.empty()) folder = ".";
   std::error_code error;
   std::filesystem::create_directories(folder, error);
-  if (error) {
-    return fail(Code::kDisk, "cannot create " + folder.string() + ": " + error.message() +
-                                 "; run the command again with another --output_path");
-  }
+  if (!error) return folder;
+  return fail(Code::kDisk, "cannot create " + folder.string() + ": " + error.message() +
+                               "; run the command again with another --output_path");
+}
+
+bool names_results_file(const Path& output_path) { return output_path.extension() == ".json"; }
+
+}  // namespace
+
+Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary) {
+  MUSTER_TRY(const Path folder,
+             create_output_folder(names_results_file(output_path) ? output_path.parent_path()
+                                                                  : output_path));
+  const std::string stem = "summary_" + time_stamp();
+  Path csv = folder / (stem + ".csv");
+  MUSTER_TRY_STATUS(write_file_atomically(csv, summary.csv(), FileAccess::kUmask));
+  MUSTER_TRY_STATUS(write_file_atomically(folder / (stem + ".json"), summary.json().dump(2) + "\n",
+                                          FileAccess::kUmask));
+  return csv;
+}
+
+Result<ResultFiles> ResultFiles::begin(const Path& output_path, const std::string& model) {
+  const bool names_file = names_results_file(output_path);
+  MUSTER_TRY(Path folder, create_output_folder(names_file ? output_path.parent_path()
+                                                          : output_path / model_folder(model)));
   return ResultFiles(std::move(folder), names_file ? output_path.stem().string() : "results",
                      time_stamp());
 }

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "results/samples_file.h"
+#include "results/summary.h"
 
 namespace muster::cli {
 
@@ -33,5 +34,8 @@ class ResultFiles {
   Path folder_;
   std::string stem_, time_;
 };
+
+// Writes summary_TIME.csv and summary_TIME.json into DIR, and returns the path of the first.
+Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary);
 
 }  // namespace muster::cli

@@ -8,12 +8,13 @@
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/run_plan.h"
+#include "cli/run_sweep.h"
 
 namespace muster::cli {
 namespace {
 
 struct RunCommandOptions : RunFlags {
-  bool json = false;
+  bool json = false, detach = false;
 };
 
 JobOutput output_of(const RunCommandOptions& options) {
@@ -37,10 +38,17 @@ Status run_one_model(client::PoolClient& pool, const RunPlan& plan, JobOutput ou
 Status run_on_pool(const identity::Access& server, const RunPlan& plan,
                    const RunCommandOptions& options) {
   client::PoolClient pool(server);
+  if (options.detach) return submit_and_detach(pool, plan, options.json);
+  if (plan.models.size() > 1) return run_sweep(pool, plan, output_of(options));
   return run_one_model(pool, plan, output_of(options));
 }
 
 Status run_job(const RunCommandOptions& options) {
+  if (options.detach && !options.lm_eval.output_path.empty()) {
+    return fail(Code::kInvalidArgument,
+                "--detach writes no files; remove --output_path, and pass it to 'muster results "
+                "JOB' later");
+  }
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const RunPlan plan, plan_run(options));
@@ -55,8 +63,20 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   auto* command = app.add_subcommand("run", "Evaluate a model on the pool and print the results");
   add_lm_eval_flags(*command, options->lm_eval, options->run);
   command
-      ->add_flag("--json", options->json,
-                 "Print JSON lines of the types accepted, progress and done instead of the table")
+      ->add_option("--revisions", options->revisions,
+                   "Evaluate the Hub model at each of these branches, tags or commits, such as "
+                   "step1000,step2000")
+      ->type_name("REVISION")
+      ->delimiter(',')
+      ->group("Model and tasks");
+  command
+      ->add_flag("--detach", options->detach,
+                 "Print the job ids and return at once; 'muster results' prints the table later")
+      ->group("Output");
+  command
+      ->add_flag(
+          "--json", options->json,
+          "Print JSON lines of the types accepted, progress, done and summary instead of the table")
       ->group("Output");
   add_benchmark_flags(*command, options->benchmark);
   add_job_flags(*command, options->run);

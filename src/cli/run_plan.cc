@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "cli/model_args.h"
+#include "cli/model_list.h"
 #include "cli/plugin_command.h"
 #include "client/benchmark_file.h"
 #include "client/job_pages.h"
@@ -35,6 +36,21 @@ Result<client::RunOptions> resolve_run_options(const RunFlags& options) {
   MUSTER_TRY(const auto notes, apply_lm_eval_flags(options.lm_eval, run));
   std::ranges::for_each(notes, print_run_note);
   return run;
+}
+
+Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
+                                                const client::RunOptions& run) {
+  if (!flags.revisions.empty() && !run.revision.empty()) {
+    return fail(Code::kInvalidArgument, "give either --revisions or revision= in --model_args");
+  }
+  std::vector<std::string> words = flags.lm_eval.llm_names;
+  if (std::ranges::count(words, std::string()) > 0 && words.size() > 1) {
+    return fail(Code::kInvalidArgument, "one of the names after --llm_name is empty");
+  }
+  if (flags.lm_eval.llm_name.empty()) words = {run.model};
+  MUSTER_TRY(ModelList list, list_models(words, flags.revisions));
+  std::ranges::for_each(list.notes, print_run_note);
+  return std::move(list.models);
 }
 
 // Checks that --tasks names built-in tasks, and prints the notes on them.
@@ -100,7 +116,7 @@ void print_run_note(const std::string& note) {
 Result<RunPlan> plan_run(const RunFlags& flags) {
   RunPlan plan;
   MUSTER_TRY(plan.run, resolve_run_options(flags));
-  plan.models = {plan.run.model};
+  MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
   MUSTER_TRY(plan.files, read_task_files(flags, plan.run));
   if (plan.files.empty()) {
     MUSTER_TRY_STATUS(check_built_in_tasks(flags));

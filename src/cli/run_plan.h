@@ -24,6 +24,7 @@ struct RunFlags {
   BenchmarkFlags benchmark;
   ServerAddress server;
   client::ShareOptions share;
+  std::vector<std::string> revisions;
   bool share_weights = false;
 };
 

@@ -28,6 +28,7 @@ class FakeHub:
     files         of lab/tiny, by path
     others        the files of further repositories, by name
     revisions     the branches and tags besides main; all are at COMMIT
+    commits       further branches of lab/tiny with their own commits, by name; all have the same files
     token         the only valid token; lab/tiny then requires it
     access        how lab/tiny requires it: "private", "gated", or None for not at all
     rate_limits   the waits, in seconds, that the next requests are refused with
@@ -43,7 +44,7 @@ class FakeHub:
     def __init__(self, tls=None):
         self.trouble, self.token, self.access, self.downloads, self.offsets = None, None, "private", [], []
         self.dribbling, self.over = threading.Semaphore(0), threading.Event()
-        self.main, self.files, self.others = COMMIT, {}, {}
+        self.main, self.files, self.others, self.commits = COMMIT, {}, {}, {}
         self.data_sets, self.data_trouble, self.data_requests = {}, None, []
         self.revisions, self.rate_limits, self.page_size = {"step1000", "refs/pr/3"}, [], 1000
         for name in ("config.json", "tokenizer.json", "tokenizer_config.json", LARGE):
@@ -91,7 +92,7 @@ class FakeHub:
             return self.reply(request, 401, headers={"X-Error-Message": "User Access Token is expired"})
         if files is None or (is_locked and self.access == "private"):
             return self.refuse(request, 404 if token else 401, "RepoNotFound")
-        if revision not in {"main", COMMIT} | (self.revisions if name == "lab/tiny" else set()):
+        if revision not in {"main", COMMIT, *self.commits, *self.commits.values()} | (self.revisions if name == "lab/tiny" else set()):
             return self.refuse(request, 404, "RevisionNotFound")
         if kind == "revision":
             return self.describe(request, revision)
@@ -127,7 +128,8 @@ class FakeHub:
         return self.send_file(request, path, files[path], trouble)
 
     def describe(self, request, revision):
-        answer = {"sha": self.main if revision == "main" else COMMIT, "safetensors": {"total": 13_000_000}}
+        commit = revision if revision in self.commits.values() else self.commits.get(revision, COMMIT)
+        answer = {"sha": self.main if revision == "main" else commit, "safetensors": {"total": 13_000_000}}
         self.reply(request, 200, json.dumps(answer).encode())
 
     @staticmethod

@@ -9,6 +9,7 @@
   import LmEvalNote from '../parts/LmEvalNote.svelte';
   import Missing from '../parts/Missing.svelte';
   import Shown from '../parts/Shown.svelte';
+  import Sweeps from '../parts/Sweeps.svelte';
   import Underscored from '../parts/Underscored.svelte';
   import When from '../parts/When.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
@@ -99,6 +100,8 @@
         <LmEvalNote />
       {/if}
     </section>
+
+    {#if data.jobs.length > 0}<Sweeps model={data.model} />{/if}
 
     <div class="columns">
       {#if data.histories.length > 0 || data.commits.length > 1}

@@ -2,7 +2,7 @@
   // Jobs as a list that is read on a phone as on a wide screen: a state, a model, what it does or why not.
   import type { Schemas } from '../lib/api.ts';
   import { score } from '../lib/format.ts';
-  import { with_options } from '../lib/model_options.ts';
+  import { checkpoint_label, with_options } from '../lib/model_options.ts';
   import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, kJobWords, metric, progress, run_path } from '../lib/words.ts';
@@ -40,8 +40,8 @@
     <li>
       <span class="shape"><Shape of={job.state} /></span>
       <div class="what">
-        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? task_names(job, 20) : job.model.name, job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : job.model.name, job.model)}</a>
-        {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}</span>
+        <a class="cut name" href={run_path(job.job, job.run)} title={with_options(of_one ? task_names(job, 20) : checkpoint_label(job.model), job.model)} dir="auto" data-row>{with_options(of_one ? asked(job) : checkpoint_label(job.model), job.model)}</a>
+        {#if of_one}<span class="second tasks mono">@{job.model.commit.slice(0, 8)}{checkpoint_label(job.model).includes('@') ? ` (${job.model.revision})` : ''}</span>
         {:else}<span class="second cut tasks" title={task_names(job, 20)}>{asked(job)}</span>{/if}
         {#if job.private}<span class="second small-text">private</span>{/if}
       </div>

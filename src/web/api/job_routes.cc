@@ -12,6 +12,7 @@
 #include "web/json/reason_json.h"
 #include "web/json/score_json.h"
 #include "wire/job_state.h"
+#include "wire/model_label.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -23,6 +24,9 @@ constexpr size_t kMostReasons = 1000;
 // Whose it is, for whoever is signed in.
 void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json& job) {
   const std::string& owner = row.researcher();
+  if (!row.model().path().empty() && viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
+    job["model"]["label"] = wire::public_model_name(row.model());
+  }
   if (!caller || owner.empty()) return;
   job["mine"] = io::is_same_name(owner, caller->person.name);
   job["by"] = Json{{"name", owner}};

@@ -6,6 +6,7 @@
 #include "web/api/cursors.h"
 #include "web/api/find_run.h"
 #include "web/api/parameters.h"
+#include "web/api/sweep_series.h"
 #include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/json/board_json.h"
@@ -245,6 +246,16 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   return json_reply(json);
 }
 
+Answer tell_sweeps(const ApiSources& sources, const Request& request, const Captured& captured) {
+  Parameters parameters(request, {"job"});
+  const std::string job = parameters.text("job", 16).value_or("");
+  MUSTER_ANSWER_CHECK(parameters);
+  MUSTER_ANSWER(const auto rows, find_model_runs(sources, request, captured));
+  io::Archive::Filter visible;
+  MUSTER_ANSWER(visible.viewer, job_viewer(sources, request));
+  return sweep_series_reply(sources.archive, rows, visible, job);
+}
+
 }  // namespace
 
 void add_model_routes(Routes& routes, const ApiSources& sources) {
@@ -254,6 +265,10 @@ void add_model_routes(Routes& routes, const ApiSources& sources) {
   routes.add("GET", "/models/{organisation}/{name}",
              [=](const Request& request, const Captured& captured) {
                return tell_model(sources, request, captured);
+             });
+  routes.add("GET", "/models/{organisation}/{name}/sweeps",
+             [=](const Request& request, const Captured& captured) {
+               return tell_sweeps(sources, request, captured);
              });
 }
 

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "eval/task_group.h"
+#include "results/csv_cell.h"
 #include "web/board/catalog.h"
 #include "web/json/score_json.h"
 #include "wire/metric_traits.h"
@@ -75,19 +76,7 @@ void add_cell(const Cell& cell, JsonText& text) {
   text.close('}');
 }
 
-// Text as a cell of a table, RFC 4180.
-std::string csv_cell(const std::string& text) {
-  std::string cell = text;
-  if (!cell.empty() && std::string_view("=+-@\t\r").find(cell.front()) != std::string_view::npos) {
-    cell.insert(0, 1, '\'');
-  }
-  if (cell.find_first_of(",\"\r\n") == std::string::npos) return cell;
-  std::string quoted = "\"";
-  for (const char letter : cell) {
-    quoted += letter == '"' ? std::string("\"\"") : std::string(1, letter);
-  }
-  return quoted + "\"";
-}
+using results::csv_cell;
 
 constexpr const char* kVersus[] = {"verdict", "difference", "items", "p", "test"};
 // Of each value.

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+
+namespace muster::cli {
+
+struct ModelList {
+  std::vector<std::string> models;  // At least one, and none twice.
+  std::vector<std::string> notes;   // For the user, one line each.
+};
+
+// The models that the values of --llm_name and --revisions stand for.
+//
+// A word is a model, several separated by commas, or a pattern of directories such as
+// "run/checkpoint-*". Files among several matches are skipped with a note. With `revisions`, every
+// word must be a Hub name and stands for NAME@REVISION for each of them.
+//
+// Names that differ only in their numbers are put in numerical order, at the place of the first of
+// them. Other names keep their order.
+//
+// kNotFound: a pattern matches no directory. kInvalidArgument: `revisions` cannot be applied.
+Result<ModelList> list_models(const std::vector<std::string>& words,
+                              const std::vector<std::string>& revisions);
+
+}  // namespace muster::cli

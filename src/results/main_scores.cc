@@ -1,0 +1,60 @@
+#include "results/main_scores.h"
+
+#include <utility>
+
+#include "base/digest.h"
+#include "wire/group_scores.h"
+#include "wire/metric_traits.h"
+#include "wire/result_outline.h"
+#include "wire/task_options.h"
+
+namespace muster::results {
+namespace {
+
+void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, Hasher& hasher) {
+  const eval::TaskOptions options = wire::task_options(request);
+  hasher.add_field(task.task());
+  hasher.add_field(task.version());
+  hasher.add_field(std::to_string(task.items()));
+  hasher.add_field(std::to_string(task.num_fewshot()));
+  hasher.add_field(task.num_fewshot() > 0 ? std::to_string(options.fewshot_seed) : "");
+  hasher.add_field(request.manifest());
+  if (task.output_type() != eval::to_string(eval::Output::kGenerate)) {
+    return hasher.add_field(task.task_digest());
+  }
+  // The digest of generation requests includes the model's own defaults.
+  hasher.add_field(task.documents_digest());
+  hasher.add_field(request.gen_kwargs());
+  hasher.add_field(std::to_string(options.sampling_seed));
+}
+
+std::string key_of_score(const pb::JobRow& run, const std::vector<wire::OutlineEntry>& outline,
+                         const MainScore& score) {
+  constexpr size_t kKeyDigits = 16;
+  Hasher hasher;
+  hasher.add_field(score.task.task());
+  hasher.add_field(score.metric.name());
+  for (const wire::OutlineEntry& entry : outline) {
+    const std::string& name = entry.group ? entry.group->group() : entry.tasks.front()->task();
+    if (name != score.task.task()) continue;
+    for (const pb::TaskResult* task : entry.tasks) hash_questions(run.request(), *task, hasher);
+  }
+  return hasher.finish_sha256().hex().substr(0, kKeyDigits);
+}
+
+}  // namespace
+
+std::vector<MainScore> main_scores(const pb::JobRow& run) {
+  const std::vector<wire::OutlineEntry> outline = wire::result_outline(run.result());
+  std::vector<MainScore> scores;
+  for (pb::TaskResult& task : wire::outermost_scores(run.result())) {
+    const pb::Metric* main = wire::main_metric(task);
+    MainScore& score = scores.emplace_back();
+    score.metric = main != nullptr ? *main : task.metrics(0);
+    score.task = std::move(task);
+    score.key = key_of_score(run, outline, score);
+  }
+  return scores;
+}
+
+}  // namespace muster::results

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "wire/pb.h"
+
+namespace muster::results {
+
+// The score that stands for a task or group of a finished run.
+struct MainScore {
+  pb::TaskResult task;  // A group has the form of a task; see wire/group_scores.h.
+  pb::Metric metric;
+  // Equal for two scores only if they measure the same: the same task, metric, items, prompts and
+  // generation settings. It does not depend on the model. 16 hex digits.
+  std::string key;
+};
+
+// One score for each requested group, and for each task that is in no such group.
+std::vector<MainScore> main_scores(const pb::JobRow& run);
+
+}  // namespace muster::results

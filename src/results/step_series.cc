@@ -1,0 +1,53 @@
+#include "results/step_series.h"
+
+#include <utility>
+
+#include "base/digest.h"
+#include "wire/task_options.h"
+
+namespace muster::results {
+namespace {
+
+std::string series_id(const pb::JobRow& run, const CheckpointStep& step, const MainScore& score) {
+  constexpr size_t kSeriesIdDigits = 16;
+  const pb::ModelPin& model = run.model();
+  const std::string& path = model.path();
+  Hasher hasher;
+  hasher.add_field(path.empty() ? model.name() : "");
+  hasher.add_field(path.empty() ? "" : run.researcher());
+  // A folder that has a revision is a Hub model that was sent with --share_weights.
+  hasher.add_field(model.revision().empty() ? path.substr(0, path.rfind('/') + 1) : path);
+  hasher.add_field(step.pattern);
+  hasher.add_field(model.dtype());
+  hasher.add_field(model.options().SerializeAsString());
+  hasher.add_field(score.key);
+  return hasher.finish_sha256().hex().substr(0, kSeriesIdDigits);
+}
+
+}  // namespace
+
+std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
+                                    const std::vector<pb::JobRow>& others) {
+  std::vector<StepSeries> all;
+  std::map<std::string, size_t> index_by_id;
+  const auto add = [&](const pb::JobRow& run, bool is_anchor) {
+    const auto step = find_step(run);
+    if (!step || run.state() != pb::JOB_STATE_DONE || wire::is_upload(run.request())) return;
+    for (MainScore& score : main_scores(run)) {
+      const std::string id = series_id(run, *step, score);
+      if (is_anchor && index_by_id.try_emplace(id, all.size()).second) {
+        all.push_back({id, step->unit, step->pattern, {}});
+      }
+      const auto index = index_by_id.find(id);
+      if (index == index_by_id.end()) continue;
+      all[index->second].points.try_emplace(step->number,
+                                            StepSeries::Point{&run, std::move(score)});
+    }
+  };
+  for (const pb::JobRow& run : anchors) add(run, true);
+  for (const pb::JobRow& run : others) add(run, false);
+  std::erase_if(all, [](const StepSeries& series) { return series.points.size() < 2; });
+  return all;
+}
+
+}  // namespace muster::results

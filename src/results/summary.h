@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "results/main_scores.h"
+#include "wire/pb.h"
+
+namespace muster::results {
+
+// One model of a summary.
+struct SummaryRow {
+  std::string model;         // As typed, with its revision.
+  std::string state;         // That of the job, or "not submitted".
+  std::string reason;        // Why it has no scores.
+  std::string results_file;  // Empty: none was written.
+  pb::JobRow run;            // Empty: no job was accepted.
+};
+
+// The main scores of several runs, with a row per model and a column per task or group. Scores that
+// are not comparable (see MainScore::key) never share a column.
+class Summary {
+ public:
+  explicit Summary(std::vector<SummaryRow> rows);
+
+  // The cells for a terminal, beginning with the header.
+  [[nodiscard]] std::vector<std::vector<std::string>> table() const;
+  // The lines below that table: what each column holds, and the runs' notes. Not yet printable().
+  [[nodiscard]] std::vector<std::string> legend() const;
+  // docs/result-files.md describes both formats.
+  [[nodiscard]] Json json() const;
+  [[nodiscard]] std::string csv() const;
+
+ private:
+  struct Column {
+    std::string name;  // The task, followed by " (2)" and so on if it has several columns.
+    std::map<size_t, MainScore> scores;  // By row; never empty.
+
+    [[nodiscard]] const MainScore& first() const { return scores.begin()->second; }
+    [[nodiscard]] const MainScore* find(size_t row) const;
+  };
+  Column& column_for(const MainScore& score);
+  [[nodiscard]] std::vector<std::string> notes() const;
+
+  std::vector<SummaryRow> rows_;
+  std::vector<Column> columns_;
+};
+
+}  // namespace muster::results

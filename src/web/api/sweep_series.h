@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "web/api/api.h"
+
+namespace muster::web {
+
+// The reply of GET /models/{organisation}/{name}/sweeps.
+//
+//   runs     the model's runs, the latest first
+//   visible  a filter that selects every run that the caller may see
+//   job      if not empty, only the series that this job belongs to
+Answer sweep_series_reply(io::Archive& archive, const std::vector<pb::JobRow>& runs,
+                          const io::Archive::Filter& visible, const std::string& job);
+
+}  // namespace muster::web
