@@ -43,6 +43,14 @@ TEST_F(HttpTest, AProxyThatIsNamedCountsBeforeTheVariables) {
   EXPECT_THAT(heard, HasSubstr("Proxy-Authorization: Basic YWRhOnNlY3JldA=="));
 }
 
+// HF_ENDPOINT may have a password, and the error becomes a job's public reason.
+TEST_F(HttpTest, AnErrorShowsNoCredentials) {
+  answer = "HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n";
+  const auto got = get("http://ada:secret@" + here + "/x", "");
+  ASSERT_FALSE(got);
+  EXPECT_THAT(got.error().message, StartsWith("http://" + here + "/x: "));
+}
+
 TEST_F(HttpTest, TheVariablesCountWhereNoneIsNamed) {
   // This machine, under an address that is not loopback's.
   const std::string url = "http://0.0.0.0:" + std::to_string(listener.port) + "/x";

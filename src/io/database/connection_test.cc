@@ -88,6 +88,39 @@ TEST_P(PostgresConnectionTest, ATransactionIsAskedAfterByItsName) {
   }
 }
 
+// After a crash, another client's transaction can have the id of one that was lost.
+TEST_P(PostgresConnectionTest, AnotherClientsCommitIsNotTakenForTheFencedOne) {
+  std::string id;
+  connection->session() << "SELECT CAST(pg_current_xact_id() AS TEXT)", soci::into(id);
+  EXPECT_EQ(connection->outcome(id + "/0"), roles::Outcome::kUnknown);
+  Transaction successor(*connection);
+  connection->session() << "UPDATE pool SET pool_epoch = 1";
+  const std::string name = connection->fence().transaction;
+  successor.commit();
+  EXPECT_EQ(connection->outcome(name), roles::Outcome::kDone);
+  EXPECT_EQ(connection->outcome(name.substr(0, name.find('/')) + "/0"), roles::Outcome::kUnknown);
+}
+
+TEST_P(PostgresConnectionTest, ATransactionWithAFailedStatementDoesNotCommit) {
+  {
+    Transaction transaction(*connection);
+    connection->session() << "UPDATE pool SET pool_epoch = 7";
+    EXPECT_THROW(connection->session() << "SELECT 1 / 0", soci::soci_error);
+    EXPECT_THROW(transaction.commit(), soci::soci_error);
+  }
+  EXPECT_EQ(epoch(), 0);
+}
+
+// A pooler that renames prepared statements refuses the DEALLOCATE that would end a named one.
+TEST_P(PostgresConnectionTest, PreparesNoNamedStatement) {
+  long long named = -1;
+  soci::statement statement =
+      (connection->session().prepare << "SELECT COUNT(*) FROM pg_prepared_statements",
+       soci::into(named));
+  statement.execute(true);
+  EXPECT_EQ(named, 0);
+}
+
 TEST_P(PostgresConnectionTest, TellsALostSessionFromAStatementThatFailed) {
   try {
     connection->session() << "SELECT 1 / 0";

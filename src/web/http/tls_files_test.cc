@@ -53,6 +53,27 @@ TEST_F(TlsFilesTest, NewOnesThatCannotBeUsedAreToldOnceAndTheOldOnesStay) {
   EXPECT_NE(tls.context(now + 6 * TlsFiles::kLookedAtEvery), first);
 }
 
+TEST_F(TlsFilesTest, AKeyOfAnotherTypeOrWithAPassphraseDoesNotReplaceTheWorkingPair) {
+  const auto opened = open();
+  ASSERT_TRUE(opened) << opened.error().message;
+  auto now = std::chrono::steady_clock::now();
+  const auto first = (*opened)->context(now);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free);
+  std::string passphrase = "passphrase";
+  auto written = std::filesystem::last_write_time(files_.key());
+  for (const EVP_CIPHER* cipher : {static_cast<const EVP_CIPHER*>(nullptr), EVP_aes_128_cbc()}) {
+    BIO* file = BIO_new_file(files_.key().c_str(), "w");
+    EXPECT_EQ(
+        PEM_write_bio_PrivateKey(file, key.get(), cipher, nullptr, 0, nullptr, passphrase.data()),
+        1);
+    BIO_free(file);
+    std::filesystem::last_write_time(files_.key(), written += std::chrono::seconds(1));
+    EXPECT_EQ((*opened)->context(now += 2 * TlsFiles::kLookedAtEvery), first);
+  }
+  EXPECT_THAT(news_, ElementsAre(HasSubstr("does not match"), HasSubstr("the key is encrypted")));
+}
+
 TEST_F(TlsFilesTest, WhatIsWrongIsSaid) {
   const CertificateForTest other;
   std::filesystem::copy_file(other.key(), files_.key(),
