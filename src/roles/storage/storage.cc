@@ -1,6 +1,7 @@
 #include "roles/storage/storage.h"
 
 #include <algorithm>
+#include <deque>
 #include <string_view>
 #include <utility>
 
@@ -65,9 +66,9 @@ Effects Storage::step(Instant now, const Event& event) {
 }
 
 size_t Storage::pending() const {
-  const auto copying = std::count_if(copies_.begin(), copies_.end(),
-                                     [](const Copy& copy) { return !copy.feed.caught_up(); });
-  return writes_.size() + readers_.waiting() + static_cast<size_t>(copying) + health_.pending() +
+  size_t copying = 0;
+  for (const auto& [source, copies] : copies_) copying += copies.unfinished();
+  return writes_.size() + readers_.waiting() + copying + health_.pending() +
          (dropping_ != 0 ? 1 : 0) + (entering_ != 0 ? 1 : 0);
 }
 
@@ -125,7 +126,9 @@ void Storage::take_in(Effects& effects) {
   sort(live_);
   sort(kept_);
   readers_.keep_only([this](const RunKey& run) { return is_live(run); });
-  std::erase_if(copies_, [this](const Copy& copy) { return !is_kept(run_key(copy.job)); });
+  for (auto& [source, copies] : copies_) {
+    copies.keep_only([this](const RunKey& run) { return is_kept(run); });
+  }
   one_answers_.keep_only([this](const RunKey& run) { return is_kept(run); });
   const bool same_view = state.view().number() == view_.number() && state.pool() == pool_;
   if (state.view().number() < view_.number()) copies_.clear();  // The pool began anew from there.
@@ -357,9 +360,7 @@ void Storage::watch_disk(Instant now, Effects& effects) {
 }
 
 void Storage::on_write_failed(Instant now, const std::string& why, Effects& effects) {
-  for (Copy& copy : copies_) {
-    copy = {.source = copy.source, .job = copy.job, .feed = FeedReader(copy.feed.since())};
-  }
+  for (auto& [source, copies] : copies_) copies.restart();
   health_.note_failure(now, why, effects);
 }
 
@@ -457,15 +458,13 @@ void Storage::start_copies() {
   std::map<std::string, uint64_t> sources;
   if (place_ == Place::kMember) {
     for (const auto& joiner : view_.joiners()) sources[joiner.machine()] = joiner.since();
-    for (const Copy& copy : copies_) {
-      const auto has_joined = [&copy](const pb::Member& member) {
-        return member.machine() == copy.source && member.since() == copy.feed.since();
-      };
-      const bool goes_on = !copy.feed.caught_up() &&
-                           std::any_of(view_.members().begin(), view_.members().end(), has_joined);
+    for (const pb::Member& member : view_.members()) {
+      const auto found = copies_.find(member.machine());
+      const bool goes_on = found != copies_.end() && found->second.since() == member.since() &&
+                           found->second.unfinished() > 0;
       if (!goes_on) continue;
       MUSTER_PROBE("a member copies on what a joiner brought that is a member by now");
-      sources[copy.source] = copy.feed.since();
+      sources[member.machine()] = member.since();
     }
   }
   if (place_ == Place::kJoining) {
@@ -473,28 +472,27 @@ void Storage::start_copies() {
                                  [this](const pb::Member& m) { return m.machine() == machine_; });
     for (const auto& member : view_.members()) sources[member.machine()] = me->since();
   }
-  std::erase_if(copies_, [&](const Copy& copy) {
-    auto source = sources.find(copy.source);
-    return source == sources.end() || source->second != copy.feed.since();
+  std::erase_if(copies_, [&](const auto& entry) {
+    if (entry.second.empty()) return true;
+    auto source = sources.find(entry.first);
+    return source == sources.end() || source->second != entry.second.since();
   });
   for (const auto& [source, since] : sources) copy_from(source, since);
 }
 
 void Storage::copy_from(const std::string& source, uint64_t since) {
-  const bool known = std::any_of(copies_.begin(), copies_.end(),
-                                 [&](const Copy& copy) { return copy.source == source; });
-  if (known) return;
-  for (const auto& job : kept_) {
-    copies_.push_back({.source = source, .job = job, .feed = FeedReader(since)});
-  }
+  if (copies_.contains(source)) return;
+  std::deque<RunKey> runs;
+  for (const auto& job : kept_) runs.push_back(run_key(job));
+  copies_.try_emplace(source, since, std::move(runs));
 }
 
 void Storage::on_copied_batch(Instant now, const std::string& source, const pb::Feed& feed,
                               Effects& effects) {
-  for (Copy& copy : copies_) {
-    const bool mine = copy.source == source && copy.job.job() == feed.job() &&
-                      copy.job.run() == feed.run() && !copy.feed.caught_up();
-    if (!mine || !feed.copying() || !copy.feed.is_next(feed)) continue;
+  const auto copies = copies_.find(source);
+  if (copies == copies_.end()) return;
+  for (RunCopies::Copy& copy : copies->second.active()) {
+    if (!is_of(copy.run, feed) || !feed.copying() || !copy.feed.is_next(feed)) continue;
     Instant& heard = source_heard_.try_emplace(source, now).first->second;
     heard = feed.at_end() ? now : std::min(now, heard + batch_worth(feed));
     Judged judged = judge(feed.records(), nullptr, source);
@@ -514,17 +512,19 @@ void Storage::on_copied_batch(Instant now, const std::string& source, const pb::
 void Storage::advance_copies(Instant now, Effects& effects) {
   if (place_ == Place::kOutside || !health_.can_be_written()) return;
   bool whole = copied_writes_ == 0;
-  for (Copy& copy : copies_) {
-    if (copy.feed.caught_up()) continue;
+  for (auto& [source, copies] : copies_) {
+    if (copies.unfinished() == 0) continue;
     whole = false;
-    Instant& heard = source_heard_.try_emplace(copy.source, now).first->second;
+    Instant& heard = source_heard_.try_emplace(source, now).first->second;
     if (!has_room()) {  // That is nobody else's fault.
       heard = now;
       continue;
     }
-    if (auto* question = copy.feed.ask(now, copy.source, run_key(copy.job), effects)) {
-      question->set_copying(true);
-      question->set_view(view_.number());
+    for (RunCopies::Copy& copy : copies.active()) {
+      if (auto* question = copy.feed.ask(now, source, copy.run, effects)) {
+        question->set_copying(true);
+        question->set_view(view_.number());
+      }
     }
   }
   if (place_ != Place::kJoining) return;
@@ -537,11 +537,10 @@ void Storage::advance_copies(Instant now, Effects& effects) {
 
 // What a joiner brought along and does not feed any more, comparing may bring.
 void Storage::forget_silent_sources(Instant now) {
-  std::erase_if(copies_, [&](const Copy& copy) {
-    const auto heard = source_heard_.find(copy.source);
-    const bool is_silent = heard != source_heard_.end() && now - heard->second >= kSourcePatience;
-    return is_silent && !copy.feed.caught_up();
-  });
+  for (auto& [source, copies] : copies_) {
+    const auto heard = source_heard_.find(source);
+    if (heard != source_heard_.end() && now - heard->second >= kSourcePatience) copies.abandon();
+  }
 }
 
 // Whoever does not let it copy is named: else it would be this machine that does not do its duty.

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "roles/feed_reader.h"
 #include "roles/grants.h"
 #include "roles/pool_state_intake.h"
 #include "roles/refusal_log.h"
@@ -15,6 +14,7 @@
 #include "roles/storage/disk_health.h"
 #include "roles/storage/one_answers.h"
 #include "roles/storage/readers.h"
+#include "roles/storage/run_copies.h"
 #include "roles/storage/storage_state.h"
 #include "wire/keys.h"
 #include "wire/record.h"
@@ -62,13 +62,6 @@ class Storage final : public Role {
 
  private:
   enum class Place { kOutside, kJoining, kMember };
-  // A copy of one (job, run) from one member, or, on a member, from a joiner.
-  struct Copy {
-    std::string source;
-    pb::LiveJob job;
-    FeedReader feed;  // Since the view in which the joiner came, this one or the source.
-    int damaged = 0;  // Batches in a row with a record that nobody signed.
-  };
 
   // storage.cc
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
@@ -161,8 +154,8 @@ class Storage final : public Role {
     return writes_.size() < kMostWrites && writing_bytes_ < kMostWritingBytes;
   }
   std::map<WriteId, PendingWrite> writes_;
-  size_t writing_bytes_ = 0;  // Of those.
-  std::vector<Copy> copies_;
+  size_t writing_bytes_ = 0;                 // Of those.
+  std::map<std::string, RunCopies> copies_;  // By source: a member, or, on a member, a joiner.
   // Of copies: when each source last let it copy something, or was first asked to.
   std::map<std::string, Instant> source_heard_;
   Instant complain_at_{};

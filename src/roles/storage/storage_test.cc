@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <deque>
+#include <set>
 #include <utility>
 
 #include "wire/no_keys.h"
@@ -16,7 +18,7 @@ class StorageTest : public testing::Test {
  protected:
   ~StorageTest() override { storage.check(); }
 
-  Effects join(uint64_t view, const std::string& pool = "") {
+  Effects join(uint64_t view, const std::string& pool = "", int retained = 0) {
     pb::Envelope envelope;
     pb::PoolState& state = *envelope.mutable_pool_state();
     state.set_revision(++revision_);
@@ -27,6 +29,7 @@ class StorageTest : public testing::Test {
     joiner->set_machine("me");
     joiner->set_store_id("store");
     joiner->set_since(view);
+    for (int n = 0; n < retained; ++n) state.add_kept()->set_job(std::to_string(n));
     add_run(state);
     return storage.step(now, Received{envelope});
   }
@@ -120,6 +123,35 @@ class StorageTest : public testing::Test {
 TEST_F(StorageTest, HasCopiedWhatItAskedForSinceItCame) {
   EXPECT_TRUE(says(join(7), pb::Envelope::kSubscribe));
   EXPECT_TRUE(says(feed(7), pb::Envelope::kCaughtUp));
+}
+
+// The work for each reply is bounded by the number of open requests.
+TEST_F(StorageTest, CopiesManyRunsAFewAtATimeAndEachOnce) {
+  constexpr int kRetained = 500;
+  std::deque<pb::Subscribe> open;
+  std::set<std::string> asked;
+  Effects effects = join(7, "", kRetained);
+  while (true) {
+    for (const Send& send : effects.send) {
+      if (!send.envelope.has_subscribe()) continue;
+      open.push_back(send.envelope.subscribe());
+      EXPECT_TRUE(asked.insert(open.back().job()).second);
+    }
+    ASSERT_LE(open.size(), RunCopies::kMaxActive);
+    ASSERT_EQ(says(effects, pb::Envelope::kCaughtUp), open.empty());
+    if (open.empty()) break;
+    pb::Envelope reply;
+    reply.mutable_from()->set_machine("other");
+    pb::Feed& batch = *reply.mutable_feed();
+    batch.set_job(open.front().job());
+    batch.set_run(open.front().run());
+    batch.set_copying(true);
+    batch.set_at_end(true);
+    batch.set_view(7);
+    open.pop_front();
+    effects = storage.step(now, Received{reply});
+  }
+  EXPECT_EQ(asked.size(), size_t{kRetained} + 1);
 }
 
 TEST_F(StorageTest, ACopyOfAnEarlierStayIsNone) {
