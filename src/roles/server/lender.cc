@@ -44,7 +44,20 @@ void Lender::on_want(Instant now, const std::string& from, const pb::WantWorkers
 
 void Lender::lend(Instant now, Effects& effects) {
   if (loans_.take_changed()) change_loans(now, effects);
+  report_losses(now, effects);
   for (const std::string& id : std::exchange(stale_, {})) tell(now, jobs_.at(id).row, effects);
+}
+
+void Lender::report_losses(Instant now, Effects& effects) {
+  // A job in stale_ is told anyway, and a new coordinator learns all of its loans when it asks.
+  std::erase_if(lost_, [this](const std::string& id) {
+    return stale_.contains(id) || !jobs_.live().contains(id) ||
+           jobs_.at(id).row.coordinator().empty();
+  });
+  if (lost_.empty()) return;
+  if (now < next_loss_report_) return effects.wake_by(next_loss_report_);
+  next_loss_report_ = now + kLossInterval;
+  stale_.merge(lost_);
 }
 
 void Lender::change_loans(Instant now, Effects& effects) {

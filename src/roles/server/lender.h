@@ -16,6 +16,8 @@ namespace muster::roles::server {
 // just started and cannot know, it stays lent to it. Nobody lends himself.
 class Lender {
  public:
+  static constexpr Duration kLossInterval = milliseconds(100);
+
   // `start`, what `pool` looks at and the parts outlive the object.
   Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs)
       : start_(start), pool_(pool), nodes_(nodes), loans_(loans), jobs_(jobs) {}
@@ -33,9 +35,10 @@ class Lender {
   // Lends what is free to whoever can use it, and asks back what is another's due; if anything has
   // changed since it was called last. Tells whose loans are others by that, or by note_lost().
   void lend(Instant now, Effects& effects);
-  // The job has lost a machine. Its coordinator is told by the next lend(), once for all that are
-  // lost until then: a message costs a look at every node, and a switch takes a whole rack along.
-  void note_lost(const std::string& job) { stale_.insert(job); }
+  // The job has lost a machine. The next lend() tells its coordinator, but losses are reported at
+  // most every kLossInterval: a message costs a look at every node, and the connections of a whole
+  // rack close in as many separate events.
+  void note_lost(const std::string& job) { lost_.insert(job); }
   // Tells the run's coordinator, if it has one.
   void tell(Instant now, const pb::JobRow& run, Effects& effects);
   // The same of the job that has the machine, if any has.
@@ -43,6 +46,7 @@ class Lender {
 
  private:
   void change_loans(Instant now, Effects& effects);
+  void report_losses(Instant now, Effects& effects);
 
   const Start& start_;
   Situation pool_;
@@ -50,6 +54,8 @@ class Lender {
   Loans& loans_;
   JobTable& jobs_;
   std::set<std::string> stale_;  // Jobs, by the end of lend().
+  std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
+  Instant next_loss_report_{};
 };
 
 }  // namespace muster::roles::server

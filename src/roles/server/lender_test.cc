@@ -67,6 +67,22 @@ TEST_F(LenderTest, ACoordinatorHearsWhatItHasWhenThatChanges) {
   EXPECT_EQ(told(), Told{});
 }
 
+TEST_F(LenderTest, ABurstOfLossesIsReportedTogether) {
+  Lender one = lender();
+  for (const char* machine : {"b", "c", "d", "e"}) {
+    pool_.join(machine);
+    pool_.loans.lend(machine, "j");
+  }
+  for (const char* machine : {"b", "c", "d"}) {
+    one.note_lost(pool_.loans.leave(kStart, machine));
+    one.lend(kStart, effects_);
+  }
+  EXPECT_EQ(told(), Told{"coord: c d e"});
+  EXPECT_EQ(effects_.wake_at, kStart + Lender::kLossInterval);
+  one.lend(kStart + Lender::kLossInterval, effects_);
+  EXPECT_EQ(told(), Told{"coord: e"});
+}
+
 TEST_F(LenderTest, WhatAJobCannotUseIsFree) {
   pool_.loans.lend("a", "j");
   wants(lender(), "another", 1, {"a"});
