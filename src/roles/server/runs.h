@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "roles/server/item_writes.h"
@@ -51,6 +52,9 @@ class Runs {
 
   // Gives runs that nobody coordinates to somebody, and says so again until he speaks.
   void assign(Instant now, Effects& effects);
+  // The coordinators of these jobs are to read their records again, under a new epoch. A
+  // coordinator adopts settled items only when it begins.
+  void reread(std::set<std::string> jobs) { to_reread_.merge(jobs); }
   // This process is on a new line.
   void on_coordinator_back(const std::string& machine, const std::string& instance);
   // The line of this process has closed. It may have coordinated nothing.
@@ -106,6 +110,7 @@ class Runs {
   const Start& start_;
   Parts parts_;
   ItemWrites items_;
+  std::set<std::string> to_reread_;
 };
 
 }  // namespace muster::roles::server

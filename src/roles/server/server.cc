@@ -198,7 +198,10 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
 void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
   effects.count(Count::What::kCommitOutcome, word_for(stored.outcome));
   const auto written = view_.settle(now, stored, effects);
-  if (written == StorageView::Written::kNewView) mark_all_stale();
+  if (written == StorageView::Written::kNewView) {
+    mark_all_stale();
+    runs_.reread(view_.take_recovered());
+  }
   if (written != StorageView::Written::kNotAView) return;
   if (coordinators_.settle(now, stored) || notices_.settle(now, stored) ||
       sightings_.settle(now, stored)) {

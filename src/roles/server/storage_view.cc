@@ -100,7 +100,7 @@ std::string StorageView::one_to_let_go(const pb::View& next) const {
       leaving = member.machine();
     } else {
       ++staying;
-      latest = member.machine();
+      if (member.machine() != recovered_from_) latest = member.machine();
     }
   }
   if (staying >= wanted_ && !leaving.empty()) return leaving;
@@ -208,7 +208,8 @@ bool StorageView::is_whole(Instant now) const {
 
 std::string StorageView::keep(Instant now, Effects& effects) {
   if (!may_change(now, effects)) return "";
-  if (is_whole(now)) {  // So it is at nearly every step.
+  const std::string returned = returned_member(now);
+  if (returned.empty() && is_whole(now)) {  // So it is at nearly every step.
     last_copy_.note_back(now);
     short_since_.reset();
     retiring_.clear();
@@ -240,6 +241,11 @@ std::string StorageView::keep(Instant now, Effects& effects) {
     write(std::move(next), effects);
     return "";
   }
+  if (!returned.empty() && next.joiners().empty()) {
+    MUSTER_PROBE("a storage node that was given up returns with its records");
+    add_joiner(returned, std::move(next), effects);
+    return "";
+  }
   // One joiner at a time: the second copies from the first.
   const auto count = static_cast<uint32_t>(next.members_size() + next.joiners_size());
   const auto leaving = static_cast<uint32_t>(
@@ -261,13 +267,67 @@ std::string StorageView::keep(Instant now, Effects& effects) {
     return retire_one(now, effects);
   }
   if (pool_.standings.has_lapsed(now, newcomer)) pool_.standings.end_lapse(now, newcomer);
-  auto* joiner = next.add_joiners();
-  joiner->set_machine(newcomer);
-  joiner->set_store_id(pool_.nodes.find(newcomer)->hello.store_id());
-  joiner->set_since(view_.number() + 1);
-  effects.note("machine " + short_id(newcomer) + " becomes a storage node", {.machine = newcomer});
-  write(std::move(next), effects);
+  add_joiner(newcomer, std::move(next), effects);
   return "";
+}
+
+void StorageView::add_joiner(const std::string& machine, pb::View next, Effects& effects) {
+  auto* joiner = next.add_joiners();
+  joiner->set_machine(machine);
+  joiner->set_store_id(pool_.nodes.find(machine)->hello.store_id());
+  joiner->set_since(view_.number() + 1);
+  effects.note("machine " + short_id(machine) + " becomes a storage node", {.machine = machine});
+  write(std::move(next), effects);
+}
+
+// A member that was given up, is back with its store and has records of a live run. Empty if there
+// is none.
+std::string StorageView::returned_member(Instant now) const {
+  const auto is_live = [this](const std::string& job) { return pool_.jobs.live().contains(job); };
+  if (std::none_of(lost_jobs_.begin(), lost_jobs_.end(), is_live)) return "";
+  for (const auto& [member, last_view] : given_up_) {
+    const std::string& machine = member.machine();
+    const Nodes::Node* node = pool_.nodes.find(machine);
+    if (node != nullptr && is_there(now, member) && pool_.loans.is_known(machine) &&
+        may_store(machine, *node)) {
+      return machine;
+    }
+  }
+  return "";
+}
+
+// `next` is about to replace view_.
+void StorageView::track_lost_records(Instant now, const pb::View& next) {
+  for (const pb::Member& member : view_.members()) {
+    const std::string& machine = member.machine();
+    if (lists(next.members(), machine) || pool_.standings.has_lapsed(now, machine)) continue;
+    dropped_.push_back({member, view_.number()});
+  }
+  if (next.members().empty() && !view_.members().empty()) {
+    given_up_ = std::exchange(dropped_, {});
+    lost_jobs_.clear();
+    for (const std::string& job : pool_.jobs.live()) {
+      if (!pool_.jobs.at(job).row.frozen_digest().empty()) lost_jobs_.insert(job);
+    }
+  }
+  for (const pb::Member& member : next.members()) {
+    if (!lists(view_.members(), member.machine())) note_new_member(member);
+  }
+}
+
+// A member had every record that was acknowledged in its time, so those that left no later than it
+// have nothing to add.
+void StorageView::note_new_member(const pb::Member& member) {
+  dropped_.clear();
+  const auto found = std::find_if(given_up_.begin(), given_up_.end(), [&](const auto& former) {
+    return former.member.machine() == member.machine() &&
+           former.member.store_id() == member.store_id();
+  });
+  if (found == given_up_.end()) return;
+  const uint64_t last_view = found->last_view;
+  std::erase_if(given_up_, [=](const auto& former) { return former.last_view <= last_view; });
+  recovered_from_ = member.machine();
+  recovered_ = lost_jobs_;
 }
 
 void StorageView::watch_joiner(Instant now, Effects& effects) {
@@ -350,6 +410,7 @@ StorageView::Written StorageView::settle(Instant now, const Stored& stored, Effe
   const auto& joiners = settled->row->joiners();
   const bool same_joiner = !joiners.empty() && is_joining(joiners[0].machine());
   if (!same_joiner) joining_since_ = joiners.empty() ? std::nullopt : std::optional(now);
+  track_lost_records(now, *settled->row);
   view_ = std::move(*settled->row);
   std::erase_if(gone_since_, [this](const auto& entry) { return !contains(entry.first); });
   std::erase_if(back_since_, [this](const auto& entry) { return !contains(entry.first); });

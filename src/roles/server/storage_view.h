@@ -4,6 +4,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "roles/server/job_table.h"
 #include "roles/server/kept_runs.h"
@@ -27,6 +29,10 @@ namespace muster::roles::server {
 // does not copy makes room for another.
 //
 // A member that is leaving makes room once so many as are wanted besides it hold a copy.
+//
+// If the last members were given up and one returns with its store while a run of that time is
+// still live, it joins even a full view. Once it is a member, another member makes room, and those
+// runs are read again.
 //
 // Looks at the parts of the pool, which outlive it, and notes in the standings who lapses.
 //
@@ -95,6 +101,8 @@ class StorageView {
   [[nodiscard]] std::string keep(Instant now, Effects& effects);
   enum class Written { kNotAView, kNotYet, kNewView };
   [[nodiscard]] Written settle(Instant now, const Stored& stored, Effects& effects);
+  // The jobs whose records have returned to the view since the last call.
+  [[nodiscard]] std::set<std::string> take_recovered() { return std::exchange(recovered_, {}); }
   [[nodiscard]] size_t writing() const { return pending_.size(); }
 
   // Looks at all of it (checked).
@@ -114,6 +122,10 @@ class StorageView {
   [[nodiscard]] bool awaits_members(Instant now, const pb::View& next, Effects& effects);
   [[nodiscard]] std::string one_to_let_go(const pb::View& next) const;
   [[nodiscard]] bool may_be_replaced(Instant now) const;
+  [[nodiscard]] std::string returned_member(Instant now) const;
+  void track_lost_records(Instant now, const pb::View& next);
+  void note_new_member(const pb::Member& member);
+  void add_joiner(const std::string& machine, pb::View next, Effects& effects);
   bool may_change(Instant now, Effects& effects);
   std::string retire_one(Instant now, Effects& effects);
   void watch_joiner(Instant now, Effects& effects);
@@ -135,6 +147,16 @@ class StorageView {
   std::optional<Instant> joining_since_;  // The joiner of view_.
   // Joiners that a member let copy nothing, since one last could.
   std::map<std::string, std::set<std::string>> not_served_;
+  struct FormerMember {
+    pb::Member member;
+    uint64_t last_view = 0;
+  };
+  // Members that have left since one last came. Nodes that fail together leave one by one.
+  std::vector<FormerMember> dropped_;
+  // The same when the last member left, and the jobs whose records only they have.
+  std::vector<FormerMember> given_up_;
+  std::set<std::string> lost_jobs_, recovered_;
+  std::string recovered_from_;  // The member that brought them back. The others copy from it.
 };
 
 }  // namespace muster::roles::server

@@ -379,6 +379,62 @@ TEST_F(StoresThatAreAllAway, AreGivenUpThoughOnlyOneIsThereAndHasNothing) {
   EXPECT_EQ(text(), "6: + a");
 }
 
+class StoresThatWereGivenUp : public StoresThatAreAllAway {
+ protected:
+  void SetUp() override {
+    StoresThatAreAllAway::SetUp();
+    for (const char* machine : {"c", "d"}) join(machine);
+    step();
+    now_ += LastCopy::kLongest;
+    step();
+    for (const char* machine : {"c", "d"}) {
+      step();
+      copied(machine);
+    }
+    ASSERT_EQ(text(), "9: c d");
+  }
+};
+
+TEST_F(StoresThatWereGivenUp, OneThatReturnsBringsItsRecordsIntoAFullView) {
+  for (const char* machine : {"a", "b"}) join(machine);
+  step();
+  EXPECT_EQ(text(), "10: c d + a");
+  EXPECT_TRUE(view_.take_recovered().empty()) << "a joiner serves no reads";
+  copied("a");
+  EXPECT_EQ(view_.take_recovered(), std::set<std::string>{"j"});
+  step();
+  step();
+  EXPECT_EQ(text(), "12: c a") << "a stays until c has copied from it, and b has nothing more";
+}
+
+TEST_F(StoresThatWereGivenUp, OneThatLeftBeforeTheLastOneCountsToo) {
+  leave("c");
+  now_ += seconds(1);
+  leave("d");
+  now_ += kSilence - seconds(1);
+  step();
+  ASSERT_EQ(text(), "10: d");
+  for (const char* machine : {"e", "f"}) join(machine);
+  now_ += seconds(1);
+  step();
+  now_ += LastCopy::kLongest;
+  step();
+  for (const char* machine : {"e", "f"}) {
+    step();
+    copied(machine);
+  }
+  ASSERT_EQ(text(), "15: e f");
+  join("c");
+  step();
+  EXPECT_EQ(text(), "16: e f + c");
+}
+
+TEST_F(StoresThatWereGivenUp, OneThatReturnsEmptyChangesNothing) {
+  join("a", "another store");
+  step();
+  EXPECT_EQ(text(), "9: c d");
+}
+
 // Coordinators have not heard of it for long, and say so.
 TEST_F(StoresThatAreAllAway, AreExcusedWhenTheyComeButNotEachTime) {
   EXPECT_FALSE(view_.has_just_come(now_, "a"));
