@@ -9,9 +9,12 @@ namespace muster::io {
 std::optional<uint32_t> disk_use(const Path& path) {
   std::error_code error;
   const auto space = std::filesystem::space(path, error);
-  if (error || space.capacity == 0 || space.available > space.capacity) return std::nullopt;
-  const double taken = static_cast<double>(space.capacity - space.available);
-  return static_cast<uint32_t>(100 * taken / static_cast<double>(space.capacity));
+  if (error || space.free > space.capacity) return std::nullopt;
+  // As in df, blocks that are reserved for others count as neither used nor available.
+  const auto used = static_cast<double>(space.capacity - space.free);
+  const double usable = used + static_cast<double>(space.available);
+  if (usable == 0) return std::nullopt;
+  return static_cast<uint32_t>(100 * used / usable);
 }
 
 DiskWatch::DiskWatch(Path path, host::Inbox& inbox)
