@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from engine_bench.lm_eval_backend import LmEval
 
 # In nats per (1 + tokens): the float32 tolerances of docs/performance.md.
-TOLERANCES = {PYTHIA: 2.4e-3, SMOL: 1e-4}
+TOLERANCES = {PYTHIA: 2e-3, SMOL: 1e-4}
 NEAR_TIE = 1e-3  # In logits.
 MAX_POOL_RATIO = 1.1
 
