@@ -10,6 +10,7 @@
 #include "roles/write_id.h"
 #include "wire/pb.h"
 #include "wire/reuse_scope.h"
+#include "wire/visibility.h"
 
 namespace muster::roles {
 
@@ -69,6 +70,7 @@ struct FindJobs {
   uint32_t run = 0;         // With items: which run it is about; 0: the latest.
   std::string task;         // With items: of this task alone, the chunk that has the item `from`.
   uint32_t from = 0;
+  wire::JobViewer viewer;  // Only the jobs that this user may see are found or counted.
 };
 constexpr int kMostNamed = 2;              // Enough to tell that a name is not whole.
 constexpr size_t kMostFound = 900u << 10;  // Bytes of rows: a message has a MiB.

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
-#include "roles/job_search.h"
 #include "roles/kept_items.h"
 #include "roles/server/job_row.h"
 #include "wire/item_marks.h"
@@ -200,8 +199,7 @@ roles::server::ServerState ServerDisk::state() const {
 }
 
 roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
-  const std::string prefix = roles::JobSearch::from_named(find.named).prefix;
-  roles::FoundJobs found = prefix.empty() ? all() : named(prefix);
+  roles::FoundJobs found = find.named.empty() ? all() : named(find.named);
   if (find.run > 0) {
     std::erase_if(found.rows, [&](const pb::JobRow& row) { return row.run() != find.run; });
   }

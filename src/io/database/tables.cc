@@ -12,7 +12,6 @@
 #include "io/database/rows.h"
 #include "io/database/sighting_rows.h"
 #include "io/machine_keys.h"
-#include "roles/job_search.h"
 
 namespace muster::io {
 namespace {
@@ -112,8 +111,8 @@ Result<pb::View> ServerTables::view() {
 }
 
 Result<roles::FoundJobs> ServerTables::find(const roles::FindJobs& find) {
-  const auto [viewer, prefix] = roles::JobSearch::from_named(find.named);
-  const std::string visible = visible_to(viewer);
+  const std::string& prefix = find.named;
+  const std::string visible = visible_to(find.viewer);
   if (find.with_items) return run_with_items(find, prefix, visible);
   MUSTER_TRY(roles::FoundJobs found,
              prefix.empty() ? all_jobs(visible) : jobs_named(prefix, visible));

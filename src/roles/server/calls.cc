@@ -3,7 +3,6 @@
 #include <set>
 
 #include "base/probe.h"
-#include "roles/job_search.h"
 #include "roles/server/client_replies.h"
 #include "roles/server/explain.h"
 #include "roles/server/found_jobs.h"
@@ -284,7 +283,7 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
 
 // The call goes on with answer().
 void Calls::search(Instant now, const pb::Envelope& call, FindJobs what, Effects& effects) {
-  what.named = JobSearch{viewer_of_call(call), what.named}.to_named();
+  what.viewer = viewer_of_call(call);
   if (searches_.ask(now, call, std::move(what), effects)) return;
   effects.send.push_back(
       {failed(call, {Code::kTryLater,
