@@ -15,7 +15,7 @@ from pool.stand_in_driver import NAME, make_driver  # noqa: E402
 from pool.waiting import eventually, until  # noqa: E402
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
-IMAGES = ("muster:0.1.0", "muster-worker:0.1.0", "muster-sql:0.1.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
+IMAGES = ("muster:0.2.0", "muster-worker:0.2.0", "muster-sql:0.2.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
 docker = None
 
 
@@ -94,7 +94,7 @@ class ContainerTest(unittest.TestCase):
     def begin_researcher(self):
         """Step 5: send.py."""
         return docker.begin("docker", "run", "--rm", "--label", "muster.test", "-v", f"{MODELS}:/models:ro", "-e",
-                            "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.1.0", "run", "--ip", HOST, "--port", "30000",
+                            "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.2.0", "run", "--ip", HOST, "--port", "30000",
                             "--llm_name", SMOL_THERE, "--num_fewshot", "0", "--limit", str(LIMIT))
 
     def assert_table(self, run):
@@ -124,12 +124,12 @@ class Images(ContainerTest):
                 self.assertNotEqual(docker.state(image, ".Config.Healthcheck"), "<nil>")
 
     def test_the_native_worker_is_under_150_mb(self):
-        self.assertLess(int(docker.state("muster-worker:0.1.0", ".Size")), 150e6)
+        self.assertLess(int(docker.state("muster-worker:0.2.0", ".Size")), 150e6)
 
     def test_work_under_a_root_that_cannot_be_written_and_without_capabilities(self):
         done = docker.do("docker", "run", "--rm", "--label", "muster.test", "--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL",
                          "--security-opt", "no-new-privileges", "--network", "none", "-v", f"{MODELS}:/models:ro", "--entrypoint",
-                         "/usr/bin/muster-engine", "muster-worker:0.1.0", "info", "--model", SMOL_THERE)
+                         "/usr/bin/muster-engine", "muster-worker:0.2.0", "info", "--model", SMOL_THERE)
         self.assertIn('"parameters"', done.stdout)
 
     def test_that_for_gpus_has_the_transformers_engine(self):
@@ -140,7 +140,7 @@ class Images(ContainerTest):
             os.chmod(driver, 0o755)
             make_driver(driver)
             flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:/driver:ro", "-e", "LD_LIBRARY_PATH=/driver")
-            for_cpus, for_gpus = (self.shell(image, line, *flags) for image in ("muster-worker:0.1.0", FOR_GPUS))
+            for_cpus, for_gpus = (self.shell(image, line, *flags) for image in ("muster-worker:0.2.0", FOR_GPUS))
         self.assertIn(f"{NAME} needs the transformers engine", for_cpus.stderr)
         self.assertNotIn("needs the transformers engine", for_gpus.stderr)
         self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in (for_cpus, for_gpus)), delta=2e-4)

@@ -164,7 +164,7 @@ class Rogue:
         self.outgoing.put(envelope)
 
     def greet(self, nonce):
-        hello = e.Hello(public_key=self.identity.public_key, version="0.1.0", release=2, role_flag=self.flag, owner=self.owner,
+        hello = e.Hello(public_key=self.identity.public_key, version="0.2.0", release=2, role_flag=self.flag, owner=self.owner,
                         store_id=self.store_id, signature=self.identity.key.sign(HELLO + nonce).signature)
         if self.change:
             self.change(hello)
