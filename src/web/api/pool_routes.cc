@@ -54,7 +54,7 @@ bool is_operator(const std::optional<Caller>& caller) {
 }
 
 // Whoever asks, and what machines are called, which their owners and operators may know.
-struct Viewer {
+struct PoolViewer {
   std::optional<Caller> caller;
   std::map<std::string, std::string> labels;  // By machine.
 
@@ -71,17 +71,17 @@ struct Viewer {
   }
 };
 
-tl::expected<Viewer, Problem> find_viewer(const ApiSources& sources, const Request& request) {
+tl::expected<PoolViewer, Problem> find_viewer(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(auto caller, sources.accounts.who(request));
-  if (!caller) return Viewer();
+  if (!caller) return PoolViewer();
   MUSTER_ANSWER(auto labels, sources.accounts.machines.labels());
-  return Viewer{std::move(caller), std::move(labels)};
+  return PoolViewer{std::move(caller), std::move(labels)};
 }
 
 // Of what everybody may read: while nobody can be looked up, whoever asks is told as nobody is.
-tl::expected<Viewer, Problem> find_reader(const ApiSources& sources, const Request& request) {
+tl::expected<PoolViewer, Problem> find_reader(const ApiSources& sources, const Request& request) {
   auto viewer = find_viewer(sources, request);
-  if (!viewer && viewer.error().kind == ProblemKind::kUnavailable) return Viewer();
+  if (!viewer && viewer.error().kind == ProblemKind::kUnavailable) return PoolViewer();
   return viewer;
 }
 
@@ -90,14 +90,14 @@ struct MachineFilter {
   std::string text;                           // In its id or its label; in lower case.
   std::string owner;                          // Empty: anybody's.
 
-  [[nodiscard]] bool takes(const MachineNow& machine, const Viewer& viewer) const {
+  [[nodiscard]] bool takes(const MachineNow& machine, const PoolViewer& viewer) const {
     if (!text.empty() && !has_text(machine.machine, viewer)) return false;
     if (!owner.empty() && !io::is_same_name(machine.machine.owner(), owner)) return false;
     const bool is_gone =
         machine.state == MachineState::kAway || machine.state == MachineState::kRemoved;
     return states.empty() ? !is_gone : states.contains(to_word(machine.state));
   }
-  [[nodiscard]] bool has_text(const pb::Machine& machine, const Viewer& viewer) const {
+  [[nodiscard]] bool has_text(const pb::Machine& machine, const PoolViewer& viewer) const {
     return machine.machine().find(text) != std::string::npos ||
            lower(viewer.label_of(machine)).find(text) != std::string::npos;
   }
@@ -115,7 +115,7 @@ std::set<std::string, std::less<>> read_machine_states(Parameters& parameters) {
 }
 
 // With whose it is and what he calls it, for himself and for operators.
-Json row_for(const PoolNow& now, const MachineNow& machine, const Viewer& viewer) {
+Json row_for(const PoolNow& now, const MachineNow& machine, const PoolViewer& viewer) {
   Json json = machine_json(now, machine);
   json["mine"] = viewer.owns(machine.machine);
   if (!viewer.sees_all_of(machine.machine)) return json;
@@ -135,7 +135,7 @@ Answer list_machines(const ApiSources& sources, const Request& request) {
   const auto owner = parameters.text("owner", kMostText);
   MUSTER_ANSWER_CHECK(parameters);
   const bool is_somebodys = mine || owner;
-  MUSTER_ANSWER(const Viewer viewer,
+  MUSTER_ANSWER(const PoolViewer viewer,
                 is_somebodys ? find_viewer(sources, request) : find_reader(sources, request));
   if (is_somebodys) {
     MUSTER_ANSWER(filter.owner, owner_asked_for(viewer.caller, owner));
