@@ -2,7 +2,7 @@
 #   docker-compose build && docker-compose up
 #   docker-compose run --rm run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag
 x-muster: &muster
-  restart: on-failure
+  restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
@@ -32,7 +32,7 @@ services:
     <<: *muster
     image: muster:0.2.0
     build: {context: ., dockerfile: docker/Dockerfile, target: muster}
-    command: ["server", "--ip", "0.0.0.0", "--database", "postgresql:///muster?host=/run/muster-sql", "--token_dir", "/run/muster", "--operator_token_dir", "/run/muster-operator"]
+    command: ["server", "--ip", "0.0.0.0", "--database", "postgresql:///muster?host=/run/muster-sql", "--token_dir", "/run/muster", "--operator_token_dir", "/run/muster-operator", "--idle_after_takeover"]
     environment: {MUSTER_ADDRESS: "${MUSTER_ADDRESS:-}"}
     ports: ["30000:30000"]
     depends_on: {sql: {condition: service_healthy}}

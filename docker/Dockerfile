@@ -24,7 +24,7 @@ RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends ca-certificates g++ cmake ninja-build pkg-config python3-pip python3-venv \
       libgrpc++-dev libprotobuf-dev protobuf-compiler protobuf-compiler-grpc libsoci-dev libboost-dev libsqlite3-dev \
       libpq-dev libonig-dev libutf8proc-dev nlohmann-json3-dev libcli11-dev libspdlog-dev libmimalloc-dev libexpected-dev \
-      libhwy-dev libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev > /dev/null \
+      libhwy-dev libcurl4-openssl-dev prometheus-cpp-dev libsodium-dev libssl-dev zlib1g-dev libtomlplusplus-dev > /dev/null \
  && rm -rf /var/lib/apt/lists/*
 # Where what goes out is read along, the certificates of whoever does that: *.crt in docker/ca, for the build alone.
 COPY docker/ca /usr/local/share/ca-certificates/muster

@@ -65,6 +65,8 @@ class Client:
             except KeyboardInterrupt:
                 code = EXIT_DETACHED
         if code in (EXIT_DETACHED, -signal.SIGINT):
+            if "--local" in flags:
+                raise Detached("interrupted; repeat the command to resume")
             if not job.id:
                 raise Detached("interrupted; if the pool has accepted the job, it keeps running; see 'muster jobs'")
             raise Detached(
@@ -114,7 +116,8 @@ class Client:
     def _relay(self, stream: Iterable[bytes], items: list[Item], messages: list[str]) -> None:
         for line in stream:
             messages.append(_name_document(line.decode(errors="replace").rstrip().removeprefix(_PREFIX), items))
-            if not messages[-1].startswith("detached;"):  # Detached says the same.
+            messages[-1] = messages[-1].replace("add --local", "add local=True to --model_args")
+            if not messages[-1].startswith(("detached;", "interrupted;")):  # Detached says the same.
                 self.show_note(messages[-1].replace("use --force", "add force=True to --model_args"))
 
 

@@ -43,6 +43,7 @@ class MusterLM(LM):  # type: ignore[misc]
         think_end_token: str | int | None = None,
         enable_thinking: bool | None = None,
         chat_template_args: dict[str, Any] | None = None,
+        local: bool | None = False,
         **arguments: Any,
     ) -> None:
         super().__init__()
@@ -57,12 +58,21 @@ class MusterLM(LM):  # type: ignore[misc]
             raise MusterError(f"seed={seed} must be a whole number from 0 to 2^63 - 1")
         if not isinstance(chat_template_args, dict | None):
             raise MusterError("chat_template_args must be an object; write --model_args as JSON")
+        if not isinstance(local, bool | None):
+            raise MusterError(f"local={local} must be True or False")
+        if local and server:
+            raise MusterError("local=True computes on this machine; remove either it or server=")
         self._seed = _seed_of_lm_eval() if seed is None else seed
         is_id = isinstance(think_end_token, str) and think_end_token.isdecimal()
         self._think_end_token = int(str(think_end_token)) if is_id else think_end_token
         thinking = {} if enable_thinking is None else {"enable_thinking": enable_thinking}
         self._chat_template_args = (chat_template_args or {}) | thinking
         self._job_flags = _take_flags(arguments, _JOB_FLAGS)
+        self._is_local = bool(local)
+        if local:
+            if arguments.get("device") == "cuda:0":  # This is the default of lm-eval, also without a GPU.
+                arguments["device"] = "auto"
+            self._job_flags += ["--local", *_take_flags(arguments, ("device",))]
         hub_token = token if isinstance(token, str) else None
         environment = {
             name: str(value) for name, value in (("MUSTER_SERVER", server), ("HF_TOKEN", hub_token)) if value
@@ -147,6 +157,8 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def report(self, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
+        if self._is_local:
+            return  # Each job had a pool of its own, which is gone.
         jobs, self._reported_jobs = self._jobs[self._reported_jobs :], len(self._jobs)
         for job in jobs:
             try:

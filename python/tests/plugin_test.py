@@ -155,6 +155,18 @@ def test_chat_template(muster, llama):
     assert MusterLM(str(llama), chat_template_args={"strict": True}).apply_chat_template(chat) == "[user]U;[assistant]"
 
 
+def test_local_passes_the_device_unless_it_is_the_default_of_lm_eval(muster):
+    for device in ("cuda:0", "cpu"):
+        lm = MusterLM.create_from_arg_string("pretrained=lab/tiny,local=True", {"device": device})
+        lm.loglikelihood([instance("Q", "a")])
+    assert [call["arguments"][4:] for call in muster.calls] == [
+        ["--local", "--device=auto"],
+        ["--local", "--device=cpu"],
+    ]
+    with pytest.raises(MusterError, match="remove either"):
+        MusterLM("lab/tiny", local=True, server="pool")
+
+
 def test_arguments_and_one_commit_for_all_jobs(muster):
     arguments = (
         "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,private=True,server=pool:1,token=t"

@@ -4,8 +4,13 @@ if(MUSTER_WHOLE)
     hub_download.cc data_source.cc)
   target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_sim muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
+  target_sources(muster PRIVATE config_file.cc daemon_config.cc service_command.cc service_unit.cc supervisor.cc up_command.cc up_plan.cc
+    up_summary.cc)
   muster_precompile(muster programs)
   target_sources(muster PRIVATE worker_options.cc doctor/connection_checks.cc doctor/doctor_command.cc doctor/machine_checks.cc)
+  # toml++ is used as headers only. config_file.cc sets macros for it, so it is compiled alone.
+  find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)
+  set_source_files_properties(config_file.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
   add_executable(muster-engine muster_engine.cc)
   target_link_libraries(muster-engine PRIVATE muster_engine_program CLI11::CLI11)

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "base/address.h"
+#include "cli/daemon_process.h"
 #include "io/descriptors.h"
 #include "io/status/health_pages.h"
 #include "io/status/metrics.h"
@@ -72,6 +73,7 @@ void Daemon::run(host::Driver& driver, io::Health::Condition condition, const Re
     return io::Reading{driver.measure(), refused ? std::optional(refused()) : std::nullopt,
                        computed_tokens_()};
   });
+  cli::notify_parent(cli::DaemonNotice::kRunning);
   loop_.run(driver);
   readings_.end();
   health_.end();

@@ -2,14 +2,21 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <initializer_list>
 #include <memory>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "apps/commands.h"
+#include "apps/daemon_config.h"
 #include "apps/data_source.h"
 #include "apps/doctor/doctor_command.h"
 #include "apps/hub_download.h"
+#include "apps/service_command.h"
+#include "base/printable.h"
 #include "cli/ask_command.h"
 #include "cli/command.h"
 #include "cli/help.h"
@@ -35,9 +42,22 @@ static void group_commands(CLI::App& app) {
   group(muster::cli::kForResearchers,
         {"run", "ls", "status", "jobs", "cancel", "why", "results", "compare", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
-  group(muster::cli::kForOperators, {"server", "coordinator", "website", "mailer", "token",
-                                     "machine", "pardon", "user", "backup", "restore"});
+  group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
+                                     "token", "machine", "pardon", "user", "backup", "restore"});
   group(muster::cli::kForDevelopers, {"ask", "report", "requests", "sim"});
+}
+
+static int run_with_config(CLI::App& app, muster::cli::Commands& commands, char* program,
+                           std::vector<std::string> words) {
+  auto complete = muster::apps::with_config_flags(std::move(words));
+  if (!complete) {
+    std::fprintf(stderr, "muster: %s\n", muster::printable(complete.error().message, 4000).c_str());
+    return muster::exit_code(complete.error().code);
+  }
+  std::vector<char*> arguments = {program};
+  for (std::string& word : *complete) arguments.push_back(word.data());
+  return muster::cli::run_program(app, commands, static_cast<int>(arguments.size()),
+                                  arguments.data());
 }
 
 int main(int argc, char** argv) {
@@ -63,16 +83,14 @@ int main(int argc, char** argv) {
   muster::cli::add_token_commands(app, commands);
   muster::cli::add_login_commands(app, commands);
   muster::cli::add_requests_command(app, commands, muster::apps::open_data_source);
-  muster::apps::add_server_command(app, commands);
-  muster::apps::add_worker_command(app, commands);
-  muster::apps::add_coordinator_command(app, commands);
-  muster::apps::add_website_command(app, commands);
-  muster::apps::add_mailer_command(app, commands);
+  muster::apps::add_daemon_commands(app, commands);
+  std::vector<std::string> words(argv + 1, argv + argc);
+  muster::apps::add_service_commands(app, commands, muster::apps::take_service_flags(words));
   muster::apps::add_user_commands(app, commands);
   muster::apps::add_backup_commands(app, commands);
   muster::apps::add_doctor_command(app, commands);
   muster::apps::add_health_command(app, commands);
   muster::apps::add_sim_command(app, commands);
   group_commands(app);
-  return muster::cli::run_program(app, commands, argc, argv);
+  return run_with_config(app, commands, argv[0], std::move(words));
 }

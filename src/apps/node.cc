@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/printable.h"
+#include "cli/daemon_process.h"
 #include "wire/keys.h"
 
 namespace muster::apps {
@@ -30,7 +31,10 @@ Status Node::run(const identity::Access& server, const io::NodeIdentity& identit
       {keys_->public_key(), [this](std::string_view bytes) { return keys_->sign(bytes); }}, names,
       loop());
   const io::StopSignal::Ending ending_mesh(signal(), "the connection to the server");
-  mesh.on_news = [](const std::string& news) { spdlog::info(printable(news, 1000)); };
+  mesh.on_news = [](const std::string& news) {
+    spdlog::info(printable(news, 1000));
+    cli::notify_parent(cli::DaemonNotice::kConnected);  // The only news is an admission.
+  };
   mesh.on_trouble = [](const std::string& trouble) { spdlog::warn(printable(trouble, 1000)); };
   mesh.on_credentials = [this](const auto& credentials) { credentials_.set(credentials); };
   mesh.on_denied = [&](const Error& error) {

@@ -36,7 +36,8 @@ Result<io::DatabaseAddress> left_address(const Path& folder) {
 }  // namespace
 
 Result<io::DatabaseAddress> PoolStateFlags::address(const Path& folder) const {
-  if (database.empty()) return left_address(folder);
+  if (database.empty())
+    return left_address(server_state_dir.empty() ? folder : Path(server_state_dir));
   auto address = io::DatabaseAddress::parse(database);
   if (!address) return fail(address.error().in("--database"));
   return address;
@@ -72,6 +73,7 @@ void add_database_flag(CLI::App& command, PoolStateFlags& flags) {
                      "The pool's database: an SQLite file, or postgresql://USER@HOST:PORT/NAME "
                      "with the password in PGPASSWORD or ~/.pgpass (default: the database that the "
                      "server last used, or server.db in its state directory)");
+  command.add_option("--server_state_dir", flags.server_state_dir)->group("");
 }
 
 void add_pool_key_flag(CLI::App& command, PoolStateFlags& flags) {

@@ -12,8 +12,9 @@ namespace muster::apps {
 
 // Where a pool's state is, as the server's flags say it: of the commands that open it.
 struct PoolStateFlags {
-  std::string database;  // Empty: as the state folder says.
-  std::string pool_key;  // A file; empty: none.
+  std::string database;          // Empty: as the state folder says.
+  std::string pool_key;          // A file; empty: none.
+  std::string server_state_dir;  // From `muster up`. If set, it replaces address()'s `folder`.
 
   // The flag's; else that of the server that had this folder last, else server.db in it.
   // kUnsupported: it is a copy of such a folder, which must not reach the other's database unasked.

@@ -2,6 +2,8 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
+#include <memory>
 
 #include "apps/commands.h"
 #include "apps/daemon.h"
@@ -9,6 +11,7 @@
 #include "apps/wait_for_database.h"
 #include "base/address.h"
 #include "base/hex.h"
+#include "cli/daemon_process.h"
 #include "cli/flag_checks.h"
 #include "identity/certificate.h"
 #include "identity/local_token.h"
@@ -40,7 +43,7 @@ struct ServerOptions {
   roles::server::LimitOptions limits;
   PoolStateFlags state;
   std::string token_dir, operator_dir;
-  bool insecure = false, no_reuse = false, private_runs = false;
+  bool insecure = false, no_reuse = false, private_runs = false, idle_after_takeover = false;
 };
 
 // CLI11's way to say no: a sentence.
@@ -156,6 +159,14 @@ Status may_listen(const Address& address) {
   return {};
 }
 
+void idle_until_stopped(io::StopSignal& signal) {
+  spdlog::warn("this server stays idle until it is restarted (--idle_after_takeover)");
+  const auto stop = std::make_shared<std::promise<void>>();
+  const auto stopped = stop->get_future();
+  signal.on_stop([stop] { stop->set_value(); });
+  stopped.wait();
+}
+
 Status serve_pool(const ServerOptions& options) {
   MUSTER_TRY(const Address address, address_of_server(options));
   MUSTER_TRY(const auto daemon, Daemon::begin(options.daemon, "server"));
@@ -235,6 +246,8 @@ Status serve_pool(const ServerOptions& options) {
         "another server has taken over this pool: it opened {} after this one, or a backup was "
         "restored there; restart this server only if it should take the pool back",
         address_of_database.text());
+    cli::notify_parent(cli::DaemonNotice::kReplaced);
+    if (options.idle_after_takeover) idle_until_stopped(signal);
   }
   return {};
 }
@@ -302,6 +315,9 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                     "Compute every item of every job, even if an earlier job has answered it");
   command->add_flag("--private_runs", options->private_runs,
                     "Make every new run private, so that only its owner and operators see it");
+  command->add_flag("--idle_after_takeover", options->idle_after_takeover,
+                    "When another server takes over the pool, stay idle instead of exiting. Use it "
+                    "with a restart policy that also restarts after exit code 0");
   command->add_flag("--insecure", options->insecure,
                     "Run without TLS and admit everyone; works only on a loopback address");
   add_daemon_flags(*command, options->daemon);

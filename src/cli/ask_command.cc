@@ -4,11 +4,13 @@
 #include <cstdio>
 #include <memory>
 
+#include "base/digest.h"
 #include "base/printable.h"
 #include "cli/ask_output.h"
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
 #include "cli/lm_eval_flags.h"
+#include "cli/local_run.h"
 #include "cli/model_args.h"
 #include "cli/server_address.h"
 #include "client/job_pages.h"
@@ -39,10 +41,12 @@ Error in_input_file(const Error& error, const std::string& file) {
   return error.in(file == "-" ? "standard input" : file);
 }
 
-Result<wire::AskedItems> read_asked_file(const std::string& file) {
+Result<wire::AskedItems> read_asked_file(const std::string& file, Hasher& input) {
   wire::AskedItemsReader reader;
-  const Status read =
-      read_input_pieces(expanded(file), [&](std::string_view piece) { return reader.add(piece); });
+  const Status read = read_input_pieces(expanded(file), [&](std::string_view piece) {
+    input.add(piece);
+    return reader.add(piece);
+  });
   auto asked = read.and_then([&] { return reader.finish(); });
   if (!asked) return fail(in_input_file(asked.error(), file));
   return asked;
@@ -83,11 +87,9 @@ bool has_generation(const eval::TaskData& task) {
   });
 }
 
-Status ask_pool(const AskOptions& options) {
-  watch_for_interrupt();
+Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const client::RunOptions run, resolve_ask_options(options));
-  MUSTER_TRY(const wire::AskedItems asked, read_asked_file(options.file));
   if (std::ranges::any_of(asked.tasks, has_generation)) {
     MUSTER_TRY_STATUS(check_generation_args(options.model.model_args));
   }
@@ -108,6 +110,18 @@ Status ask_pool(const AskOptions& options) {
   }
   if (options.json) print_ask_event(done_event(row));
   return {};
+}
+
+Status read_and_ask(const CLI::App& command, AskOptions& options) {
+  watch_for_interrupt();
+  // A wrong flag is reported before the input is read, which may be a terminal.
+  client::RunOptions checked;
+  MUSTER_TRY_STATUS(apply_lm_eval_flags(options.model, checked));
+  Hasher input;
+  MUSTER_TRY(const wire::AskedItems asked, read_asked_file(options.file, input));
+  return submit_to_chosen_pool(command,
+                               {options.server, options.run, options.model, options.share_weights},
+                               input.finish(), [&] { return ask_pool(options, asked); });
 }
 
 Result<std::string> read_report_file(const std::string& file) {
@@ -145,8 +159,15 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);
   add_server_flags(*command, options->server);
+  add_local_flag(*command);
+  command
+      ->add_option_function<std::string>(
+          "--device",
+          [options](const std::string& name) { options->model.others["--device"] = name; },
+          "With --local, where to compute: auto, cpu, cuda or cuda:N")
+      ->group("Job");
   command->footer("Example:\n  muster ask --llm_name EleutherAI/pythia-14m items.jsonl");
-  commands["ask"] = [options] { return ask_pool(*options); };
+  commands["ask"] = [options, command] { return read_and_ask(*command, *options); };
 }
 
 void add_report_command(CLI::App& app, Commands& commands) {

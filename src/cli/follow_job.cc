@@ -12,6 +12,7 @@
 
 #include "base/printable.h"
 #include "base/signals.h"
+#include "cli/local_run.h"
 #include "cli/result_files.h"
 #include "cli/results.h"
 #include "cli/run_tasks.h"
@@ -130,6 +131,7 @@ class JobFollower {
   }
 
   Status detached(const std::string& job) {
+    if (runs_locally()) return fail(Code::kInterrupted, kLocalRunInterrupted);
     view_.say(
         "detached; the job keeps running. Run the same command to attach again, or 'muster "
         "cancel " +

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <fstream>
 #include <memory>
 #include <optional>
 
@@ -17,17 +18,31 @@ namespace {
 
 constexpr int kAnswerMs = 1000;
 
-// This machine's first that is not for itself alone.
+// The interface of the IPv4 default route with the lowest metric, which the kernel lists first.
+std::string default_route_interface() {
+  std::ifstream routes("/proc/net/route");
+  for (std::string name, destination, rest; routes >> name >> destination;) {
+    if (destination == "00000000") return name;
+    std::getline(routes, rest);
+  }
+  return "";
+}
+
+// The address of that interface, or else the first that is not a loopback address.
 std::optional<in_addr> own_address() {
+  const std::string preferred = default_route_interface();
+  std::optional<in_addr> first;
   ifaddrs* list = nullptr;
   if (getifaddrs(&list) != 0) return std::nullopt;
   const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> held(list, &freeifaddrs);
   for (const ifaddrs* entry = list; entry != nullptr; entry = entry->ifa_next) {
     const bool is_up = (entry->ifa_flags & IFF_UP) != 0 && (entry->ifa_flags & IFF_LOOPBACK) == 0;
     if (!is_up || entry->ifa_addr == nullptr || entry->ifa_addr->sa_family != AF_INET) continue;
-    return reinterpret_cast<const sockaddr_in*>(entry->ifa_addr)->sin_addr;
+    const in_addr address = reinterpret_cast<const sockaddr_in*>(entry->ifa_addr)->sin_addr;
+    if (entry->ifa_name == preferred) return address;
+    if (!first) first = address;
   }
-  return std::nullopt;
+  return first;
 }
 
 bool answers(in_addr host, int port) {

@@ -6,20 +6,12 @@
 
 #include "base/json.h"
 #include "cli/key_values.h"
+#include "cli/local_run.h"
+#include "cli/shell_word.h"
 #include "eval/model_name.h"
-#include "eval/text.h"
 
 namespace muster::cli {
 namespace {
-
-std::string shell_word(const std::string& word) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("_-+=,./:@").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  if (!word.empty() && std::ranges::all_of(word, is_plain)) return word;
-  return "'" + eval::replace_all(word, "'", R"('\'')") + "'";
-}
 
 std::string number_word(double number) {
   return number == std::floor(number) ? std::to_string(static_cast<int64_t>(number))
@@ -41,11 +33,13 @@ std::string plugin_model_args(const LmEvalFlags& flags, const client::RunOptions
     if (arg.key == "token") continue;
     args.push_back(std::string(arg.key).append("=").append(quote).append(arg.value).append(quote));
   }
-  if (!server.ip.empty() || server.port != 0) {
+  if (runs_locally()) {
+    args.emplace_back("local=True");
+  } else if (!server.ip.empty() || server.port != 0) {
     const std::string port = server.port == 0 ? "" : ":" + std::to_string(server.port);
     args.push_back("server=" + (server.ip.empty() ? "127.0.0.1" : server.ip) + port);
   }
-  if (run.redundancy != client::RunOptions().redundancy) {
+  if (!runs_locally() && run.redundancy != client::RunOptions().redundancy) {
     args.push_back("redundancy=" + run.redundancy);
   }
   if (run.force) args.emplace_back("force=True");

@@ -79,11 +79,13 @@ void ProgressView::show(const pb::JobRow& row) {
     first_settled_ = row.settled_items();
     first_at_ = now;
   }
-  const std::string reason = reason_of(row), behind = reason.empty() ? "" : "  ";
+  const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
+  const std::string reason = countdown.empty() ? reason_of(row) : countdown;
+  const std::string behind = reason.empty() ? "" : "  ";
   const size_t columns = terminal_ ? terminal_columns() : 0;
   if (columns >= kLeastColumns) {
-    std::fprintf(stderr, "\r\033[K%s",
-                 fitting(prefix_ + bar(row) + behind + reason, columns).c_str());
+    const std::string line = countdown.empty() ? bar(row) + behind + reason : countdown;
+    std::fprintf(stderr, "\r\033[K%s", fitting(prefix_ + line, columns).c_str());
     std::fflush(stderr);
     drawn_ = true;
     return;

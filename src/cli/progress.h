@@ -3,6 +3,7 @@
 #include <chrono>
 #include <string>
 
+#include "cli/quorum_countdown.h"
 #include "wire/pb.h"
 
 namespace muster::cli {
@@ -31,6 +32,7 @@ class ProgressView {
   int64_t first_settled_ = -1, last_settled_ = -1;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{};
   std::string last_reason_, prefix_;
+  QuorumCountdown countdown_;
 };
 
 }  // namespace muster::cli

@@ -40,5 +40,22 @@ TEST(Progress, AJobThatGetsACoordinatorAtOnceDoesNotWaitForOne) {
   EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
+TEST(Progress, CountsDownTheWaitForASecondVote) {
+  pb::JobRow row;
+  row.mutable_request()->set_redundancy(2);
+  row.mutable_request()->set_quorum_wait_ms(25'000);
+  QuorumCountdown countdown;
+  const auto at = [&](int second, int step_s) {
+    const auto now = QuorumCountdown::Clock::time_point(std::chrono::seconds(second));
+    return countdown.text(row, now, step_s).substr(0, 18);
+  };
+  EXPECT_EQ(at(0, 1), "");
+  row.set_reason("too few machines can vote; waiting for another");
+  EXPECT_EQ(at(100, 10), "waiting up to 25 s");
+  EXPECT_EQ(at(107, 1), "waiting up to 18 s");
+  EXPECT_EQ(at(107, 10), "waiting up to 20 s");
+  EXPECT_EQ(at(125, 1), "");
+}
+
 }  // namespace
 }  // namespace muster::cli

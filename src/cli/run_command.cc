@@ -7,6 +7,7 @@
 
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
+#include "cli/local_run.h"
 #include "cli/run_plan.h"
 #include "cli/run_sweep.h"
 
@@ -83,9 +84,14 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
   add_share_flags(*command, options->share_weights, options->share);
   add_server_flags(*command, options->server);
   add_other_lm_eval_flags(*command, options->lm_eval);
+  add_local_flag(*command);
   command->footer(
       "Example:\n  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
-  commands["run"] = [options] { return run_job(*options); };
+  commands["run"] = [options, command] {
+    return submit_to_chosen_pool(
+        *command, {options->server, options->run, options->lm_eval, options->share_weights}, "",
+        [&] { return run_job(*options); });
+  };
 }
 
 }  // namespace muster::cli

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/local_run.h"
 #include "cli/result_files.h"
 #include "cli/table.h"
 #include "results/summary.h"
@@ -195,6 +196,7 @@ Status Sweep::wait() {
 }
 
 std::string Sweep::detach_message() const {
+  if (runs_locally()) return kLocalRunInterrupted;
   std::string ids;
   for (const SweepJob& job : jobs_) {
     if (job.is_running()) ids.append(" ").append(job.row.job().substr(0, 8));

@@ -11,6 +11,8 @@ namespace muster::roles::coordinator {
 namespace {
 
 constexpr int kMostAttempts = 3;  // At having the model ready.
+// `muster run` recognizes these words and adds a countdown.
+constexpr const char* kTooFewVoters = "too few machines can vote; waiting for another";
 
 // What the machines that are here do before they are ready, or why they cannot be; somebody at
 // work: nothing.
@@ -39,6 +41,13 @@ bool was_answered(const Situation& s) {
     }
     return !is_known;
   });
+}
+
+// Whether items are waiting, and each of them already has an answer.
+bool only_lacks_further_votes(const Situation& s) {
+  const auto& wanting = s.items.wanting();
+  return !wanting.empty() && std::all_of(wanting.begin(), wanting.end(),
+                                         [&](uint32_t i) { return s.items[i].votes.size() > 0; });
 }
 
 }  // namespace
@@ -108,6 +117,7 @@ std::string waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
     const auto& [name, entry] = *backoffs.begin();
     return "machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later";
   }
+  if (lent.empty() && stuck && only_lacks_further_votes(s)) return kTooFewVoters;
   if (lent.empty()) return "no machine is free to compute";
   if (class_is_lost) {
     return "waiting for a machine of class " + s.items.rules().classes.back() +
@@ -120,7 +130,7 @@ std::string waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (s.items.settled() == s.items.size()) {
     return "waiting for the storage nodes to store the settled items";
   }
-  if (stuck) return "too few machines can vote; waiting for another";
+  if (stuck) return kTooFewVoters;
   return waiting_for_the_model(s);
 }
 

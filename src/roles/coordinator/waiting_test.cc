@@ -203,6 +203,13 @@ TEST_F(WaitingTest, ForMoreVoters) {
   EXPECT_EQ(reason(), "machine b1: no model") << "it could";
 }
 
+TEST_F(WaitingTest, ForMoreVotersAfterTheOnlyMachineWasReleased) {
+  ready({"a1"});
+  for (uint32_t i : {0, 1}) vote(i, "a1");
+  machines.leave("a1");
+  EXPECT_EQ(reason(), "too few machines can vote; waiting for another");
+}
+
 class PaceTest : public SituationStage {
  protected:
   PaceTest() : SituationStage({.items = 30}) {}

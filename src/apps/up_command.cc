@@ -1,0 +1,129 @@
+#include "apps/up_command.h"
+
+#include <spdlog/spdlog.h>
+#include <sys/eventfd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "apps/daemon.h"
+#include "apps/daemon_config.h"
+#include "apps/supervisor.h"
+#include "apps/up_plan.h"
+#include "apps/up_summary.h"
+#include "cli/flag_checks.h"
+#include "io/listening_socket.h"
+
+namespace muster::apps {
+namespace {
+
+DaemonFlags own_daemon_flags(const UpFlags& flags) {
+  DaemonFlags own;
+  if (!flags.log_level.empty()) own.log_level = flags.log_level;
+  if (!flags.log_format.empty()) own.log_format = flags.log_format;
+  return own;
+}
+
+Result<std::unique_ptr<Daemon>> begin_up(const UpFlags& flags, const UpPlan& plan) {
+  DaemonFlags own = own_daemon_flags(flags);
+  own.state_dir = plan.own_state_dir.string();
+  auto daemon = Daemon::begin(own, "up");
+  if (daemon || daemon.error().code != Code::kUnavailable) return daemon;
+  return fail(
+      Code::kUnavailable,
+      "'muster up' is already running with the state in " +
+          plan.own_state_dir.parent_path().string() +
+          "; stop it first, or give a second pool its own --state_dir, --port and --listen");
+}
+
+Status check_port_is_free(const Address& address, const std::string& flag) {
+  MUSTER_TRY(const int socket, io::open_listening_socket(address, flag));
+  const Descriptor closed(socket);
+  return {};
+}
+
+// A machine that `muster worker` already lends needs no second worker.
+void skip_running_worker(UpPlan& plan) {
+  if (plan.commands.back().front() != "worker") return;
+  const auto folder = io::StateDir::open(plan.worker_state_dir, "worker");
+  if (folder || folder.error().code != Code::kUnavailable) return;
+  spdlog::warn("a worker already runs in {}, so no other is started",
+               plan.worker_state_dir.string());
+  plan.commands.pop_back();
+}
+
+Status run_pool(const UpFlags& flags) {
+  ConfigFile config;
+  if (!flags.config.empty()) {
+    MUSTER_TRY(config, read_daemon_config(flags.config));
+  }
+  MUSTER_TRY(UpPlan plan, plan_up(flags, config));
+  for (const auto& command : plan.commands) MUSTER_TRY_STATUS(check_daemon_command(command));
+  const Descriptor stop(::eventfd(0, EFD_CLOEXEC));
+  if (stop.fd < 0) return fail(Code::kFailed, std::string("cannot start: ") + std::strerror(errno));
+  MUSTER_TRY(const auto daemon, begin_up(flags, plan));
+  MUSTER_TRY_STATUS(check_port_is_free(plan.server, "--port"));
+  MUSTER_TRY_STATUS(check_port_is_free(plan.website, "--listen HOST:PORT"));
+  skip_running_worker(plan);
+  daemon->signal().on_stop([fd = stop.fd] { ::eventfd_write(fd, 1); });
+  Supervisor supervisor(plan.commands);
+  const io::StopSignal::Ending ending(daemon->signal(), "the pool's processes");
+  return supervisor.run(stop.fd, [&plan] { announce_pool(plan); });
+}
+
+void add_up_address_flags(CLI::App& command, UpFlags& flags) {
+  command
+      .add_option(
+          "--ip", flags.ip,
+          "The address to listen on; 127.0.0.1 accepts only this machine (default: 0.0.0.0)")
+      ->check(cli::host_with_port());
+  command.add_option("--port", flags.port, "The server's port (default: 30000)")
+      ->check(CLI::Range(1, 65535));
+  command
+      .add_option("--listen", flags.listen,
+                  "The website's address to listen on (default: --ip with port 30001)")
+      ->type_name("ADDRESS")
+      ->check(cli::host_with_port());
+  command
+      .add_option("--address", flags.address,
+                  "The server's address in join lines (default: this machine's network address)")
+      ->envname("MUSTER_ADDRESS")
+      ->check(cli::host_with_port());
+}
+
+}  // namespace
+
+void add_up_command(CLI::App& app, cli::Commands& commands) {
+  auto flags = std::make_shared<UpFlags>();
+  auto* command = app.add_subcommand(
+      "up", "Start a pool: server, coordinator, website, a worker, and the mailer if configured");
+  add_up_address_flags(*command, *flags);
+  command->add_flag("--no_worker", flags->no_worker,
+                    "Do not compute or store answers on this machine");
+  command->add_option("--state_dir", flags->state_dir,
+                      "The directory in which each process has a subdirectory for its state "
+                      "(default: ~/.local/state/muster)");
+  command
+      ->add_option("--log_level", flags->log_level,
+                   "The lowest level that is logged (default: info)")
+      ->check(CLI::IsMember({"debug", "info", "warning", "error"}));
+  command->add_option("--log_format", flags->log_format, "The format of all logs (default: text)")
+      ->check(CLI::IsMember({"text", "json"}));
+  command
+      ->add_option("--status_port", flags->status_port,
+                   "The server's port for /livez, /readyz, /healthz and /metrics; 0 disables it "
+                   "(default: 8787)")
+      ->check(CLI::Range(0, 65535));
+  cli::read_own_variables(*command);
+  command->footer("Example:\n  muster up --config muster.toml");
+  commands["up"] = [flags, command] {
+    const CLI::Option* config = command->get_option("--config");
+    if (config->count() > 0) flags->config = config->results().back();
+    return told_in_log(own_daemon_flags(*flags), "up", run_pool(*flags));
+  };
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "base/file.h"
+#include "base/result.h"
+
+namespace muster::cli {
+
+// The directory of one `--local` command, with mode 0700 and locked while the object lives. It
+// stays on disk unless remove() is called, so that the same command can resume.
+class LocalRunFolder {
+ public:
+  // Opens PARENT/KEY-0, or KEY-1 and so on while other processes use those. It also deletes the
+  // directories in `parent` that no command has opened for 7 days. kDisk.
+  static Result<LocalRunFolder> open(const Path& parent, const std::string& key);
+
+  [[nodiscard]] const Path& path() const { return path_; }
+  void remove() const;
+
+ private:
+  LocalRunFolder(Path path, Descriptor lock) : path_(std::move(path)), lock_(std::move(lock)) {}
+
+  Path path_;
+  Descriptor lock_;
+};
+
+}  // namespace muster::cli
