@@ -136,6 +136,10 @@ def find_command(words: list[str], flags: Flags) -> tuple[Command, list[str]] | 
 
 
 def command_problems(command: Command, arguments: list[str], flags: Flags) -> Iterator[str]:
+    if command == ("muster", "service", "install") and arguments[1:2] == ["--"]:
+        # The flags after "--" are those of the daemon.
+        daemon = ("muster", arguments[0])
+        command, arguments = (daemon, arguments[2:]) if daemon in flags else (command, arguments[:1])
     name = " ".join(command)
     has_subcommands = any(other[:-1] == command for other in flags)
     if has_subcommands and arguments and re.fullmatch(r"[a-z]+", arguments[0]):
