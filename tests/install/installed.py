@@ -10,7 +10,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 from pool.evaluation import scores_alone
-from pool.processes import Pool
 from pool.programs import DATASETS, NEOX, NO_DATA_DOWNLOADS
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -51,12 +50,7 @@ class InstalledTest(unittest.TestCase):
         self.assertEqual([row[7].strip() for row in rows], [f"{value:.4f}" for value in scores])
 
     def assert_runs_job(self, bin_dir):
-        pool = Pool(bin_dir)
-        self.addCleanup(pool.close)
-        pool.start_pool([[]] * 4)
-        done = pool.muster("run", *JOB)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assert_is_table_of_job(done.stdout, bin_dir)
+        self.assert_is_table_of_job(self.call(bin_dir / "muster", "run", "--local", *JOB).stdout, bin_dir)
 
     def assert_reads_parquet(self, bin_dir):
         rows = self.call(bin_dir / "muster-parquet", Path(DATASETS, "baber/piqa/piqa_validation.parquet")).stdout

@@ -170,6 +170,15 @@ class Deb(InstalledTest):
 
 
 class Definitions(InstalledTest):
+    def test_the_examples_in_the_configuration_files_are_valid(self):
+        for unit in (ROOT / "packaging/deb/files/usr/lib/systemd/system").iterdir():
+            command, file = re.search(r"ExecStart=/usr/bin/muster (\w+) --config /(.*)", unit.read_text()).groups()
+            examples = re.sub(r"(?m)^#(\w+ = )", r"\1", (ROOT / "packaging/deb/files" / file).read_text())
+            # Only the first error is reported, and this setting is checked last. It keeps the daemon from starting.
+            (self.folder / "settings").write_text(examples + "log_level = 'none'\n")
+            done = self.call(Path(BIN, "muster"), command, "--config", "settings", code=2)
+            self.assertIn("log_level", done.stderr)
+
     def test_a_source_build_names_every_missing_package_that_dev_installs(self):
         dev = (ROOT / "dev").read_text()
         lists = " ".join(re.findall(r"^(?:LIBRARIES|PROGRAM_PACKAGES)=\(([^)]*)\)", dev, re.MULTILINE))
