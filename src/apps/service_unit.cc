@@ -65,8 +65,13 @@ Result<std::string> unit_file_text(const ServiceUnit& unit) {
       "# Only the main process gets SIGTERM, so that the engine can finish its work.\n"
       "KillMode=mixed\n"
       "OOMPolicy=continue\n"
-      "NoNewPrivileges=yes\n\n"
-      "[Install]\n";
+      "NoNewPrivileges=yes\n";
+  if (unit.arguments.front() == "worker") {
+    text +=
+        "# A weight counts only among siblings, so the service is placed beside the user's work.\n"
+        "Slice=-.slice\nCPUWeight=5\nIOWeight=5\n";
+  }
+  text += "\n[Install]\n";
   return text + (unit.is_system ? "WantedBy=multi-user.target\n" : "WantedBy=default.target\n");
 }
 

@@ -224,6 +224,7 @@ class Service(UpTest):
         unit = Path(self.path("config", "systemd", "user", "muster-worker.service"))
         self.assertIn(f'ExecStart="{self.program}" "worker" "--owner" "100%% \\"$$HOME\\" \\\\"\n', unit.read_text())
         self.assertIn("WantedBy=default.target", unit.read_text())
+        self.assertIn("\nCPUWeight=5\n", unit.read_text())
         self.verify(unit)
         variables = Path(re.search("EnvironmentFile=(.*)", unit.read_text())[1])
         self.assertEqual(variables.stat().st_mode & 0o777, 0o600)
