@@ -109,12 +109,9 @@ main() {
   link_program || say "cannot create $bin/muster; the program is $muster"
 
   [ "$service" = yes ] || exec "$muster" worker "$@"
-  # A service would fail out of sight. Once it has joined, its token may be used up.
-  if ! "$muster" doctor "$@" && [ ! -e "$home/has-service" ]; then
-    die "the service was not installed; apply the fixes above and run this command again"
-  fi
+  # A service would fail out of sight, and would replace one that works.
+  "$muster" doctor "$@" || die "the service was not installed; apply the fixes above and run this command again"
   "$muster" service install worker -- "$@"
-  : > "$home/has-service"
 }
 
 main "$@" < /dev/null

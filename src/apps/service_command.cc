@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "cli/arguments.h"
 #include "cli/daemon_process.h"
+#include "cli/pasted.h"
 
 namespace muster::apps {
 namespace {
@@ -70,6 +71,14 @@ void move_proxy_password(std::vector<std::string>& words, ServiceVariables& vari
   }
 }
 
+Status check_has_no_token(const std::vector<std::string>& words) {
+  const auto has_token = [](const std::string& word) { return cli::without_tokens(word) != word; };
+  if (std::ranges::none_of(words, has_token)) return {};
+  return fail(Code::kInvalidArgument,
+              "a flag contains a token, which every user could read in the unit; put the token in "
+              "MUSTER_TOKEN");
+}
+
 // The service of one daemon: the system's for root, and the user's own otherwise.
 class SystemdService {
  public:
@@ -80,8 +89,10 @@ class SystemdService {
   [[nodiscard]] Status install(std::vector<std::string> words) const {
     words.insert(words.begin(), daemon_);
     words = cli::canonical_arguments(std::move(words));
+    MUSTER_TRY_STATUS(check_has_no_token(words));
     MUSTER_TRY_STATUS(check_daemon_command(words));
     MUSTER_TRY_STATUS(check_systemd());
+    MUSTER_TRY_STATUS(check_packaged_unit_is_unused());
     MUSTER_TRY_STATUS(check_unit_is_ours());
     MUSTER_TRY_STATUS(write_files(std::move(words)));
     MUSTER_TRY_STATUS(systemctl({"daemon-reload"}));
@@ -143,6 +154,23 @@ class SystemdService {
                      "su), repeat the command as root, or ";
     return fail(Code::kUnavailable,
                 what + "start 'muster " + daemon_ + "' with another service manager or with nohup");
+  }
+
+  // A unit in /etc would replace the package's, and start with an empty state as another user.
+  [[nodiscard]] Status check_packaged_unit_is_unused() const {
+    std::error_code error;
+    if (!is_system_ || std::filesystem::exists(unit_file(), error) ||
+        !std::filesystem::exists(Path("/usr/lib/systemd/system") / unit_, error)) {
+      return {};
+    }
+    const auto holds = [&](const char* query) {
+      return run_tool({"systemctl", query, unit_}, false);
+    };
+    if (!holds("is-enabled") && !holds("is-active")) return {};
+    return fail(Code::kUnsupported, "the Debian package's " + unit_ +
+                                        " is in use; change its settings in /etc/muster, or run "
+                                        "'systemctl disable --now " +
+                                        unit_ + "' first");
   }
 
   [[nodiscard]] Status check_unit_is_ours() const {

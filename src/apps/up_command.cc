@@ -15,6 +15,10 @@
 #include "apps/up_plan.h"
 #include "apps/up_summary.h"
 #include "cli/flag_checks.h"
+#include "cli/pasted.h"
+#include "identity/certificate.h"
+#include "identity/machine_login.h"
+#include "identity/token.h"
 #include "io/listening_socket.h"
 
 namespace muster::apps {
@@ -45,13 +49,33 @@ Status check_port_is_free(const Address& address, const std::string& flag) {
   return {};
 }
 
-// A machine that `muster worker` already lends needs no second worker.
-void skip_running_worker(UpPlan& plan) {
+// The operator token of this pool's last start names the pool.
+bool worker_belongs_to_another_pool(const UpPlan& plan) {
+  constexpr size_t kMaxTokenBytes = 4096;
+  const auto login = identity::read_machine_login(plan.worker_state_dir);
+  if (!login) return false;
+  const auto token = identity::Token::parse(
+      cli::without_paste_marks(read_file(plan.token_file(), kMaxTokenBytes).value_or("")));
+  const auto authority = identity::fingerprint(login->authority);
+  return !token || !authority || token->authority != *authority;
+}
+
+// A machine that `muster worker` already lends needs no second worker. Joining this pool would
+// replace its certificate and delete the records that it stores for another pool.
+void skip_lent_worker(UpPlan& plan) {
   if (plan.commands.back().front() != "worker") return;
+  const std::string directory = plan.worker_state_dir.string();
   const auto folder = io::StateDir::open(plan.worker_state_dir, "worker");
-  if (folder || folder.error().code != Code::kUnavailable) return;
-  spdlog::warn("a worker already runs in {}, so no other is started",
-               plan.worker_state_dir.string());
+  if (!folder && folder.error().code == Code::kUnavailable) {
+    spdlog::warn("a worker already runs in {}, so no other is started", directory);
+  } else if (worker_belongs_to_another_pool(plan)) {
+    spdlog::warn(
+        "the worker in {} belongs to another pool, so none is started; pass another --state_dir, "
+        "or delete that directory",
+        directory);
+  } else {
+    return;
+  }
   plan.commands.pop_back();
 }
 
@@ -67,7 +91,7 @@ Status run_pool(const UpFlags& flags) {
   MUSTER_TRY(const auto daemon, begin_up(flags, plan));
   MUSTER_TRY_STATUS(check_port_is_free(plan.server, "--port"));
   MUSTER_TRY_STATUS(check_port_is_free(plan.website, "--listen HOST:PORT"));
-  skip_running_worker(plan);
+  skip_lent_worker(plan);
   daemon->signal().on_stop([fd = stop.fd] { ::eventfd_write(fd, 1); });
   Supervisor supervisor(plan.commands);
   const io::StopSignal::Ending ending(daemon->signal(), "the pool's processes");

@@ -80,9 +80,9 @@ void print_summary(const UpPlan& plan, const Address& server, const std::string&
             token_command(plan) + "\n";
   }
   if (!note.empty()) text += "Note: " + note + "\n";
-  const bool is_default_port = plan.server.port == 30000;
-  text += "\nEvaluate a model:\n  muster run --llm_name EleutherAI/pythia-14m" +
-          (is_default_port ? "" : " --port " + std::to_string(plan.server.port)) + "\n\n";
+  // With the address, a saved login or MUSTER_SERVER cannot send the job to another pool.
+  text += "\nEvaluate a model:\n  muster run --llm_name EleutherAI/pythia-14m --ip " +
+          cli::shell_word(plan.local_server.text()) + "\n\n";
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
 }

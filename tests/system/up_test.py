@@ -100,6 +100,19 @@ class Up(UpTest):
         up.kill()
         eventually(lambda: not self.parts(), "a part is left")
 
+    def test_a_worker_of_another_pool_is_left_alone(self):
+        for _ in range(2):  # The second start finds a worker of its own pool.
+            up = self.up()
+            up.wait_for("worker: connected to the server")
+            self.assertEqual(up.stop(signal.SIGINT), 0)
+        state = Path(self.path("state", "muster"))
+        certificate = (state / "worker" / "membership.pem").read_bytes()
+        for part in ("server", "coordinator"):
+            shutil.rmtree(state / part)
+        self.assertEqual(self.up().count("belongs to another pool"), 1)
+        self.assertNotIn("worker", self.parts())
+        self.assertEqual((state / "worker" / "membership.pem").read_bytes(), certificate)
+
     def test_a_replaced_server_does_not_take_the_pool_back(self):
         key = self.write("pool.key", "0123456789abcdef" * 4)
         up = self.up("--no_worker", "--config", self.write("muster.toml", f"[server]\npool_key = '{key}'\n"))
@@ -248,6 +261,8 @@ class Service(UpTest):
 
     def test_a_system_service(self):
         self.assert_fails(self.service(self.as_root, "install", "up", "--", "--prot=1"), 2, "did you mean --port?")
+        done = self.service(self.as_root, "install", "worker", "--", "--token_file", "muster_" + "x" * 80)
+        self.assert_fails(done, 2, "put the token in MUSTER_TOKEN")
         done = self.service(self.as_root, "install", "up", FAILING="systemctl")
         self.assert_fails(done, 69, "systemd is not running")
         self.assertEqual(os.listdir(self.path("units")), [])
