@@ -105,6 +105,10 @@ class JobFollower {
           error.code == Code::kTryLater ? void(waits = error.message) : void(failure = error);
           return false;
         }
+        if (const Status possible = check_can_run_locally(update.row()); !possible) {
+          failure = possible.error();
+          return false;
+        }
         told = false;
         return see(update);
       });

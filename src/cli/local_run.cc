@@ -114,4 +114,9 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
 
 bool runs_locally() { return has_local_pool; }
 
+Status check_can_run_locally(const pb::JobRow& row) {
+  if (!has_local_pool || !row.reason().starts_with("no machine in the pool can run")) return {};
+  return fail(Code::kUnsupported, row.reason());
+}
+
 }  // namespace muster::cli

@@ -34,6 +34,8 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
 
 // Whether this process submits to its own pool, whose jobs stop when it exits.
 bool runs_locally();
+// Fails for a job that waits for a better machine, since none can join this process's own pool.
+Status check_can_run_locally(const pb::JobRow& row);
 constexpr const char* kLocalRunInterrupted = "interrupted; run the same command to resume";
 
 }  // namespace muster::cli

@@ -117,6 +117,9 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
                            row.reason() != job.row.reason();
   job.row = std::move(row);
   if (wire::is_over(job.row.state())) return finish(job);
+  if (const Status possible = check_can_run_locally(job.row); !possible) {
+    return on_error(job, possible.error());
+  }
   job.has_run = true;
   if (has_changed) print_event(job, progress_line(job.row));
 }

@@ -45,6 +45,11 @@ class Local(PoolTest):
         self.assert_nothing_runs()
         self.assertEqual((self.folders(), os.listdir(self.path("state", "muster"))), ([], ["local-runs"]))
 
+    def test_a_model_that_this_machine_cannot_run_fails_each_time(self):
+        job = ("--local", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
+        for _ in range(2):  # The second server finds the first one's state, and accepts the job.
+            self.assert_fails(self.muster("run", *job, env={"MUSTER_TRANSFORMERS_ENGINE": ""}), 78, "transformers")
+
     def test_an_interrupted_run_leaves_no_process_and_resumes(self):
         first = self.begin_run("--local", "--device", "cpu", *LONG_JOB)
         first.wait_until(lambda: settled(first) > 0, "no item settled")
