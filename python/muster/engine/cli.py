@@ -88,7 +88,7 @@ def run(argv: list[str]) -> int:
 def _dispatch(arguments: argparse.Namespace) -> None:
     for package in ("torch", "cbor2"):
         if importlib.util.find_spec(package) is None:
-            raise EngineError(Code.FAILED, f"{package} is not installed; run pip install './python[transformers]'")
+            raise EngineError(Code.FAILED, f"{package} is not installed; install muster's extra [transformers]")
     # PyTorch and transformers take seconds to import, and twice as long while the garbage collector runs.
     gc.disable()
     if arguments.command == "convert":

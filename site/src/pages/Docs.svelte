@@ -37,7 +37,7 @@
   </p>
   <p>
     Every worker has the small native engine, which runs a fixed set of model families on the CPU. Other models require workers with the
-    optional transformers engine, which <code>./dev setup transformers</code> installs.
+    optional transformers engine, which the wheel’s extra <code>[transformers]</code> installs.
   </p>
 </section>
 <section class="stack tight prose">
