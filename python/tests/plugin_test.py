@@ -174,7 +174,8 @@ def test_arguments_and_one_commit_for_all_jobs(muster):
     lm = MusterLM.create_from_arg_string(arguments, {"batch_size": 1, "device": "cuda:0"})
     for _ in range(2):
         lm.loglikelihood([instance("Q", "a")])
-    assert (muster.calls[0]["arguments"][4:], muster.calls[0]["server"]) == (["--redundancy=3", "--force", "--private"], "pool:1")
+    assert muster.calls[0]["arguments"][4:] == ["--redundancy=3", "--force", "--private"]
+    assert muster.calls[0]["server"] == "pool:1"
     common = {"pretrained": "lab/tiny", "dtype": "float16"}
     pinned = {"revision": "c" * 40, "peft": "lab/lora@7"}
     assert muster.model_args == [common | {"revision": "7", "peft": "lab/lora"}, common | pinned]

@@ -53,8 +53,8 @@ class Upgrade(ReleasedTest):
         done = self.muster("login", token["word"], env=self.laptop)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.job = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)[0]["job"]
-        asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True, text=True,
-                               env={**os.environ, **self.address()}, check=False)
+        asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True,
+                               text=True, env={**os.environ, **self.address()}, check=False)
         self.assert_fails(asked, 78, "too old for private runs")
         self.assertEqual(len(self.command_lines("jobs", "--json")), 1)
         self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
