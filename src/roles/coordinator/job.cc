@@ -413,7 +413,7 @@ std::string Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing) return retry_.reason();
   if (!journal_.has_stores()) return "no storage node is available to store the answers";
   if (journal_.is_cut_off(now)) return "no storage node is responding";
-  if (phase_ == Phase::kSealing) return "waiting for the storage nodes to seal the run";
+  if (phase_ == Phase::kSealing) return "preparing the run on the storage nodes";
   if (phase_ == Phase::kReading) return "reading the run's records from the storage nodes";
   if (chunks_.is_unheard()) return "waiting for the server to store the item results";
   return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());
