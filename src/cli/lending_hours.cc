@@ -28,9 +28,8 @@ std::optional<size_t> weekday_named(std::string_view word) {
 
 std::optional<size_t> clock_number(std::string_view digits) {
   size_t number = 0;
-  const char* end = digits.data() + digits.size();
-  const auto [rest, error] = std::from_chars(digits.data(), end, number);
-  if (error != std::errc() || rest != end || digits.size() > 2) return std::nullopt;
+  const auto [rest, error] = std::from_chars(digits.begin(), digits.end(), number);
+  if (error != std::errc() || rest != digits.end() || digits.size() > 2) return std::nullopt;
   return number;
 }
 

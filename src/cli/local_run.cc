@@ -31,7 +31,7 @@ std::string local_run_key(const std::string& input_digest) {
 
 // PyTorch's "cuda:N" counts the GPUs in CUDA_VISIBLE_DEVICES, if that is set.
 Result<std::string> visible_gpu(const std::string& device) {
-  const std::string number = device.substr(device.find(':') + 1);
+  std::string number = device.substr(device.find(':') + 1);
   size_t index = 0;
   if (!device.starts_with("cuda:") || !CLI::detail::lexical_cast(number, index)) {
     return fail(Code::kInvalidArgument,

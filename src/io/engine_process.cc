@@ -173,7 +173,10 @@ void EngineProcess::do_load(const pb::ModelPin& pin) {
   });
   if (is_cancelled()) return;
   Result<std::string> outcome = model_->numeric_class;
-  if (!loaded) outcome = fail(options_.check_available().and_then([&] { return loaded; }).error());
+  if (!loaded) {
+    const Status available = options_.check_available();
+    outcome = fail(available ? loaded.error() : available.error());
+  }
   inbox_.post(owner_, roles::ModelLoaded{key, wire::in_words(std::move(outcome)), model_->note});
 }
 

@@ -25,7 +25,7 @@ const CounterWord* counter_after(std::string_view before) {
   if (before.ends_with('-') || before.ends_with('_') || before.ends_with('=')) {
     before.remove_suffix(1);
   }
-  const std::string text = lower(std::string(before));
+  const std::string text = lower(before);
   const std::string word = text.substr(text.find_last_not_of("abcdefghijklmnopqrstuvwxyz") + 1);
   const auto* found = std::ranges::find(kCounterWords, std::string_view(word), &CounterWord::word);
   return found == std::end(kCounterWords) ? nullptr : found;

@@ -33,7 +33,7 @@ std::string fewest_votes(const pb::JobRow& run) {
     return a.least_votes() < b.least_votes();
   });
   if (fewest == tasks.end()) return "";
-  const std::string wanted = std::to_string(fewest->wanted_votes());
+  std::string wanted = std::to_string(fewest->wanted_votes());
   if (fewest->items_below() == 0) return wanted;
   return std::to_string(fewest->least_votes()) + " of " + wanted;
 }
