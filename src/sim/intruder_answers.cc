@@ -48,7 +48,8 @@ void UnaskedAnswers::answer_all(const OverheardRun& run) {
   };
   for (const auto& [number, item] : run.items) {
     pb::Record record = wrong_answer(run, item);
-    if (was_asked(run, node_.machine, item.item())) {
+    // An overheard grant can be damaged, so that an item has no requests.
+    if (!record.answer().responses().empty() && was_asked(run, node_.machine, item.item())) {
       // This vote is valid. If two such votes were equal, they would rightly settle the item.
       pb::Response& first = *record.mutable_answer()->mutable_responses(0);
       first.set_loglikelihood(first.loglikelihood() -
@@ -84,6 +85,7 @@ void UnaskedAnswers::answer_again() {
   if (run == overheard_.runs().end() || grant.items().empty()) return;
   const auto which = static_cast<int>(rng_.below(static_cast<uint64_t>(grant.items_size())));
   pb::Record record = wrong_answer(run->second, grant.items(which));
+  if (record.answer().responses().empty()) return;
   *record.mutable_answer()->mutable_grant() = grant.terms();
   record.set_epoch(grant.key().epoch());
   std::vector<pb::SignedRecord> records;
