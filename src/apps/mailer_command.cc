@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/file.h"
 #include "cli/flag_checks.h"
+#include "eval/text.h"
 #include "io/database/mail_queue.h"
 #include "io/database/mail_rows.h"
 #include "io/database/person_keys.h"
@@ -124,7 +125,8 @@ CLI::Validator url_of(const std::string& schemes) {
                 end != std::string::npos && end > 0 && text.size() > end + 3 &&
                 ("," + schemes + ",").find("," + text.substr(0, end) + ",") != std::string::npos;
             // The text is not quoted, because it may contain a password.
-            return fits ? std::string() : "must begin with " + schemes + "://";
+            return fits ? std::string()
+                        : "must begin with " + eval::replace_all(schemes, ",", ":// or ") + "://";
           },
           "URL"};
 }

@@ -190,7 +190,7 @@ class Config(UpTest):
             ("[server]\nno_reuse = true\nno-reuse = false", "set twice"),
             ("[server]\ndatabase = postgresql://a:hunter2@b/c", "line 2: not valid TOML"),
             ("[server]\nip = \u201c127.0.0.1\u201d", "straight quotes"),
-            ("[mailer]\nsmtp = 'imap://a:hunter2@b'", "does not begin with"),
+            ("[mailer]\nsmtp = 'imap://a:hunter2@b'", "must begin with smtp:// or smtps://"),
             ("[server]".encode("utf-16"), "save it as UTF-8"),
         ):
             with self.subTest(text):
