@@ -45,6 +45,9 @@ if(MUSTER_WHOLE)
     get_target_property(libraries muster LINK_LIBRARIES)
     list(REMOVE_ITEM libraries muster_sim)
     set_target_properties(muster PROPERTIES SOURCES "${sources}" LINK_LIBRARIES "${libraries}")
+  else()  # Never built. It gives clang-tidy the file's flags.
+    add_library(no_sim_command OBJECT EXCLUDE_FROM_ALL no_sim_command.cc)
+    target_link_libraries(no_sim_command PRIVATE muster_cli CLI11::CLI11 spdlog::spdlog)
   endif()
   add_custom_target(programs DEPENDS muster muster-engine muster-parquet)
 
