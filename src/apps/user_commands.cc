@@ -1,5 +1,5 @@
-// user create, invite, confirm, reset, list, disable: accounts, of whoever may open the pool's
-// database.
+// The commands user create, invite, confirm, reset, list and disable. They need access to the
+// pool's database.
 #include <iostream>
 #include <memory>
 #include <string>

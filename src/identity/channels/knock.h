@@ -15,7 +15,7 @@ namespace muster::identity {
 
 // What somebody gets at the door.
 struct Pass {
-  std::string certificate;    // His own; PEM.
+  std::string certificate;    // The caller's; PEM.
   std::string authority;      // The pool's; PEM.
   int64_t server_now_ms = 0;  // Unix time, instead of a certificate, after a check_only request.
 };

@@ -206,8 +206,8 @@ tl::expected<MachineNow, Problem> find_machine(const ApiSources& sources, const 
   return problem(ProblemKind::kNotFound, "This pool has no machine '" + id + "'.");
 }
 
-// His machines: by id those that are not removed or can be added again, and all as the database is
-// asked for them.
+// A user's machines: the ids of those that are not removed or can be added again, and a database
+// filter for all of them.
 struct OwnMachines {
   std::map<std::string, MachineNow> by_id;
   io::MachineArchive::Machines names;
