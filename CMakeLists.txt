@@ -45,11 +45,15 @@ if(MUSTER_WERROR)
 endif()
 add_compile_options(-ffp-contract=off)
 if(MUSTER_SANITIZE)
-  add_compile_options(-O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
 endif()
 if(MUSTER_FUZZ)
   add_compile_options(-O2 -fsanitize=fuzzer-no-link)
+elseif(MUSTER_SANITIZE)
+  # Optimization and the checks of every pointer use would triple the compile time. The libraries that compute
+  # much or handle raw memory get both: see muster_optimize_under_sanitizers().
+  add_compile_options(-O0 -fno-sanitize=alignment,null,vptr)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")

@@ -12,6 +12,7 @@ if(MUSTER_TESTS)
   if(MUSTER_MOLD AND CMAKE_UNITY_BUILD AND NOT MUSTER_FUZZ)
     set(MUSTER_TEST_LINKER -fuse-ld=mold)
   endif()
+  set(MUSTER_TEST_DEBUG_INFO $<$<CONFIG:RelWithDebInfo>:-g0>)
 endif()
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)
@@ -32,7 +33,7 @@ function(muster_precompile target set)
     if("${set}" STREQUAL "tests")  # Quoted: the caller has a variable of this name.
       list(APPEND headers <gmock/gmock.h> <gtest/gtest.h>)
       target_link_libraries(precompiled_${set} PRIVATE GTest::gtest GTest::gmock)
-      target_compile_options(precompiled_${set} PRIVATE -O0)
+      target_compile_options(precompiled_${set} PRIVATE -O0 ${MUSTER_TEST_DEBUG_INFO})
     elseif("${set}" STREQUAL "programs")
       list(APPEND headers <CLI/CLI.hpp> <spdlog/spdlog.h>)
       target_link_libraries(precompiled_${set} PRIVATE CLI11::CLI11 spdlog::spdlog)
@@ -54,7 +55,7 @@ function(muster_precompile target set)
     target_compile_options(${target} PRIVATE -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-restrict)
   endif()
   if("${set}" STREQUAL "tests")
-    target_compile_options(${target} PRIVATE -O0)  # They are compiled more often than they run.
+    target_compile_options(${target} PRIVATE -O0 ${MUSTER_TEST_DEBUG_INFO})  # They are compiled more often than they run.
   endif()
 endfunction()
 
@@ -79,6 +80,12 @@ function(muster_test_sources target)
   endforeach()
 endfunction()
 
+function(muster_optimize_under_sanitizers target)
+  if(MUSTER_SANITIZE AND NOT MUSTER_FUZZ)
+    target_compile_options(${target} PRIVATE -O1 -fsanitize=alignment,null)
+  endif()
+endfunction()
+
 # A unity build (see the presets) compiles the files of a library in batches, so a name in an anonymous namespace must
 # be unique within its library.
 function(muster_library name)
@@ -93,6 +100,9 @@ function(muster_library name)
   target_link_libraries(muster_${name} PUBLIC ${ARG_DEPS} PRIVATE ${ARG_LIBS})
   if(MUSTER_DEMO AND name MATCHES "^(base|engine)")
     target_compile_options(muster_${name} PRIVATE $<IF:$<STREQUAL:${name},engine_model>,-O3,-O2>)
+  endif()
+  if(name MATCHES "^(base|engine_(math|kernels|model|tokenizer|weights))$")
+    muster_optimize_under_sanitizers(muster_${name})
   endif()
   if(name STREQUAL engine_model)  # Its speed was measured with these batches, which affect inlining.
     set_target_properties(muster_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 5)

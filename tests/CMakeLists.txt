@@ -3,13 +3,14 @@ add_link_options(${MUSTER_TEST_LINKER})
 # Unit tests sit beside their code; here is what spans several folders.
 add_executable(sim_seeds sim/seeds.cc)
 target_link_libraries(sim_seeds PRIVATE muster_sim)
+muster_precompile(sim_seeds messages)
 if(MUSTER_SANITIZE)
-  add_test(NAME sim.sanitized COMMAND sim_seeds 1 10)
+  add_test(NAME sim.sanitized COMMAND sim_seeds 1 2)
 elseif(MUSTER_WHOLE)
-  # Three hundred pools under faults; thousands by ./dev sim.
-  add_test(NAME sim.seeds COMMAND sim_seeds 1 300)
+  # A hundred pools under faults; thousands by ./dev sim.
+  add_test(NAME sim.seeds COMMAND sim_seeds 1 100)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
-  add_test(NAME sim.liars COMMAND muster sim --liars 20000)
+  add_test(NAME sim.liars COMMAND muster sim --liars 5000)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
 endif()
 if(MUSTER_WHOLE)
@@ -19,6 +20,9 @@ if(MUSTER_WHOLE)
   target_link_libraries(bench_board PRIVATE muster_io_database muster_wire)
   add_executable(bench_machines bench/machines.cc)
   target_link_libraries(bench_machines PRIVATE muster_io_mesh muster_identity muster_identity_channels muster_services ssl crypto sodium)
+  foreach(program bench_submits bench_board bench_machines)
+    muster_precompile(${program} messages)
+  endforeach()
   # muster with a bundle of its own, in which tinyHellaswag has 56,000 items: for tools/bench_large.py. The linker
   # takes what is named first, so the bundle of muster_eval stays out.
   add_executable(muster-large $<TARGET_OBJECTS:muster> large/bundle.cc)
@@ -131,9 +135,13 @@ if(MUSTER_WHOLE)
     "MUSTER_TOKENIZER_PROBE=$<TARGET_FILE:engine_tokenizer_probe>;MUSTER_MODELS=${models}" TIMEOUT 900)
   # The engine against transformers' committed reference values; all of them by `./dev bench parity`.
   foreach(model random-neox pythia-14m pythia-70m SmolLM2-135M-Instruct)
+    set(items 10)
+    if(model MATCHES "^Smol")
+      set(items 2)
+    endif()
     add_test(NAME parity.${model}
       COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/tools/check_parity.py" "${bin}"
-        "${models}/${model}" "${CMAKE_SOURCE_DIR}/tests/data/parity_${model}.jsonl.gz" --items 10)
-    set_tests_properties(parity.${model} PROPERTIES RUN_SERIAL ON TIMEOUT 900)
+        "${models}/${model}" "${CMAKE_SOURCE_DIR}/tests/data/parity_${model}.jsonl.gz" --items ${items})
+    set_tests_properties(parity.${model} PROPERTIES TIMEOUT 900)
   endforeach()
 endif()

@@ -22,7 +22,8 @@ import time
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "muster-tidy")
 FORGOTTEN_S = 60 * 86400  # What nobody asked about for so long.
 INCLUDE = re.compile(rb'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
-TOGETHER = 12  # Files: of web/ so many take 15 s, one alone 9.
+ALONE = 12  # Up to this many files are checked one by one.
+TOGETHER = 50  # Files per run. Parsing the headers takes about 9 s per run, and a file adds less than 1 s.
 # Whose headers are read: a newer one may be found fault with.
 PACKAGES = ["*-dev", "g++*", "libstdc++*"]
 
@@ -88,18 +89,20 @@ class Tidy:
         self.program, self.build, self.commands, self.options = program, build, commands, options
 
     def flags(self, path):
-        """Those of its library."""
-        words = self.commands[path]["command"].split() if path in self.commands else [path]
-        return " ".join(word for word in words if os.path.splitext(word)[1] not in (".cc", ".o"))
+        """Its flags and, except for a test, its library: names are unique only within a library."""
+        command = self.commands[path]["command"] if path in self.commands else path
+        library = [] if path.endswith("_test.cc") else re.findall(r"CMakeFiles/(\S+?)\.dir/", command)[:1]
+        return " ".join(library + [word for word in command.split() if os.path.splitext(word)[1] not in (".cc", ".o")])
 
     def groups(self, due):
         """Files that may be looked at as one."""
-        if len(due) <= TOGETHER:
+        if len(due) <= ALONE:
             return [[one] for one in due]
         by_flags = {}
         for path, key in due:
             by_flags.setdefault(self.flags(path), []).append((path, key))
-        return [of[first:first + TOGETHER] for of in by_flags.values() for first in range(0, len(of), TOGETHER)]
+        groups = [of[first:first + TOGETHER] for of in by_flags.values() for first in range(0, len(of), TOGETHER)]
+        return sorted(groups, key=len, reverse=True)
 
     def look(self, group):
         """Whether all of them are clean; says what is not."""
@@ -115,16 +118,23 @@ class Tidy:
                     pass
             return True
         half = len(group) // 2
-        return half > 0 and all([self.look(group[:half]), self.look(group[half:])])
+        clean = half > 0 and all([self.look(group[:half]), self.look(group[half:])])
+        if clean:
+            errors = [line for line in done.stdout.splitlines() if "error:" in line]
+            print(f"clang-tidy: {group[0][0]} to {group[-1][0]} pass only in smaller groups, which is slower:", *errors[:5], sep="\n  ", flush=True)
+        return clean
 
     def look_at_once(self, paths):
         """Here, so that the checks are those of the tree."""
         with tempfile.TemporaryDirectory(dir=self.build) as folder:
             whole = os.path.join(os.path.abspath(folder), "whole.cc")
             with open(whole, "w") as out:
-                for path in paths:
+                for number, path in enumerate(paths):
                     with open(path) as file:
-                        out.write(file.read())
+                        text = file.read()
+                    if path.endswith("_test.cc"):  # As in cmake/join_tests.cmake.
+                        text = f"\nnamespace test{number} {{".join(text.rsplit("\nnamespace {", 1))
+                    out.write(text)
             one = self.commands[paths[0]]
             with open(os.path.join(folder, "compile_commands.json"), "w") as out:
                 json.dump([{**one, "command": one["command"].replace(one["file"], whole), "file": whole}], out)

@@ -11,6 +11,7 @@ function(muster_instruction_set name highway_target)
   if(NOT MUSTER_SANITIZE)
     target_compile_options(engine_kernels_${name} PRIVATE -O2)
   endif()
+  muster_optimize_under_sanitizers(engine_kernels_${name})
   target_sources(muster_engine_kernels PRIVATE $<TARGET_OBJECTS:engine_kernels_${name}>)
 endfunction()
 
