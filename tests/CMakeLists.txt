@@ -144,4 +144,10 @@ if(MUSTER_WHOLE)
         "${models}/${model}" "${CMAKE_SOURCE_DIR}/tests/data/parity_${model}.jsonl.gz" --items ${items})
     set_tests_properties(parity.${model} PROPERTIES TIMEOUT 900)
   endforeach()
+  # These would take CI past an hour on two slow cores. ./dev test runs them only by name or with `all`.
+  get_property(long DIRECTORY PROPERTY TESTS)
+  string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
+    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|chaos)")
+  list(FILTER long INCLUDE REGEX "^(${pattern})")
+  set_tests_properties(${long} PROPERTIES LABELS long)
 endif()
