@@ -16,9 +16,7 @@ struct BackupOptions {
   PoolStateFlags state;
   bool replace = false, json = false;
 
-  [[nodiscard]] Path folder() const {
-    return state_dir.empty() ? io::StateDir::default_path("server") : expanded(state_dir);
-  }
+  [[nodiscard]] Path folder() const { return server_folder(state_dir); }
 };
 
 std::string count_of(const io::BackupContents& contents, const char* table, const char* what) {
@@ -39,7 +37,6 @@ void say(const BackupOptions& options, const std::string& done, const io::Backup
     return;
   }
   std::cout << done << " " << options.file << ": " << count_of(contents, "jobs", "run") << ", "
-            << count_of(contents, "machines", "machine row") << ", "
             << count_of(contents, "join_tokens", "token") << more << "\n";
 }
 
@@ -57,11 +54,17 @@ Status back_up(const BackupOptions& options) {
 }
 
 Status restore(const BackupOptions& options) {
-  MUSTER_TRY(const auto state_dir, io::StateDir::open(options.folder(), "server"));
-  MUSTER_TRY(const auto address, options.state.address(state_dir.path()));
+  const Path folder = options.folder();
+  const auto lock = io::StateDir::open(folder, "server");
+  if (!lock && lock.error().code == Code::kUnavailable) {
+    return fail(Code::kUnavailable, "a server is already running in " + folder.string() +
+                                        "; stop it before you restore");
+  }
+  if (!lock) return fail(lock.error());
+  MUSTER_TRY(const auto address, options.state.address(folder));
   MUSTER_TRY(const auto key, options.state.key());
-  MUSTER_TRY(const auto contents, io::restore_backup(expanded(options.file), address,
-                                                     state_dir.path(), {key, options.replace}));
+  MUSTER_TRY(const auto contents,
+             io::restore_backup(expanded(options.file), address, folder, {key, options.replace}));
   say(options, "restored", contents,
       " into " + address.text() + "\nThe pool is as it was on " +
           cli::local_time(contents.taken_ms) +
@@ -73,7 +76,8 @@ Status restore(const BackupOptions& options) {
 void add_flags(CLI::App& command, BackupOptions& options) {
   command.add_option("FILE", options.file, "The backup file")->required();
   command.add_option("--state_dir", options.state_dir,
-                     "The server's state directory (default: ~/.local/state/muster/server)");
+                     "The state directory of the server or of 'muster up' (default: "
+                     "~/.local/state/muster/server)");
   add_database_flag(command, options.state);
   command.add_flag("--json", options.json, "Print JSON instead of text");
 }

@@ -2,6 +2,8 @@
 
 #include <filesystem>
 
+#include "io/state_dir.h"
+
 namespace muster::apps {
 namespace {
 
@@ -66,6 +68,18 @@ Result<std::optional<identity::PoolKey>> PoolStateFlags::key() const {
   auto key = identity::PoolKey::parse(text);
   if (!key) return fail(key.error().in(pool_key));
   return std::optional(*key);
+}
+
+bool has_pool(const Path& folder) {
+  std::error_code error;
+  return std::filesystem::exists(folder / kOwnDatabase, error) ||
+         std::filesystem::exists(folder / kAddressFile, error);
+}
+
+Path server_folder(const std::string& state_dir) {
+  if (state_dir.empty()) return io::StateDir::default_path("server");
+  const Path folder = expanded(state_dir);
+  return !has_pool(folder) && has_pool(folder / "server") ? folder / "server" : folder;
 }
 
 void add_database_flag(CLI::App& command, PoolStateFlags& flags) {

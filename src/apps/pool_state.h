@@ -25,6 +25,13 @@ struct PoolStateFlags {
   // kInvalidArgument, kNotFound, ...: it names the file.
   [[nodiscard]] Result<std::optional<identity::PoolKey>> key() const;
 };
+
+// Whether a server has kept a pool in this state directory.
+bool has_pool(const Path& folder);
+// The server's state directory for a command's --state_dir, which may be empty or name the
+// directory of `muster up`.
+Path server_folder(const std::string& state_dir);
+
 void add_database_flag(CLI::App& command, PoolStateFlags& flags);
 void add_pool_key_flag(CLI::App& command, PoolStateFlags& flags);
 

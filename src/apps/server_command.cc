@@ -17,6 +17,7 @@
 #include "identity/local_token.h"
 #include "io/database/page_archive.h"
 #include "io/database/pool_authority.h"
+#include "io/database/schema.h"
 #include "io/database/server_database.h"
 #include "io/disk_watch.h"
 #include "io/listening_socket.h"
@@ -60,7 +61,13 @@ struct Pool {
 Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
                        const std::optional<identity::PoolKey>& key, host::Inbox& inbox,
                        const io::ServerDatabase::Listener& listener) {
-  MUSTER_TRY(auto authority, io::open_authority(address, folder, key, io::unix_ms_now() / 1000));
+  long long schema = 0;
+  MUSTER_TRY(auto authority,
+             io::open_authority(address, folder, key, io::unix_ms_now() / 1000, &schema));
+  if (schema > 0 && schema < io::kSchema) {
+    spdlog::info("migrated the database from schema {} to {}; older servers can no longer open it",
+                 schema, io::kSchema);
+  }
   MUSTER_TRY(auto database, io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now()));
   return Pool{std::move(authority), std::move(database)};
 }

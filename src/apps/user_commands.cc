@@ -16,7 +16,6 @@
 #include "io/database/people.h"
 #include "io/database/person_keys.h"
 #include "io/database/token_archive.h"
-#include "io/state_dir.h"
 #include "io/unix_time.h"
 #include "web/accounts/passwords.h"
 
@@ -32,8 +31,7 @@ struct UserOptions {
   bool password_stdin = false, json = false, revoke = false;
 
   [[nodiscard]] Result<io::DatabaseAddress> database() const {
-    return state.address(state_dir.empty() ? io::StateDir::default_path("server")
-                                           : expanded(state_dir));
+    return state.address(server_folder(state_dir));
   }
 };
 
@@ -256,7 +254,8 @@ CLI::App* add(CLI::App& user, const char* name, const char* what,
               const std::shared_ptr<UserOptions>& options) {
   auto* command = user.add_subcommand(name, what);
   command->add_option("--state_dir", options->state_dir,
-                      "The server's state directory (default: ~/.local/state/muster/server)");
+                      "The state directory of the server or of 'muster up' (default: "
+                      "~/.local/state/muster/server)");
   add_database_flag(*command, options->state);
   command->add_flag("--json", options->json, "Print JSON instead of text");
   return command;

@@ -98,6 +98,22 @@ class Backup(PostgresTest):
         for _ in range(2):
             self.assertEqual(self.muster("backup", file, "--state_dir", server.state).returncode, 0)
 
+    def test_the_directory_of_muster_up_means_its_server(self):
+        root, file = self.path("up"), self.path("pool.backup")
+        state = os.path.join(root, "server")
+        server = self.start("server", state=state)
+        server.wait_for("serving on")
+        self.assertEqual(self.muster("backup", file, "--state_dir", root).returncode, 0)
+        self.assertEqual(self.muster("token", "create").returncode, 0)
+        self.assert_fails(self.muster("restore", file, "--state_dir", root, "--replace"), 69, "stop it before you restore")
+        server.stop()
+        self.assertEqual(self.tokens_in_backup(state), 1)
+        self.assertEqual(self.muster("restore", file, "--state_dir", root, "--replace").returncode, 0)
+        self.assertEqual(self.tokens_in_backup(state), 0)
+        self.assertEqual(os.listdir(root), ["server"])
+        self.assert_fails(self.muster("up", "--state_dir", state, "--ip", "127.0.0.1"), 2, "the pool of 'muster server'")
+        self.assertNotIn("server", os.listdir(state))
+
     def test_what_is_wrong_is_said(self):
         self.assert_fails(self.muster("backup", self.path("b"), "--state_dir", self.path("nothing")), 78, "no pool found")
         with open(self.path("no"), "w") as file:

@@ -23,6 +23,7 @@ class ReleasedDatabase(released.ReleasedTest):
         connection.close()
 
         self.open_pool(self.path("server"), database)
+        self.assertEqual(self.server.count("migrated the database from schema 9 to"), 1)
         self.assert_kept(old["shown"], self.snapshot(old["job"], database))
 
         self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
@@ -30,6 +31,7 @@ class ReleasedDatabase(released.ReleasedTest):
         self.command_lines("restore", self.path("backup"), "--state_dir", self.path("moved"),
                            "--database", self.postgres.url(), "--pool_key", self.key, "--json")
         self.open_pool(self.path("moved"), self.postgres.url())
+        self.assertEqual(self.server.count("migrated the database"), 0)
         self.assert_kept(old["shown"], self.snapshot(old["job"], self.postgres.url()))
 
 

@@ -200,7 +200,8 @@ Status may_replace(const Path& file) {
 Result<BackupContents> write_backup(const DatabaseAddress& address, const Path& folder,
                                     const Path& file, int64_t now_ms) {
   if (!address.is_postgres() && !std::filesystem::exists(address.file())) {
-    return fail(Code::kNotFound, address.text() + ": no pool found");
+    return fail(Code::kNotFound,
+                address.text() + ": no pool found; check --state_dir or --database");
   }
   MUSTER_TRY_STATUS(may_replace(file));
   const auto connection = Connection::to(address);

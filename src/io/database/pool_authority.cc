@@ -112,9 +112,10 @@ Status write_authority(const Path& folder, const identity::Credentials& credenti
 
 Result<identity::Authority> open_authority(const DatabaseAddress& address, const Path& folder,
                                            const std::optional<identity::PoolKey>& key,
-                                           int64_t unix_seconds) {
+                                           int64_t unix_seconds, long long* previous_schema) {
   const auto connection = Connection::to(address);
   MUSTER_TRY_STATUS(connection->open());
+  if (previous_schema != nullptr) *previous_schema = stored_schema(*connection);
   std::optional<identity::Authority> authority;
   MUSTER_TRY_STATUS(bring_up_to_date(*connection, [&]() -> Status {
     MUSTER_TRY(authority, open_in(*connection, folder, key, unix_seconds));

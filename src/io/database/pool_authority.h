@@ -19,10 +19,12 @@ namespace muster::io {
 // kDisk: it cannot be read or written, or is not in this folder, and what to do. kPermission: it is
 // sealed, under another key or under one that was not given. kUnavailable: the database is away.
 // kUnsupported: a newer muster has written it. Tables of an older one are brought up to date, but
-// for whoever is refused: the server that has them goes on.
+// for whoever is refused: the server that has them goes on. `previous_schema` receives the
+// schema version before any migration.
 Result<identity::Authority> open_authority(const DatabaseAddress& address, const Path& folder,
                                            const std::optional<identity::PoolKey>& key,
-                                           int64_t unix_seconds);
+                                           int64_t unix_seconds,
+                                           long long* previous_schema = nullptr);
 
 // Of a pool that has no pool key. kDisk, kNotFound.
 Result<std::string> read_key_file(const Path& folder);

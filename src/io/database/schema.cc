@@ -303,6 +303,16 @@ Status migrate(Connection& connection, long long version) {
   return {};
 }
 
+long long stored_schema(Connection& connection) {
+  try {
+    long long version = 0;
+    connection.session() << "SELECT version FROM schema_version", soci::into(version);
+    return version;
+  } catch (const std::exception&) {
+    return 0;
+  }
+}
+
 Status bring_up_to_date(Connection& connection, const std::function<Status()>& then) {
   try {
     return bring_up(connection, then);

@@ -81,4 +81,7 @@ Status bring_up_to_date(
 // there already. Throws what SOCI does, too.
 Status migrate(Connection& connection, long long version);
 
+// The database's schema version, or 0 if it has none. Call it outside a transaction.
+long long stored_schema(Connection& connection);
+
 }  // namespace muster::io
