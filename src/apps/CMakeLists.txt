@@ -5,7 +5,7 @@ if(MUSTER_WHOLE)
   target_link_libraries(muster PRIVATE muster_cli muster_web muster_io_mesh muster_io_status muster_io_database muster_sim muster_roles_server muster_roles_worker muster_roles_mailer
     muster_roles_storage muster_roles_coordinator muster_engine_cores CLI11::CLI11 spdlog::spdlog)
   target_sources(muster PRIVATE config_file.cc daemon_config.cc service_command.cc service_unit.cc supervisor.cc up_command.cc up_plan.cc
-    up_summary.cc)
+    up_summary.cc own_archive.cc run_tool.cc)
   muster_precompile(muster programs)
   target_sources(muster PRIVATE worker_options.cc doctor/connection_checks.cc doctor/doctor_command.cc doctor/machine_checks.cc)
   # toml++ is used as headers only. config_file.cc sets macros for it, so it is compiled alone.

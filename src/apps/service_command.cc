@@ -1,8 +1,6 @@
 #include "apps/service_command.h"
 
 #include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +14,7 @@
 #include <utility>
 
 #include "apps/daemon_config.h"
+#include "apps/run_tool.h"
 #include "apps/service_unit.h"
 #include "base/file.h"
 #include "cli/arguments.h"
@@ -26,25 +25,6 @@ namespace muster::apps {
 namespace {
 
 using ServiceVariables = std::map<std::string, std::string>;
-
-// Runs a program from PATH, and returns whether it succeeded. Only its errors are shown.
-bool run_tool(std::vector<std::string> words, bool shows_errors) {
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  if (!shows_errors) posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
-  pid_t pid = 0;
-  const int error = ::posix_spawnp(&pid, argv[0], &actions, nullptr, argv.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return false;
-  int status = -1;
-  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status == 0;
-}
 
 ServiceVariables service_variables() {
   ServiceVariables variables;

@@ -7,10 +7,13 @@
 #include <cstring>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "apps/daemon.h"
 #include "apps/daemon_config.h"
+#include "apps/own_archive.h"
+#include "apps/pool_state.h"
 #include "apps/supervisor.h"
 #include "apps/up_plan.h"
 #include "apps/up_summary.h"
@@ -79,12 +82,38 @@ void skip_lent_worker(UpPlan& plan) {
   plan.commands.pop_back();
 }
 
+// `muster server` keeps its pool in --state_dir itself, so the same flag would start a second pool.
+Status check_not_a_server_directory(const UpPlan& plan) {
+  const Path root = plan.own_state_dir.parent_path();
+  if (plan.server_state_dir != root / "server" || !has_pool(root) || has_pool(root / "server"))
+    return {};
+  return fail(Code::kInvalidArgument,
+              root.string() +
+                  " contains the pool of 'muster server'; to keep that pool, set state_dir to this "
+                  "directory "
+                  "in the [server] section of --config and pass another --state_dir");
+}
+
+// Packing takes seconds, so the pool starts meanwhile.
+std::jthread offer_programs(const UpPlan& plan) {
+  if (!plan.offered_prefix) return {};
+  std::error_code error;
+  std::filesystem::create_directories(plan.own_downloads(), error);
+  return std::jthread([&plan] {
+    if (const Status written = write_own_archive(*plan.offered_prefix, plan.own_downloads());
+        !written) {
+      spdlog::warn("the website cannot offer muster for download: {}", written.error().message);
+    }
+  });
+}
+
 Status run_pool(const UpFlags& flags) {
   ConfigFile config;
   if (!flags.config.empty()) {
     MUSTER_TRY(config, read_daemon_config(flags.config));
   }
   MUSTER_TRY(UpPlan plan, plan_up(flags, config));
+  MUSTER_TRY_STATUS(check_not_a_server_directory(plan));
   for (const auto& command : plan.commands) MUSTER_TRY_STATUS(check_daemon_command(command));
   const Descriptor stop(::eventfd(0, EFD_CLOEXEC));
   if (stop.fd < 0) return fail(Code::kFailed, std::string("cannot start: ") + std::strerror(errno));
@@ -92,6 +121,7 @@ Status run_pool(const UpFlags& flags) {
   MUSTER_TRY_STATUS(check_port_is_free(plan.server, "--port"));
   MUSTER_TRY_STATUS(check_port_is_free(plan.website, "--listen HOST:PORT"));
   skip_lent_worker(plan);
+  const std::jthread packing = offer_programs(plan);
   daemon->signal().on_stop([fd = stop.fd] { ::eventfd_write(fd, 1); });
   Supervisor supervisor(plan.commands);
   const io::StopSignal::Ending ending(daemon->signal(), "the pool's processes");

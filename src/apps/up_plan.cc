@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "apps/own_archive.h"
 #include "base/network.h"
 
 namespace muster::apps {
@@ -79,6 +80,10 @@ class UpPlanner {
     add_command({"coordinator", server, port, token, "--drain=0"});
     add_command({"website", server, port, token, database, "--listen=" + plan_.website.text()});
     if (!flags_.address.empty()) plan_.commands.back().push_back("--address=" + flags_.address);
+    if (config_.find("website", "downloads") == nullptr) plan_.offered_prefix = package_prefix();
+    if (plan_.offered_prefix) {
+      plan_.commands.back().push_back("--downloads=" + plan_.own_downloads().string());
+    }
     const char* smtp = std::getenv("MUSTER_SMTP");
     if (!setting("", "mailer", "smtp", smtp != nullptr ? smtp : "").empty()) {
       add_command({"mailer", database});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,11 +26,14 @@ struct UpPlan {
   std::string public_address;  // Where other machines do, if the operator has said so.
   bool website_has_tls = false;
   Path own_state_dir, server_state_dir, worker_state_dir;
+  // Where the programs are installed, if the website offers them from own_downloads().
+  std::optional<Path> offered_prefix;
   // The daemons' arguments, the server's first. They contain no value from the configuration that
   // could be secret, because other users can list them; each daemon reads the file itself.
   std::vector<std::vector<std::string>> commands;
 
   [[nodiscard]] Path token_file() const { return server_state_dir / "operator.token"; }
+  [[nodiscard]] Path own_downloads() const { return own_state_dir / "downloads"; }
 };
 
 // kInvalidArgument: the settings cannot work together.

@@ -11,13 +11,14 @@ import sys
 import tempfile
 import tomllib
 import unittest
+import urllib.request
 import zipfile
 from pathlib import Path
 from unittest import mock
 
 from installed import DEPS, JOB, ROOT, InstalledTest, only
 
-from pool.processes import Pool
+from pool.processes import Pool, Process, free_port
 from pool.programs import BIN, NEOX
 from pool.waiting import eventually
 
@@ -85,6 +86,37 @@ class Wheel(InstalledTest):
         write_script(bin_dir / "gguf-dump")  # The extra installs this.
         write_script(bin_dir / "muster-engine-transformers", "exit 42")
         self.call(*score, "--engine", "transformers", code=42)
+
+    def test_its_pool_offers_the_programs_to_lenders(self):
+        bin_dir = self.pip_install("--no-deps", "--no-index", package("*.whl"))
+        port, website = str(free_port()), f"127.0.0.1:{free_port()}"
+        server = ["--ip", "127.0.0.1", "--port", port]
+        command = [bin_dir / "muster", "up", *server, "--listen", website, "--status_port", "0", "--no_worker"]
+        up = self.start(*command, XDG_STATE_HOME=self.folder / "pool")
+        up.wait_for("to get a join line")
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def download(path):
+            try:
+                return opener.open(f"http://{website}/{path}").read()
+            except OSError:
+                return None
+
+        archive = f"downloads/muster-linux-{os.uname().machine}.tar.gz"
+        eventually(lambda: download(archive + ".sha256"), "the website offers no archive")
+        (self.folder / "join.sh").write_bytes(download("join.sh"))
+        token = (self.folder / "pool/muster/server/operator.token").read_text().strip()
+        lender = {"MUSTER_TOKEN": token, "MUSTER_PREFIX": self.folder / "lent", "XDG_STATE_HOME": self.folder / "state"}
+        join = ["sh", self.folder / "join.sh", "--from", f"http://{website}", *server, "--status_port", "0"]
+        self.start(*join, **lender, no_proxy="*").wait_for("connected to")
+        release = only(self.folder, "lent/share/muster/releases/*")
+        self.assert_runs_job(release / "bin")
+        self.assertTrue((release / "share/licenses/muster/LIBRARIES").is_file())
+
+    def start(self, *command, **variables):
+        process = Process([str(word) for word in command], env={name: str(value) for name, value in variables.items()})
+        self.addCleanup(process.stop)
+        return process
 
 
 class Tarball(InstalledTest):
