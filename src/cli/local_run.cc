@@ -75,7 +75,7 @@ Status submit_to_local_pool(const LocalRunTarget& target, const std::string& inp
   target.share_weights = false;  // The worker reads the same files and has the same HF_TOKEN.
   MUSTER_TRY_STATUS(submit());
   std::fflush(stdout);
-  std::fputs("muster: computed on this machine alone; the result was not cross-checked\n", stderr);
+  std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   pool.reset();
   folder.remove();
   return {};

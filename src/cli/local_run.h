@@ -36,6 +36,8 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
 bool runs_locally();
 // Fails for a job that waits for a better machine, since none can join this process's own pool.
 Status check_can_run_locally(const pb::JobRow& row);
+constexpr const char* kNotCrossChecked =
+    "computed on this machine alone; the result was not cross-checked";
 constexpr const char* kLocalRunInterrupted = "interrupted; run the same command to resume";
 
 }  // namespace muster::cli

@@ -45,6 +45,12 @@ class Local(PoolTest):
         self.assert_nothing_runs()
         self.assertEqual((self.folders(), os.listdir(self.path("state", "muster"))), ([], ["local-runs"]))
 
+    def test_a_sweep_with_a_failed_model_also_says_that_nothing_was_cross_checked(self):
+        models = f"{NEOX},{self.path('missing')}"
+        done = self.muster("run", "--local", "--llm_name", models, "--tasks", "tinyMMLU", "--limit", "1")
+        self.assertIn("1 of 2 models did not complete", done.stderr)
+        self.assertEqual(done.stderr.count("the result was not cross-checked"), 1)
+
     def test_a_model_that_this_machine_cannot_run_fails_each_time(self):
         job = ("--local", "--model_args", f"pretrained={NEOX},max_length=64", "--tasks", "tinyMMLU")
         for _ in range(2):  # The second server finds the first one's state, and accepts the job.
