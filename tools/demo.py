@@ -49,7 +49,7 @@ class DemoPool(Pool):
                         r"|job .* is assigned to this|storage: member|stopping", text)
         if dull or self.stopping or (name == "coordinator" and text.startswith("machine ")):
             return
-        if match := re.match(r"storage: \d+ records of ([0-9a-f]{8}) stored", text):
+        if match := re.match(r"storage: \d+ records? of ([0-9a-f]{8}) stored", text):
             author = self.names.get(match[1], match[1])
             if author == "coordinator" or (name, author) in self.seen:
                 return
@@ -66,7 +66,7 @@ class DemoPool(Pool):
 
     def stored_answers(self):
         return sum(int(found[1]) for daemon in self.daemons for line in list(daemon.lines)
-                   if (found := re.search(r": storage: (\d+) records of [0-9a-f]+ stored", line)))
+                   if (found := re.search(r": storage: (\d+) records? of [0-9a-f]+ stored", line)))
 
     def wait_for(self, name, pattern, count=1, seconds=30):
         """Waits until `count` lines of the process called `name` match."""
@@ -163,7 +163,7 @@ def three_failures(pool, args):
 
     stored = pool.stored_answers()
     until(lambda: pool.stored_answers() > stored or not run.alive(), seconds=math.inf)
-    patterns = "storage node .* is down and leaves the view", "becomes a storage node"
+    patterns = "storage node .* is down and no longer stores answers", "becomes a storage node"
     before = [pool.named["server"].count(pattern) for pattern in patterns]
     pool.pull_the_plug("worker 2")
     for pattern, count in zip(patterns, before):

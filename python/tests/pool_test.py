@@ -217,7 +217,7 @@ def cause_three_failures(pool):
     pool.server.wait_for("machine .* is gone", 2)
     pool.start("coordinator", state=pool.coordinator.state).wait_for("taking over")
 
-    pool.workers[0].wait_for(r"storage: \d+ records of .* stored")
+    pool.workers[0].wait_for(r"storage: \d+ records? of .* stored")
     pool.workers[1].kill()
     pool.server.wait_for("storage node .* is down")
     for _ in range(2):

@@ -87,7 +87,7 @@ Status show_status(const QuestionOptions& options) {
     std::printf("%s\n", status_json(status).dump(-1, ' ', true).c_str());
     return {};
   }
-  std::printf("muster %s, copies %d of %u\n\n", printable(status.version()).c_str(),
+  std::printf("muster %s, storage copies %d of %u\n\n", printable(status.version()).c_str(),
               status.view().members_size(), status.copies_wanted());
   Table table({{"Machine"},
                {"Role"},

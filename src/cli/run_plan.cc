@@ -158,7 +158,7 @@ std::optional<pb::JobRequest> fallback_request(const pb::JobRequest& request, co
   auto fallback = client::without_default_examples(request, refusal);
   if (!fallback) return std::nullopt;
   say("warning: running tinyHellaswag with 0 few-shot examples instead of lm-eval's 10, so its "
-      "score is not lm-eval's. Pass --num_fewshot 0 to ask for this. Cause: " +
+      "score is not lm-eval's. Pass --num_fewshot 0 to hide this warning. Cause: " +
       refusal.message);
   return fallback;
 }

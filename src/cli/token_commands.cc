@@ -96,7 +96,7 @@ Status create(const TokenOptions& options) {
   std::string warning;
   MUSTER_TRY(const Address address, address_in_command(options, server.address, warning));
   if (options.prints_command() && !warning.empty()) {
-    std::fprintf(stderr, "muster: %s\n", warning.c_str());
+    std::fprintf(stderr, "muster: warning: %s\n", warning.c_str());
   }
   print_made(options, made, address);
   return {};

@@ -17,10 +17,10 @@ class NoData final : public DataSource {
  public:
   Result<Rows> read(const Split& split) override {
     return fail(Code::kUnsupported,
-                "the " + split.name + " split of " + split.repository + " is not in the bundle");
+                "the " + split.name + " split of " + split.repository + " is not built in");
   }
   Result<std::string> irt_file() override {
-    return fail(Code::kUnsupported, "the IRT parameters are not in the bundle");
+    return fail(Code::kUnsupported, "the IRT parameters are not built in");
   }
 };
 
@@ -100,7 +100,8 @@ std::string task_note(const Task& task, const TaskOptions& options, const TaskRo
   std::string note;
   if (!options.num_fewshot && task.default_fewshot > 0 && !examples_split(task, options)) {
     note = "lm-eval's " + std::to_string(task.default_fewshot) +
-           " few-shot examples come from a split that is not in the bundle; running with 0";
+           " few-shot examples must be downloaded, and this job uses only built-in data; running "
+           "with 0";
   }
   for (const std::string* part : {&rows.documents.note, &rows.examples.note}) {
     if (part->empty() || note == *part) continue;

@@ -86,9 +86,9 @@ class ContainerTest(unittest.TestCase):
         for number in range(1, slaves + 1):
             self.begin_slave(number, token)
             if number <= 2:
-                docker.wait_for(f"slave-{number}", "storage: member of the view")
+                docker.wait_for(f"slave-{number}", "storage: ready")
                 docker.wait_for("muster_server_1", "holds a copy", count=number)
-        self.assertNotIn("member of the view", docker.said("slave-3"))
+        self.assertNotIn("storage: ready", docker.said("slave-3"))
         self.begin_master()
 
     def begin_researcher(self):
@@ -237,7 +237,7 @@ class Manual(ContainerTest):
         run = self.begin_researcher()
         self.assert_table(run)
         for store in ("slave-1", "slave-2"):
-            self.assertRegex(docker.said(store), r"storage: \d+ records of .* stored")
+            self.assertRegex(docker.said(store), r"storage: \d+ records? of .* stored")
 
     def test_scenario_2_several_failures(self):
         self.gather()
@@ -249,9 +249,9 @@ class Manual(ContainerTest):
         run.wait_for("coordinator lost, waiting")
         docker.do("docker", "start", "master")
         docker.wait_for("master", "taking over")
-        docker.wait_for("slave-1", r"storage: \d+ records of .* stored")
+        docker.wait_for("slave-1", r"storage: \d+ records? of .* stored")
         docker.do("docker", "kill", "slave-1")
-        docker.wait_for("muster_server_1", "storage node .* is down and leaves the view")
+        docker.wait_for("muster_server_1", "storage node .* is down and no longer stores answers")
         docker.wait_for("muster_server_1", "becomes a storage node", count=3)
         self.assert_table(run)
 

@@ -124,7 +124,7 @@ class HungDisk(InsiderTest):
 
     def test_it_ends_when_it_is_told_to(self):
         job = self.begin_job()
-        self.victim.wait_for("cannot write|leaves the view|no longer in the view")
+        self.victim.wait_for("cannot write|no longer a storage node")
         self.victim.send_signal(signal.SIGTERM)
         self.assertEqual(self.victim.wait(WAIT_S), 0)
         self.assertEqual(self.outcome(job), self.table)

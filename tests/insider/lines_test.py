@@ -142,7 +142,7 @@ class Floods(InsiderTest):
         for batch in range(60):
             node.put([answer(batch * 100 + number) for number in range(100)])
         self.assert_honest(job, table, node)
-        self.assertEqual(self.server.count("leaves the view"), 0)
+        self.assertEqual(self.server.count("no longer stores answers"), 0)
 
     def test_a_store_whose_feed_never_ends_holds_nothing_up(self):
         self.start_server()

@@ -49,7 +49,7 @@ class AnswersUnasked(InsiderTest):
         """How many records of each machine a store has said it stored."""
         stored = collections.Counter()
         for said in list(self.stores[0].lines)[line:]:
-            if found := re.search(r"(\d+) records of (\w+) stored", said):
+            if found := re.search(r"(\d+) records? of (\w+) stored", said):
                 stored[found[2]] += int(found[1])
         return stored.values()
 

@@ -33,7 +33,7 @@ class FullDisk(PoolTest):
         self.start("coordinator")
         lines = self.run_job("--tasks", "tinyMMLU", "--limit", "40", model=NEOX)
         self.assertEqual(lines[-1]["state"], "done")
-        small.wait_for("cannot write, so this machine leaves the view")
+        small.wait_for("cannot write, so this machine stops storing answers")
         status = json.loads(self.muster("status", "--json").stdout)
         self.assertEqual(status["copies"], 1)
         self.assertEqual([m["state"] for m in status["machines"] if "cannot store" in m["reason"]], ["idle"])
@@ -72,7 +72,7 @@ class FullDisk(PoolTest):
         shutil.rmtree(self.workers[0].state)
         lines = self.run_job("--tasks", "tinyHellaswag", "--limit", "2", model=NEOX)
         self.assertEqual(lines[-1]["state"], "done")
-        self.workers[0].wait_for("leaves the view: records.db was moved or deleted")
+        self.workers[0].wait_for("stops storing answers: records.db was moved or deleted")
 
 
 if __name__ == "__main__":

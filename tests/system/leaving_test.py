@@ -47,7 +47,7 @@ class Leaving(PoolTest):
         self.server.wait_for("is leaving; others hold its copy")
         states = [state for machine, state in self.machines().items() if machine != self.machine_of(leaver)]
         self.assertEqual(states.count("storage"), 2)
-        self.assertEqual(self.server.count("is down and leaves the view"), 0)
+        self.assertEqual(self.server.count("is down and no longer stores answers"), 0)
 
     def test_all_at_once_wait_for_nobody(self):
         self.start_pool([["--role", "storage"]] * 3)

@@ -28,9 +28,9 @@ class Scenario2(PoolTest):
         successor = self.start("coordinator", state=state)
         successor.wait_for("taking over")
 
-        self.workers[0].wait_for(r"storage: \d+ records of .* stored")
+        self.workers[0].wait_for(r"storage: \d+ records? of .* stored")
         self.workers[1].kill()
-        self.server.wait_for("storage node .* is down and leaves the view")
+        self.server.wait_for("storage node .* is down and no longer stores answers")
         self.server.wait_for("becomes a storage node", count=3)
 
         code, out, err = run.end()

@@ -172,7 +172,7 @@ void Standings::note_lapse(Instant now, const std::string& machine, const std::s
   const int doublings = std::min(standing.lapses++, kMostDoublings);
   standing.lapsed_until = now + kLapse * (1 << doublings);
   standing.lapse = what;
-  effects.warn("storage node " + short_id(machine) + " " + what + "; it leaves the view",
+  effects.warn("storage node " + short_id(machine) + " " + what + "; it no longer stores answers",
                {.machine = machine});
 }
 

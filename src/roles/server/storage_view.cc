@@ -223,7 +223,7 @@ std::string StorageView::keep(Instant now, Effects& effects) {
   }
   if (awaits_members(now, next, effects)) return "";
   if (!lost.empty()) {
-    effects.warn("storage node " + short_id(lost) + " is down and leaves the view",
+    effects.warn("storage node " + short_id(lost) + " is down and no longer stores answers",
                  {.machine = lost});
     write(std::move(next), effects);
     return "";
@@ -403,7 +403,7 @@ StorageView::Written StorageView::settle(Instant now, const Stored& stored, Effe
   if (!settled) return Written::kNotAView;
   if (settled->outcome != Outcome::kDone) {
     MUSTER_PROBE("a view could not be committed");
-    effects.warn("the view could not be committed: " + stored.why);
+    effects.warn("the list of storage nodes could not be saved: " + stored.why);
     if (settled->outcome == Outcome::kFailed) due_ = now + kRepeatEvery;
     return Written::kNotYet;
   }

@@ -50,8 +50,8 @@ std::string why_nobody_can(const Situation& pool, const pb::ModelPin& model) {
     }
   }
   if (closest == nullptr) return "";
-  return "no machine in the pool can run this model; the closest, " + short_id(closest->first) +
-         ", " + can_serve(closest->second, model).error().message;
+  return "no machine in the pool can run this model; the best candidate, " +
+         short_id(closest->first) + ", " + can_serve(closest->second, model).error().message;
 }
 
 }  // namespace muster::roles::server

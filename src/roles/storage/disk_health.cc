@@ -16,7 +16,7 @@ void DiskHealth::note_failure(Instant now, const std::string& why, Effects& effe
   ++number_;
   telling_.hurry();
   probe_at_ = now + kProbeEvery;
-  effects.warn("storage: cannot write, so this machine leaves the view: " + why);
+  effects.warn("storage: cannot write, so this machine stops storing answers: " + why);
 }
 
 bool DiskHealth::is_overdue(Instant now, bool owes, Effects& effects) {

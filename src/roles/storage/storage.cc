@@ -148,11 +148,11 @@ void Storage::take_in(Effects& effects) {
                      : "this machine is now a storage node; copying the existing records");
   }
   if (place_ == Place::kMember && before != Place::kMember) {
-    effects.note("storage: member of the view (" + std::to_string(view_.members().size()) +
-                 (view_.members().size() == 1 ? " copy)" : " copies)"));
+    effects.note("storage: ready; the pool keeps " + std::to_string(view_.members().size()) +
+                 (view_.members().size() == 1 ? " copy" : " copies"));
   }
   if (place_ == Place::kOutside && before != Place::kOutside) {
-    effects.warn("storage: no longer in the view");
+    effects.warn("storage: this machine is no longer a storage node");
   }
   drop_what_is_over(effects);
 }
@@ -343,7 +343,8 @@ void Storage::on_stored(Instant now, const Stored& stored, Effects& effects) {
   writes_.erase(found);
   if (stored.outcome == Outcome::kDone) {
     for (const auto& [author, count] : write.records) {
-      effects.note("storage: " + std::to_string(count) + " records of " + short_id(author) +
+      effects.note("storage: " + std::to_string(count) +
+                   (count == 1 ? " record of " : " records of ") + short_id(author) +
                    (write.copied ? " copied" : " stored"));
     }
     readers_.wake(write.jobs, effects);
@@ -384,8 +385,7 @@ void Storage::on_subscribe(const pb::Address& from, const pb::Subscribe& request
   const bool is_stranger = from.role() == pb::ROLE_STORAGE && !in_view(from.machine());
   if (!well_formed)
     refusals_.note(from.machine(), "it requested records with an invalid digest or cursor");
-  if (is_stranger)
-    refusals_.note(from.machine(), "it requested records but is not a storage node of the view");
+  if (is_stranger) refusals_.note(from.machine(), "it requested records but is not a storage node");
   if (!well_formed || !may_read(from, request)) return;
   const bool is_early =
       request.digests().empty() && request.copying() && request.view() > view_.number();

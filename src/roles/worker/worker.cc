@@ -268,9 +268,9 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   for (const pb::ItemRequests& item : grant.items()) {
     lease.items.emplace(next_item_id_++, item).first->second.set_digest(digest_of(item));
   }
-  effects.note(
-      "lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) + " items",
-      {.job = lease.key.job(), .lease = name_of(id)});
+  effects.note("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
+                   (lease.items.size() == 1 ? " item" : " items"),
+               {.job = lease.key.job(), .lease = name_of(id)});
   leases_.emplace(id, std::move(lease));
   queued_.push_back(id);
 }
