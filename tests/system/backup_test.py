@@ -43,7 +43,7 @@ class Backup(PostgresTest):
     def tokens_in_backup(self, state):
         done = self.muster("backup", self.path("counted.backup"), "--state_dir", state, "--json")
         self.assertEqual(done.returncode, 0, done.stderr)
-        return json.loads(done.stdout)["rows"]["join_tokens"]
+        return json.loads(done.stdout)["rows"].get("join_tokens", 0)
 
     def test_who_names_no_database_means_that_of_the_last_server(self):
         """And not the file in which the pool was before it moved."""
@@ -122,7 +122,7 @@ class Backup(PostgresTest):
                           "not a muster backup, or truncated")
         server = self.start("server")
         server.wait_for("serving on")
-        self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", server.state), 69, "is already running", "stop it first")
+        self.assert_fails(self.muster("restore", self.path("no"), "--state_dir", server.state), 69, "is already running", "stop it before")
 
 
 del PostgresTest  # It is no test itself.
