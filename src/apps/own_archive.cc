@@ -47,8 +47,7 @@ Status pack_programs(const Path& prefix, const Path& archive) {
 
 std::optional<Path> package_prefix() {
   std::error_code error;
-  const Path prefix =
-      std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path();
+  Path prefix = std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path();
   // Only packages have this list. The Docker images use the system's libraries.
   if (prefix.empty() || !std::filesystem::exists(prefix / "share/licenses/muster/LIBRARIES", error))
     return std::nullopt;
