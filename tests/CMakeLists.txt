@@ -108,6 +108,8 @@ if(MUSTER_WHOLE)
   # The pages, on a stand-in for the server: units, sizes, and what they do in a browser. The rest: ./dev site walk.
   add_test(NAME website.pages COMMAND "${CMAKE_SOURCE_DIR}/dev" site)
   set_tests_properties(website.pages PROPERTIES RUN_SERIAL ON TIMEOUT 1200)
+  add_test(NAME website.quick COMMAND "${CMAKE_SOURCE_DIR}/dev" site quick)
+  set_tests_properties(website.quick PROPERTIES RUN_SERIAL ON TIMEOUT 1200)
   # A large job, smaller here; whole by ./dev bench large.
   add_test(NAME system.large COMMAND "${CMAKE_SOURCE_DIR}/build/deps/insider/bin/python"
     "${CMAKE_SOURCE_DIR}/tools/bench_large.py" "${bin}" "${models}/random-neox" --items 2000 --stop 2 --every 4)
@@ -147,7 +149,7 @@ if(MUSTER_WHOLE)
   # These would take CI past an hour on two slow cores. ./dev test runs them only by name or with `all`.
   get_property(long DIRECTORY PROPERTY TESTS)
   string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
-    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|chaos)")
+    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|chaos)" "website.pages")
   list(FILTER long INCLUDE REGEX "^(${pattern})")
   set_tests_properties(${long} PROPERTIES LABELS long)
 endif()
