@@ -121,6 +121,7 @@ def clang_tidy(files: list[Path], options: argparse.Namespace) -> Iterator[Comma
         by_build[build].append(path)
     exempt_headers = "|".join(re.escape(str(path)) for path in sorted(exempt_files()) if path.suffix == ".h")
     flags = [f"--exclude-header-filter=/({exempt_headers})$", *(["--anew"] if options.anew else [])]
+    flags += ["--record"] if options.record else []
     for build, group in by_build.items():
         args: list[str | Path] = [sys.executable, TOOLS / "tidy.py", DEPS / "tidy/bin/clang-tidy", build, *flags]
         yield Command(args, stdin="\n".join(map(str, group)))
@@ -154,6 +155,7 @@ def main() -> int:
     parser.add_argument("checkers", nargs="+", choices=CHECKERS)
     parser.add_argument("--python", help="interpreter of the environment in which mypy finds third-party packages")
     parser.add_argument("--anew", action="store_true", help="ignore clang-tidy's cached results")
+    parser.add_argument("--record", action="store_true", help="update the list of files that passed clang-tidy")
     options = parser.parse_args()
     files = new_files()
     results = [passes(name, files, options) for name in options.checkers]

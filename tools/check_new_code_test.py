@@ -83,6 +83,20 @@ class CheckNewCode(unittest.TestCase):
         self.write({"src/eval/new_test.cc": '#ifdef BUILT\n#include "wire/no_keys.h"\n#include "fuzz/new.h"\n#endif\n'})
         self.assert_reports("clang-tidy", rejected, accepted, ["bugprone-integer-division"])
 
+    def test_a_recorded_file_is_checked_again_only_after_a_change(self):
+        path = self.repo / "src/io/new.cc"
+        entry = {"directory": str(self.repo), "file": str(path), "command": f"c++ -I{self.repo}/src -c {path}"}
+        self.write({"build/lint/compile_commands.json": json.dumps([entry]),
+                    "build/lint-sanitize/compile_commands.json": "[]",
+                    "src/io/new.cc": '#include "io/new.h"\n', "src/io/new.h": ""})
+        self.assertIn("1 of 1 files", self.check("clang-tidy", "--record").stdout)
+        shutil.rmtree(self.repo / "build/muster-tidy")
+        self.assertIn("0 of 1 files", self.check("clang-tidy").stdout)
+        self.assertIn("1 of 1 files", self.check("clang-tidy", "--anew").stdout)
+        self.write({"src/io/new.h": INTEGER_DIVISION})
+        for flags in (["--record"], []):
+            self.assertEqual(self.check("clang-tidy", *flags).returncode, 1)
+
     def test_clean_files_pass(self):
         self.write({"tools/new.py": "X = 1\n", "tools/new.sh": '#!/bin/sh\nls "$1"\n'})
         result = self.check("ruff", "shellcheck")

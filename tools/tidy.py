@@ -3,6 +3,9 @@
 nor the checks, nor Debian's headers have changed since. What is known lies in the user's cache ($XDG_CACHE_HOME/muster-tidy), which checkouts share;
 --anew asks about each file.
 
+A new machine has no cache, and all files take over 20 CPU minutes. --record therefore writes the hashes of the files that passed to
+tools/tidy_passed.txt, which is committed and counts like the cache. Those hashes leave out the versions of Debian's headers.
+
   tools/tidy.py PROGRAM BUILD [FLAG...] < FILES     BUILD has compile_commands.json, and the generated headers; FLAGs go to clang-tidy
 
 To read what a file includes takes most of the time. So many files of one library are looked at as if they were one; where there is a finding, in
@@ -20,6 +23,7 @@ import tempfile
 import time
 
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "muster-tidy")
+RECORD = "tools/tidy_passed.txt"
 FORGOTTEN_S = 60 * 86400  # What nobody asked about for so long.
 INCLUDE = re.compile(rb'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 ALONE = 12  # Up to this many files are checked one by one.
@@ -72,16 +76,32 @@ def compile_commands(build):
 
 
 def keys(files, program, commands):
-    """What a file's outcome depends on, as one hash each."""
+    """What a file's outcome depends on, as its path, its file in the cache, and its hash for the record."""
+    version = re.search(rb"version \S+", output_of(program, "--version"))[0]
     common = hashlib.sha256(output_of(program, "--version") + open(".clang-tidy", "rb").read() +
                             output_of("dpkg-query", "-W", "-f", "${Package} ${Version}\n", *PACKAGES)).digest()
     sources = Sources()
     for path in files:
         command = commands[path]["command"].replace(os.getcwd(), ".") if path in commands else ""
         one = hashlib.sha256(common + command.encode())
+        portable = hashlib.sha256(version + sources.read(".clang-tidy")[0] + command.encode())
         for part in sources.closure(path):
-            one.update(hashlib.sha256(part.encode()).digest() + hashlib.sha256(sources.read(part)[0]).digest())
-        yield path, os.path.join(CACHE, one.hexdigest())
+            digest = hashlib.sha256(part.encode()).digest() + hashlib.sha256(sources.read(part)[0]).digest()
+            one.update(digest)
+            portable.update(digest)
+        yield path, os.path.join(CACHE, one.hexdigest()), portable.hexdigest()[:16]
+
+
+def read_record():
+    if not os.path.exists(RECORD):
+        return {}
+    with open(RECORD) as file:
+        return dict(line.split() for line in file)
+
+
+def write_record(hashes):
+    with open(RECORD, "w") as file:
+        file.writelines(f"{path} {hashes[path]}\n" for path in sorted(hashes) if os.path.exists(path))
 
 
 class Tidy:
@@ -146,22 +166,25 @@ class Tidy:
 
 def main():
     anew = "--anew" in sys.argv
-    program, build, *options = [word for word in sys.argv[1:] if word != "--anew"]
+    program, build, *options = [word for word in sys.argv[1:] if word not in ("--anew", "--record")]
     os.makedirs(CACHE, exist_ok=True)
     for name in os.listdir(CACHE):
         if time.time() - os.path.getmtime(os.path.join(CACHE, name)) > FORGOTTEN_S:
             os.remove(os.path.join(CACHE, name))
     files = sys.stdin.read().split()
     due, commands = [], compile_commands(build)
-    for path, key in keys(files, program, commands):
-        if anew or not os.path.exists(key):
-            due.append((path, key))
-        else:
+    hashed, recorded = list(keys(files, program, commands)), read_record()
+    for path, key, portable in hashed:
+        if not anew and os.path.exists(key):
             os.utime(key)
+        elif anew or recorded.get(path) != portable:
+            due.append((path, key))
     print(f"clang-tidy: {len(due)} of {len(files)} files are to be looked at", file=sys.stderr, flush=True)
     tidy = Tidy(program, build, commands, options)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
         clean = list(threads.map(tidy.look, tidy.groups(due)))
+    if "--record" in sys.argv and all(clean):
+        write_record(recorded | {path: portable for path, _, portable in hashed})
     return 0 if all(clean) else 1
 
 
