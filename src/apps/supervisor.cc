@@ -84,7 +84,7 @@ int Supervisor::poll_timeout_ms() const {
 
 Status Supervisor::on_notice(Part& part, cli::DaemonNotice notice) {
   if (notice == cli::DaemonNotice::kReplaced) is_replaced_ = true;
-  if (notice == cli::DaemonNotice::kRunning) {
+  if (notice == part.ready_notice()) {
     const bool is_first_run = !std::exchange(part.has_run, true);
     if (!is_first_run || &part != &parts_.front()) return {};
     for (size_t i = 1; i < parts_.size(); ++i) parts_[i].due = Clock::now();

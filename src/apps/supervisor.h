@@ -22,7 +22,7 @@ class Supervisor {
   ~Supervisor();
 
   // Runs until `stop_fd` is readable or another server takes over the pool. `on_started` is called
-  // once, when all daemons but the worker are running. If one of those fails before then, run()
+  // once, when all daemons but the worker are ready. If one of those fails before then, run()
   // returns its error. A pool can serve without its worker, which is therefore only restarted.
   Status run(int stop_fd, const std::function<void()>& on_started);
 
@@ -38,6 +38,10 @@ class Supervisor {
 
     [[nodiscard]] const std::string& name() const { return arguments.front(); }
     [[nodiscard]] bool is_required() const { return name() != "worker"; }
+    // The server refuses Hub models until it has admitted a coordinator.
+    [[nodiscard]] cli::DaemonNotice ready_notice() const {
+      return name() == "coordinator" ? cli::DaemonNotice::kConnected : cli::DaemonNotice::kRunning;
+    }
   };
 
   Status start_due_parts();

@@ -25,6 +25,10 @@ from .waiting import WAIT_S
 FOLLOWED_EVERY_S = 0.05
 RUN_S = 600  # Until a command that should end by itself counts as a failure.
 
+# A shell starts background jobs with SIGINT ignored. Children inherit that, but not a handler.
+if signal.getsignal(signal.SIGINT) == signal.SIG_IGN:
+    signal.signal(signal.SIGINT, lambda *_: None)
+
 
 class NotSaid(AssertionError):
     """A process ended, or took too long, without saying what was waited for."""

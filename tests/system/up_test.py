@@ -10,6 +10,7 @@ import socket
 import subprocess
 import sys
 import unittest
+import urllib.error
 import urllib.request
 from pathlib import Path
 
@@ -50,7 +51,17 @@ class Up(UpTest):
     def up(self, *flags):
         up = self.begin(self.program, "up", *self.flags, *flags)
         up.wait_for("to get a join line")
+        before_summary = "\n".join(up.lines).partition("the pool is up")[0]
+        self.assertIn("coordinator: connected to the server", before_summary)
         return up
+
+    def listed_jobs(self):
+        """Empty until the website has read the pool."""
+        try:
+            with urllib.request.urlopen(f"http://{self.website}/api/v1/jobs", timeout=30) as reply:
+                return reply.read().decode()
+        except urllib.error.HTTPError:
+            return ""
 
     def test_serves_restarts_its_parts_and_stops(self):
         state = self.path("my state")
@@ -88,8 +99,7 @@ class Up(UpTest):
         up.wait_for("the server was killed by signal 9; restarting it")
         up.wait_for("the website is at", 2)
         up.wait_for("worker: connected to the server", 2)
-        with urllib.request.urlopen(f"http://{self.website}/api/v1/jobs", timeout=30) as reply:
-            self.assertIn(os.path.basename(NEOX), reply.read().decode())
+        eventually(lambda: os.path.basename(NEOX) in self.listed_jobs(), "the website does not list the job")
         self.assertEqual(up.stop(signal.SIGINT), 0)
         eventually(lambda: not self.parts(), "a part is left")
         self.assertNotRegex("\n".join(up.lines + up.printed), TOKEN)
