@@ -6,7 +6,8 @@ namespace muster {
 
 // The end of every message that reports a missing transformers engine.
 inline constexpr char kInstallTransformersEngine[] =
-    "install it with './dev setup transformers' or the wheel's extra [transformers]";
+    "install it with the wheel's extra [transformers], or in a checkout with "
+    "'./dev setup transformers'";
 
 // The program muster-engine-transformers, or an empty path if it is not installed.
 //

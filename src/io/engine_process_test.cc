@@ -334,7 +334,7 @@ TEST_F(EngineProcessTest, WhyAModelCannotBeLoadedDoesNotSayWhereItLies) {
   EXPECT_EQ(loaded.numeric_class.error().code, Code::kUnsupported);
   EXPECT_EQ(loaded.numeric_class.error().message,
             "first/config.json: odd; the transformers engine may run this model: install it with "
-            "'./dev setup transformers' or the wheel's extra [transformers]");
+            "the wheel's extra [transformers], or in a checkout with './dev setup transformers'");
 }
 
 TEST_F(EngineProcessTest, WhatIsOddAboutAModelIsSaidOfThatOneAlone) {

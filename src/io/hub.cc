@@ -78,7 +78,7 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   const auto tree = client_.tree(at, wanted.choice.folder, worker_call(fetch, max_wait));
   if (!tree && tree.error().code == Code::kTryLater && was_complete) return cache_.snapshot(at);
   if (!tree) return fail(tree.error());
-  MUSTER_TRY(const HubListing listing, read_hub_tree(at.name, *tree, wanted.choice));
+  MUSTER_TRY(const HubListing listing, client_.listing_of(at, *tree, wanted.choice));
   MUSTER_TRY_STATUS(download_all(wanted, listing, fetch));
   cache_.keep_tree(at, wanted.choice.folder, *tree);
   record_revision(wanted, worker_call(fetch, std::chrono::minutes(0)));

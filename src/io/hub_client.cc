@@ -122,6 +122,14 @@ Result<Json> HubClient::whole_tree(const HubCommit& at, const HubCall& call) con
   return list(at, "", "?recursive=true", call);
 }
 
+Result<HubListing> HubClient::listing_of(const HubCommit& at, const Json& tree,
+                                         const host::FileChoice& choice) const {
+  auto listing = read_hub_tree(at.name, tree, choice);
+  const bool is_gated = !listing && listing.error().code == Code::kPermission;
+  if (!is_gated || settings_.current_token().empty()) return listing;
+  return fail(gated_despite_token_error(at.name));
+}
+
 Result<Json> HubClient::list(const HubCommit& at, const std::string& folder, std::string query,
                              const HubCall& call) const {
   const std::string below = folder.empty() ? "" : "/" + folder;

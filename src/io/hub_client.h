@@ -41,6 +41,9 @@ class HubClient {
                                   const HubCall& call) const;
   // The entries of all folders.
   [[nodiscard]] Result<Json> whole_tree(const HubCommit& at, const HubCall& call) const;
+  // read_hub_tree(), whose error for a gated model also says whether this machine has a token.
+  [[nodiscard]] Result<HubListing> listing_of(const HubCommit& at, const Json& tree,
+                                              const host::FileChoice& choice) const;
   // Exactly the first `bytes` of a file.
   [[nodiscard]] Result<std::string> read_start(const HubCommit& at, const std::string& path,
                                                uint64_t bytes, const HubCall& call) const;

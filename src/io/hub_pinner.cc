@@ -38,7 +38,7 @@ Result<HubPinner::Found> HubPinner::find_online(const eval::ModelName& asked,
   MUSTER_TRY(const HubRevision revision, client_.revision(asked.name, asked.revision, call));
   const HubCommit at{asked.name, revision.commit};
   MUSTER_TRY(const Json tree, client_.tree(at, choice.folder, call));
-  MUSTER_TRY(const HubListing listing, read_hub_tree(at.name, tree, choice));
+  MUSTER_TRY(const HubListing listing, client_.listing_of(at, tree, choice));
   host::ModelReader reader{.layout = listing.layout,
                            .generation_config_bytes = listing.generation_config_bytes};
   for (const auto& [name, file] : listing.files) reader.sizes[name] = file.bytes;

@@ -12,8 +12,8 @@ namespace {
 constexpr uint64_t kDefaultDelaySeconds = 10, kMaxDelaySeconds = 3600;
 
 constexpr char kAccessAdvice[] =
-    "set HF_TOKEN for 'muster run --share_weights', or, without that flag, on the coordinator and "
-    "on every worker";
+    "set HF_TOKEN. In a pool, also pass --share_weights, or set HF_TOKEN on the coordinator and on "
+    "every worker";
 
 // The whole number that follows the first `prefix` in `text`.
 std::optional<uint64_t> number_after(std::string_view text, std::string_view prefix) {
@@ -73,6 +73,14 @@ Error gated_error(const std::string& what) {
           what + ": the model is gated; accept its terms on the Hub, then " + kAccessAdvice};
 }
 
+Error gated_despite_token_error(const std::string& what) {
+  return {Code::kPermission,
+          what +
+              ": the model is gated, and the token gives no access to it; check that the token is "
+              "valid, accept the model's terms on the Hub with the same account, and wait until "
+              "access is granted"};
+}
+
 Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context) {
   if (context.is_data_set) return data_set_refusal(head, what);
   const std::string code = head.value("x-error-code"), status = std::to_string(head.status);
@@ -85,7 +93,10 @@ Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalCo
                 ", and without one the model is gated, private or missing; renew HF_TOKEN or run "
                 "'hf auth login' on the pool's machines"};
   }
-  if (code == "GatedRepo") return gated_error(what);
+  // The Hub answers 401 to a request without a token, and 403 to an account without access.
+  if (code == "GatedRepo") {
+    return head.status == 403 ? gated_despite_token_error(what) : gated_error(what);
+  }
   if (is_repository_unknown(head) && !context.is_pinned) {
     // Without a token, the Hub answers 401 for a mistyped name and for a private model alike.
     return {is_denied ? Code::kPermission : Code::kUnsupported,

@@ -34,7 +34,8 @@ struct RefusalContext {
 // kPermission: gated, private or a rejected token. kTryLater: anything else.
 Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context);
 
-// The error for a gated repository to which this machine has no access.
+// The errors for a gated repository to which this machine has no access, without and with a token.
 Error gated_error(const std::string& what);
+Error gated_despite_token_error(const std::string& what);
 
 }  // namespace muster::io

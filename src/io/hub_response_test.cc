@@ -53,7 +53,8 @@ TEST(HubResponse, RefusalsNameTheirCause) {
       {unknown, {.is_pinned = true}, Code::kPermission, "HF_TOKEN"},
       {{404, unknown.headers}, {.is_pinned = true}, Code::kPermission, "HF_TOKEN"},
       {unknown, {.token_rejection = "expired"}, Code::kPermission, "rejects the token (expired)"},
-      {{403, {{"x-error-code", "GatedRepo"}}}, {}, Code::kPermission, "gated"},
+      {{401, {{"x-error-code", "GatedRepo"}}}, {}, Code::kPermission, "then set HF_TOKEN"},
+      {{403, {{"x-error-code", "GatedRepo"}}}, {}, Code::kPermission, "token gives no access"},
       {{403, {{"x-error-message", "disabled"}}}, {}, Code::kPermission, "(403, disabled)"},
       {{404, {{"x-error-code", "RevisionNotFound"}}}, {}, Code::kUnsupported, "no such revision"},
       {{502, {}}, {.token_rejection = ""}, Code::kTryLater, "502"}};

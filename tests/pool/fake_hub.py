@@ -30,7 +30,7 @@ class FakeHub:
     revisions     the branches and tags besides main; all are at COMMIT
     commits       further branches of lab/tiny with their own commits, by name; all have the same files
     token         the only valid token; lab/tiny then requires it
-    access        how lab/tiny requires it: "private", "gated", or None for not at all
+    access        how lab/tiny requires it: "private", "gated", "awaiting review" (gated even with it), or None for not at all
     rate_limits   the waits, in seconds, that the next requests are refused with
     page_size     entries per page of a listing
     trouble       "cut", "wrong bytes" or "dribble" for LARGE, or "down" for everything
@@ -87,7 +87,7 @@ class FakeHub:
             return self.dribble(request)
         files = self.files if name == "lab/tiny" else self.others.get(name)
         token = request.headers.get("Authorization")
-        is_locked = name == "lab/tiny" and self.token and self.access and not token
+        is_locked = name == "lab/tiny" and self.token and self.access and (not token or self.access == "awaiting review")
         if token and token != f"Bearer {self.token}":
             return self.reply(request, 401, headers={"X-Error-Message": "User Access Token is expired"})
         if files is None or (is_locked and self.access == "private"):
@@ -99,7 +99,7 @@ class FakeHub:
         if kind == "tree":
             return self.list(request, self.tree(files, path, is_locked), url)
         if is_locked:
-            return self.refuse(request, 401, "GatedRepo")
+            return self.refuse(request, 403 if token else 401, "GatedRepo")
         if path not in files:
             return self.refuse(request, 404, "EntryNotFound")
         if kind == "resolve" and is_large(path):

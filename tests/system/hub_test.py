@@ -84,6 +84,13 @@ class Hub(HubPoolTest):
         self.hub.access = "gated"
         self.assert_fails(self.run_tiny(), 77, "is gated", "HF_TOKEN", "--share_weights")
 
+    def test_a_token_without_access_is_not_called_missing(self):
+        self.hub.token, self.hub.access = "hf_right", "awaiting review"
+        self.start_pool([], env={**self.env, "HF_TOKEN": "hf_right"})
+        done = self.run_tiny()
+        self.assert_fails(done, 77, "the token gives no access", "wait until access is granted")
+        self.assertNotIn("set HF_TOKEN", done.stderr)
+
     def test_an_expired_token_blocks_only_what_needs_one_until_it_is_renewed(self):
         token = pathlib.Path(self.path("token"))
         token.write_text("hf_expired")
