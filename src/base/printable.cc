@@ -58,7 +58,7 @@ std::string_view shown(const Character& character, std::string_view bytes) {
 
 bool is_utf8(std::string_view bytes) {
   while (!bytes.empty()) {
-    const size_t size = first_of(bytes).bytes;
+    const size_t size = static_cast<unsigned char>(bytes[0]) < 0x80 ? 1 : first_of(bytes).bytes;
     if (size == 0) return false;
     bytes.remove_prefix(size);
   }

@@ -17,6 +17,7 @@ struct TextCase {
 TEST(Text, IsPythons) {
   const TextCase cases[] = {
       {"strip", strip("\u00a0\t a b\u3000\n"), "a b"},
+      {"strip of ASCII ends", strip("\x1c a\u00a0b \n"), "a\u00a0b"},
       {"strip of nothing else", strip(" \u2003 "), ""},
       {"capitalize", capitalize("éTÉ Is"), "Été is"},
       {"capitalize a title letter", capitalize("ǆ"), "ǅ"},

@@ -52,6 +52,12 @@ bool starts_with_cased(const Iterator& begin, const Iterator& end) {
 }  // namespace
 
 std::string strip(std::string_view text) {
+  // Most texts begin and end with ASCII, and then need no decoding.
+  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
+  const auto is_ascii_space = [&](char c) { return is_ascii(c) && is_space(c); };
+  while (!text.empty() && is_ascii_space(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_ascii_space(text.back())) text.remove_suffix(1);
+  if (text.empty() || (is_ascii(text.front()) && is_ascii(text.back()))) return std::string(text);
   size_t begin = text.size(), end = 0;
   for_each_character(text, [&](int32_t c, size_t at, size_t size) {
     if (is_space(c)) return;

@@ -1,11 +1,14 @@
 #include "host/frozen_tasks.h"
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <string>
+#include <thread>
 #include <tuple>
 #include <utility>
 
+#include "base/guarded.h"
 #include "eval/generation_kwargs.h"
 #include "eval/irt.h"
 #include "eval/task.h"
@@ -16,6 +19,13 @@ namespace muster::host {
 namespace {
 
 constexpr uint32_t kTransformersTopK = 50;
+constexpr int kMaxBuildThreads = 4;  // Each holds the rows of one task.
+
+Result<eval::TaskData> build_named_task(const std::string& name, const eval::TaskOptions& options,
+                                        eval::DataSource& source) {
+  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
+  return eval::build_task(*task, options, source);
+}
 
 // lm-eval always passes do_sample, so the model's own value never decides whether text is sampled.
 void complete_generation(const eval::Generation& model, eval::Generation& asked) {
@@ -50,11 +60,29 @@ bool can_have_estimate(const roles::FrozenTask& task) {
 
 Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource& source) {
   const eval::TaskOptions options = wire::task_options(row.request());
+  const auto& names = row.request().tasks();
+  std::vector<Result<eval::TaskData>> built(static_cast<size_t>(names.size()));
+  std::atomic<int> next = 0;
+  // Tasks start in order, so after a failure all earlier ones are still built.
+  const auto build_remaining = [&] {
+    for (int index = next++; index < names.size(); index = next++) {
+      auto& task = built[static_cast<size_t>(index)];
+      task = guarded([&] { return build_named_task(names[index], options, source); });
+      if (!task) next = names.size();
+    }
+  };
+  {
+    const int cores = static_cast<int>(std::thread::hardware_concurrency());
+    std::vector<std::jthread> helpers;
+    for (int i = 1; i < std::min({cores, names.size(), kMaxBuildThreads}); ++i) {
+      helpers.emplace_back(build_remaining);
+    }
+    build_remaining();
+  }
   roles::FrozenTasks tasks;
-  for (const std::string& name : row.request().tasks()) {
-    MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    MUSTER_TRY(auto built, eval::build_task(*task, options, source));
-    tasks.push_back(std::move(built));
+  for (auto& task : built) {
+    if (!task) return fail(task.error());
+    tasks.push_back(*std::move(task));
   }
   return tasks;
 }

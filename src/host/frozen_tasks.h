@@ -10,7 +10,8 @@
 namespace muster::host {
 
 // Builds every item of a job's built-in tasks, in order and without the model's generation
-// defaults. A large task takes seconds. Errors are those of eval::build_task().
+// defaults. A large task takes seconds, so several are built at once and `source` must be
+// thread-safe. The error is that of eval::build_task() for the first task that fails.
 Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource& source);
 
 // The splits that freeze_tasks() reads, each once. Empty for an upload, and for a job that needs

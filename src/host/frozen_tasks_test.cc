@@ -43,6 +43,12 @@ TEST(FrozenTasks, WhatThereIsNotIsRefused) {
   EXPECT_EQ(from_bundle(request).error().code, Code::kUnsupported);
 }
 
+TEST(FrozenTasks, TheErrorIsThatOfTheFirstTaskThatFails) {
+  const auto tasks = from_bundle(asking_for({"tinyMMLU", "tinyGolf", "tinyChess", "tinyGo"}));
+  ASSERT_FALSE(tasks);
+  EXPECT_NE(tasks.error().message.find("tinyGolf"), std::string::npos) << tasks.error().message;
+}
+
 TEST(FrozenTasks, NeededSplitsAreThoseOutsideTheBundle) {
   pb::JobRequest request = asking_for({"tinyMMLU", "tinyHellaswag"});
   EXPECT_TRUE(needed_splits(request).empty());
