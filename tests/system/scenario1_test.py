@@ -7,8 +7,10 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
 from pool.evaluation import scores_alone  # noqa: E402
-from pool.programs import NEOX, SMOL  # noqa: E402
+from pool.programs import MODELS, NEOX  # noqa: E402
 from pool.test_cases import PoolTest  # noqa: E402
+
+PYTHIA = os.path.join(MODELS, "pythia-14m")
 
 
 class Scenario1(PoolTest):
@@ -18,13 +20,13 @@ class Scenario1(PoolTest):
         status = json.loads(self.muster("status", "--json").stdout)
         self.assertEqual(sorted(m["state"] for m in status["machines"]),
                          ["coordinator"] + ["idle"] * 4 + ["storage"] * 2)
-        done = self.muster("run", "--llm_name", SMOL, "--limit", "2", "--output_path", self.path("out"))
+        done = self.muster("run", "--llm_name", PYTHIA, "--limit", "2", "--output_path", self.path("out"))
         self.assertEqual(done.returncode, 0, done.stderr)
         lines = done.stdout.splitlines()
         rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines[3:] if line.startswith("|")]
         expected = []
         for task in ("tinyMMLU", "tinyHellaswag"):
-            expected += ["%.4f" % value for value in scores_alone(SMOL, task, 2)]
+            expected += ["%.4f" % value for value in scores_alone(PYTHIA, task, 2)]
         self.assertEqual([row[6] for row in rows], expected)
         self.assertEqual([row[9:] for row in rows], [["2", "A"]] * 4)
         self.assertTrue(lines[-1].startswith("class A: "), lines[-1])
