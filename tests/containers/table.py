@@ -1,11 +1,12 @@
-"""The table that every deployment has to give, that of ./dev demo --model SMOL; and what is told on the way there."""
+"""The table that every deployment has to give, that of one process; and what is told on the way there."""
+import functools
 import os
 import sys
 
 from pool.evaluation import scores_alone
 from pool.programs import SMOL
 
-LIMIT = 25
+LIMIT = 8  # Long enough for three failures, and short enough for two cores.
 SMOL_THERE = "/models/" + os.path.basename(SMOL)  # Where containers have the folder of models.
 
 
@@ -19,5 +20,6 @@ def values_of(table):
     return [row[6] for row in rows[2:]]
 
 
+@functools.cache
 def expected_values():
     return ["%.4f" % value for task in ("tinyMMLU", "tinyHellaswag") for value in scores_alone(SMOL, task, LIMIT)]
