@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A real Kubernetes of one node, on a bare Debian 12 with nothing but package registries.
 #
-#   kubernetes.sh build                          the programs: Kubernetes from the Go module proxy (Go 1.24 or newer; ten minutes, once),
+#   kubernetes.sh build                          the programs: Kubernetes from conda-forge if micromamba is installed, or else
+#                                                compiled from the Go module proxy (Go 1.24 or newer; ten minutes, once);
 #                                                containerd, runc, CNI plugins and etcd from Debian, unpacked and not installed
 #   kubernetes.sh node IMAGES.tar -- COMMAND     a node in namespaces of its own (mounts, network, pids) with these images: runs
 #                                                COMMAND, for which kubectl is there, and is gone with it
@@ -39,7 +40,7 @@ build_kubernetes() {
   mkdir -p "$at"
   cd "$at"
   [[ "$(go env GOVERSION 2> /dev/null)" =~ ^go1\.(2[4-9]|[3-9][0-9]) ]] ||
-    { say "Go is missing, 1.24 or newer; Debian 12's is older (https://go.dev/dl)"; exit 1; }
+    { say "install micromamba, or Go 1.24 or newer (https://go.dev/dl; Debian 12 has an older one)"; exit 1; }
   say "building Kubernetes $version"
   source=$(go mod download -json "k8s.io/kubernetes@v$version" | sed -n 's/.*"Dir": "\(.*\)".*/\1/p')
   # Its own go.mod, whose replacements by folders of its repository become the modules that are published of them.
@@ -57,18 +58,32 @@ build_kubernetes() {
     nice go build -trimpath -ldflags "$flag" -o "$lab/bin/$name" "k8s.io/kubernetes/cmd/$name"
     say "$name"
   done
-  # The one process of a pod's own container: waits for a signal.
-  mkdir -p "$at/pause"
-  cd "$at/pause"
-  printf 'module pause\n\ngo 1.20\n' > go.mod
-  printf 'package main\n\nimport (\n\t"os"\n\t"os/signal"\n\t"syscall"\n)\n\nfunc main() {\n\tends := make(chan os.Signal, 1)\n\tsignal.Notify(ends, syscall.SIGINT, syscall.SIGTERM)\n\t<-ends\n}\n' > main.go
-  go build -o "$lab/pause" .
   rm -rf "$lab/go" "$lab/go-cache" "$lab/src"
+}
+
+download_kubernetes() {
+  local name
+  command -v micromamba > /dev/null || return 1
+  say "installing Kubernetes $version from conda-forge"
+  micromamba create -y -q -p "$lab/conda" --override-channels -c conda-forge "kubernetes-server=$version" \
+    "kubernetes-client=$version" || return 1
+  for name in "${programs[@]}"; do ln -sf "../conda/bin/$name" "$lab/bin/$name"; done
+}
+
+# The only process of a pod's sandbox container. It waits for a signal.
+build_pause() {
+  cc -static -x c -o "$lab/pause" - <<'C'
+#include <signal.h>
+#include <unistd.h>
+static void end(int number) { _exit(0); }
+int main(void) { signal(SIGINT, end); signal(SIGTERM, end); for (;;) pause(); }
+C
 }
 
 build() {
   mkdir -p "$lab/bin"
-  [ -x "$lab/pause" ] || build_kubernetes
+  [ -x "$lab/bin/${programs[-1]}" ] || download_kubernetes || (build_kubernetes)
+  [ -x "$lab/pause" ] || build_pause
   [ -x "$lab/root/usr/sbin/runc" ] && return
   mkdir -p "$lab/debian"
   cd "$lab/debian"
