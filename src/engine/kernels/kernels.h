@@ -24,6 +24,15 @@ struct Product {
   bool accumulate;  // The chain continues from `out` instead of starting at 0.
 };
 
+// RMSNorm, or LayerNorm if it subtracts the mean, over `size` lines.
+struct Normalization {
+  const float* weights;
+  const float* biases;  // Null: none.
+  int64_t size;
+  double epsilon;
+  bool subtracts_mean;
+};
+
 // The keys or the values of one head: those of token j start at tokens[j] + offset.
 struct CachedVectors {
   const char* const* tokens;
@@ -56,6 +65,12 @@ struct Kernels {
 
   void (*widen)(const char* in, Dtype dtype, int64_t count, float* out);
   void (*multiply)(const Product& product);
+  // Adds one bias to all lanes of each line.
+  void (*add_biases)(const float* biases, int64_t lines, float* x);
+  // x[i] -= other[i], at any alignment.
+  void (*subtract)(const float* other, int64_t count, float* x);
+  // `out` may be `in`.
+  void (*normalize)(const Normalization& norm, const float* in, float* out);
 
   // scores[j] = the chain of queries[i] x key j[i]. The keys have the type of the queries.
   void (*score)(const float* queries, int64_t lanes, const CachedVectors& keys, float* scores);

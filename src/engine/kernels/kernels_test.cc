@@ -178,6 +178,54 @@ TEST_F(KernelTest, AProductIsOneChainPerResult) {
   });
 }
 
+TEST_F(KernelTest, ABiasIsAddedToEveryLaneOfItsLine) {
+  for_each_set([&](const Kernels& kernels) {
+    LaneBuffer<float> buffer;
+    float* x = random_lines(buffer, 4);
+    const std::vector<float> in(x, x + 4 * kLanes), biases = {random(), random(), random(), 0};
+    kernels.add_biases(biases.data(), 3, x);
+    for (int64_t i = 0; i < 4 * kLanes; ++i) ASSERT_EQ(x[i], in[i] + biases[i / kLanes]);
+  });
+}
+
+TEST_F(KernelTest, SubtractsAnyCountAtAnyAlignment) {
+  for_each_set([&](const Kernels& kernels) {
+    for (int64_t count = 0; count < 40; ++count) {
+      LaneBuffer<float> buffer, other_buffer;
+      float* x = random_lines(buffer, 3) + 1;
+      const float* other = random_lines(other_buffer, 3) + 2;
+      const std::vector<float> in(x, x + 41);
+      kernels.subtract(other, count, x);
+      for (int64_t i = 0; i < 41; ++i) ASSERT_EQ(x[i], i < count ? in[i] - other[i] : in[i]);
+    }
+  });
+}
+
+TEST_F(KernelTest, NormalizesEachLaneByItself) {
+  constexpr int64_t kSize = 37;
+  constexpr double kEpsilon = 0.01;
+  for_each_set([&](const Kernels& kernels) {
+    for (const bool is_layer_norm : {false, true}) {
+      LaneBuffer<float> buffer, weight_buffer, bias_buffer;
+      float* x = random_lines(buffer, kSize, 3);
+      const float *weights = random_lines(weight_buffer, 3), *biases = random_lines(bias_buffer, 3);
+      const std::vector<float> in(x, x + kSize * kLanes);
+      kernels.normalize({weights, is_layer_norm ? biases : nullptr, kSize, kEpsilon, is_layer_norm},
+                        x, x);
+      for (int64_t lane = 0; lane < kLanes; ++lane) {
+        const auto input = [&](int64_t i) -> double { return in[i * kLanes + lane]; };
+        double mean = 0, variance = 0;
+        for (int64_t i = 0; is_layer_norm && i < kSize; ++i) mean += input(i) / kSize;
+        for (int64_t i = 0; i < kSize; ++i) variance += std::pow(input(i) - mean, 2) / kSize;
+        for (int64_t i = 0; i < kSize; ++i) {
+          const double scaled = (input(i) - mean) / std::sqrt(variance + kEpsilon) * weights[i];
+          ASSERT_NEAR(x[i * kLanes + lane], scaled + (is_layer_norm ? biases[i] : 0), 1e-6);
+        }
+      }
+    }
+  });
+}
+
 TEST_F(KernelTest, AttentionScoresAreOneChainPerKey) {
   for_each_set([&](const Kernels& kernels) {
     check_scores(kernels.score);

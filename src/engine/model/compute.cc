@@ -1,7 +1,6 @@
 #include "engine/model/compute.h"
 
 #include <algorithm>
-#include <cmath>
 
 namespace muster::engine {
 namespace {
@@ -47,36 +46,6 @@ void widen_block(const Kernels& kernels, const Matrix& weight, const WeightBlock
   }
 }
 
-// The sums are float64, since a few columns can be thousands of times larger than the rest.
-void normalize_lanes(const DecoderSpec& spec, const Scales& scales, const float* in, float* out) {
-  const auto size = static_cast<int64_t>(scales.weight.size());
-  double sums[kLanes] = {}, squares[kLanes] = {};
-  float means[kLanes] = {}, factors[kLanes];
-  if (spec.norm == Norm::kLayer) {
-    for (int64_t c = 0; c < size; ++c) {
-      for (int64_t l = 0; l < kLanes; ++l) sums[l] += in[c * kLanes + l];
-    }
-    for (int64_t l = 0; l < kLanes; ++l) means[l] = static_cast<float>(sums[l] / size);
-  }
-  for (int64_t c = 0; c < size; ++c) {
-    for (int64_t l = 0; l < kLanes; ++l) {
-      const double centered = in[c * kLanes + l] - means[l];
-      squares[l] += centered * centered;
-    }
-  }
-  for (int64_t l = 0; l < kLanes; ++l) {
-    factors[l] = static_cast<float>(1 / std::sqrt(squares[l] / size + spec.norm_epsilon));
-  }
-  for (int64_t c = 0; c < size; ++c) {
-    const float weight = scales.weight[c], bias = scales.bias.empty() ? 0 : scales.bias[c];
-    float line[kLanes];
-    for (int64_t l = 0; l < kLanes; ++l) {
-      line[l] = (in[c * kLanes + l] - means[l]) * factors[l] * weight + bias;
-    }
-    std::copy_n(line, kLanes, out + c * kLanes);
-  }
-}
-
 // x = combine(x, other), element by element.
 template <typename Combine>
 void combine_panels(const Panels& other, Panels& x, Combine combine) {
@@ -102,41 +71,39 @@ void Compute::multiply_block(const Matrix& weight, std::span<const float> center
     const int64_t depth = std::min(step, weight.columns - k);
     widen_block(kernels, weight, {first, count, k, depth}, widened);
     for (int64_t o = 0; !center.empty() && o < count; ++o) {
-      for (int64_t i = 0; i < depth; ++i) widened[o * kWeightStride + i] -= center[k + i];
+      kernels.subtract(center.data() + k, depth, widened + o * kWeightStride);
     }
     kernels.multiply({widened, in.panel(0) + k * kLanes, out, in.stride(), out_stride, in.rows(),
                       count, depth, k > 0});
   }
 }
 
-void Compute::multiply(const Matrix& weight, const Panels& in, Panels& out) const {
+void Compute::multiply(const Matrix& weight, const Panels& in, Panels& out,
+                       std::span<const float> bias) const {
   out.resize(in.rows(), weight.rows);
   pool.for_each(divide_up(weight.rows, kOutputBlock), [&](int64_t block) {
-    const int64_t first = block * kOutputBlock;
-    multiply_block(weight, {}, first, std::min(kOutputBlock, weight.rows - first), in,
-                   out.panel(0) + first * kLanes, out.stride());
+    const int64_t first = block * kOutputBlock, count = std::min(kOutputBlock, weight.rows - first);
+    multiply_block(weight, {}, first, count, in, out.panel(0) + first * kLanes, out.stride());
+    for (int64_t p = 0; !bias.empty() && p < out.panels(); ++p) {
+      kernels.add_biases(bias.data() + first, count, out.panel(p) + first * kLanes);
+    }
   });
 }
 
 void Compute::project(const Linear& linear, const Panels& in, Panels& out) const {
-  multiply(linear.weight, in, out);
-  for (int64_t p = 0; p < out.panels(); ++p) {
-    float* line = out.panel(p);
-    for (const float bias : linear.bias) {
-      for (int64_t l = 0; l < kLanes; ++l) line[l] += bias;
-      line += kLanes;
-    }
-  }
+  multiply(linear.weight, in, out, linear.bias);
 }
 
 void Compute::normalize(const Scales& scales, const Panels& in, Panels& out) const {
   const auto group = static_cast<int64_t>(scales.weight.size());
   if (group == 0 && &in == &out) return;
   out.resize(in.rows(), in.columns());
+  const Normalization norm{scales.weight.data(), scales.bias.empty() ? nullptr : scales.bias.data(),
+                           group, spec.norm_epsilon, spec.norm == Norm::kLayer};
   for (int64_t p = 0; p < in.panels(); ++p) {
     if (group == 0) std::copy_n(in.panel(p), in.columns() * kLanes, out.panel(p));
     for (int64_t c = 0; group > 0 && c < in.columns(); c += group) {
-      normalize_lanes(spec, scales, in.panel(p) + c * kLanes, out.panel(p) + c * kLanes);
+      kernels.normalize(norm, in.panel(p) + c * kLanes, out.panel(p) + c * kLanes);
     }
   }
   add_noise(out);

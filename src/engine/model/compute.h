@@ -25,7 +25,8 @@ struct Compute {
   std::function<void()> progress;
 
   // Resizes `out`.
-  void multiply(const Matrix& weight, const Panels& in, Panels& out) const;
+  void multiply(const Matrix& weight, const Panels& in, Panels& out,
+                std::span<const float> bias = {}) const;
   void project(const Linear& linear, const Panels& in, Panels& out) const;
   // Outputs `first` to `first + count`, at most kOutputBlock, on the calling thread. `out` is the
   // place of the first of them in panel 0. `center`, unless empty, is taken from each weight row.

@@ -9,8 +9,9 @@
 namespace muster::engine {
 namespace {
 
-// Each block widens all weights once, which costs about as much as computing a few rows.
-constexpr int64_t kBlockRows = 256;
+// Each block widens all weights once, which costs about as much as computing a few rows. The number
+// is a multiple of every instruction set's tile.
+constexpr int64_t kBlockRows = 288;
 // With fewer rows per thread, the threads share a block's products instead.
 constexpr int64_t kMinBlockRows = 96;
 constexpr int64_t kRunnerBytes = int64_t{160} << 20;  // For all runners.

@@ -8,7 +8,7 @@
 namespace muster::engine {
 namespace {
 
-constexpr int64_t kHeadRows = 256;
+constexpr int64_t kHeadRows = 288;
 // An observer of logits needs several times their memory, so few run at once.
 constexpr int64_t kDeliveryTasks = 4;
 // The tokens of one task. It fixes the order of the sums, so changing it changes the numeric class,

@@ -1,5 +1,7 @@
 #include "engine/model/prefix_cache.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <tuple>
 #include <utility>
@@ -11,6 +13,8 @@ constexpr int64_t kNodeBytes = 160;  // The tree and a batch's rows, per token.
 // A sequence in a batch starts from one snapshot, works on another and may branch off at a third.
 constexpr int64_t kSnapshotsPerSequence = 3;
 constexpr int64_t kMaxNodes = int64_t{1} << 30;
+constexpr int64_t kSlabBytes = int64_t{32} << 20;
+constexpr size_t kHugePageBytes = size_t{2} << 20;
 
 uint64_t child_key(NodeId parent, TokenId token) {
   return uint64_t{static_cast<uint32_t>(parent)} << 32 | static_cast<uint32_t>(token);
@@ -20,6 +24,12 @@ uint64_t child_key(NodeId parent, TokenId token) {
 NodeId root_of(bool is_long) { return is_long ? -2 : -1; }
 
 int64_t snapshot_bytes(const CacheLayout& layout) { return layout.state_size() * 4; }
+
+// Huge pages save most page faults, and most TLB misses in attention. The kernel may decline.
+void ask_for_huge_pages(void* memory, size_t bytes) {
+  if (std::align(kHugePageBytes, kHugePageBytes, memory, bytes) == nullptr) return;
+  ::madvise(memory, bytes / kHugePageBytes * kHugePageBytes, MADV_HUGEPAGE);
+}
 
 }  // namespace
 
@@ -78,7 +88,7 @@ int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
 }
 
 char* PrefixCache::address(NodeId node) const {
-  return chunks_[node / CacheLayout::kChunkTokens].get() +
+  return chunks_[node / CacheLayout::kChunkTokens] +
          node % CacheLayout::kChunkTokens * layout_.entry_bytes();
 }
 
@@ -95,6 +105,7 @@ void PrefixCache::clear() {
   nodes_.clear();
   free_.clear();
   chunks_.clear();
+  slabs_.clear();
   children_.clear();
   snapshots_.clear();
   newest_ = oldest_ = kNoNode;
@@ -111,12 +122,23 @@ void PrefixCache::find(std::span<const TokenId> tokens, bool is_long,
   }
 }
 
+// Each slab doubles the number of chunks, up to kSlabBytes and the cache's bound. Its pages take
+// memory only when they are written.
+void PrefixCache::add_slab() {
+  const int64_t chunk_bytes = CacheLayout::kChunkTokens * layout_.token_bytes();
+  const int64_t allowed = max_tokens_ / CacheLayout::kChunkTokens - std::ssize(chunks_);
+  const int64_t fitting = kSlabBytes / std::max<int64_t>(1, chunk_bytes);
+  const int64_t count = std::max<int64_t>(1, std::min({std::ssize(chunks_), fitting, allowed}));
+  const auto bytes = static_cast<size_t>(count * chunk_bytes);
+  char* slab = slabs_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get();
+  ask_for_huge_pages(slab, bytes);
+  for (int64_t i = 0; i < count; ++i) chunks_.push_back(slab + i * chunk_bytes);
+}
+
 NodeId PrefixCache::create(NodeId parent, TokenId token) {
   if (free_.empty()) {
     const auto first = static_cast<NodeId>(nodes_.size());
-    // The pages of a chunk take memory only when they are written.
-    const auto bytes = static_cast<size_t>(CacheLayout::kChunkTokens * layout_.token_bytes());
-    chunks_.push_back(std::make_unique_for_overwrite<char[]>(bytes));
+    if (first / CacheLayout::kChunkTokens == std::ssize(chunks_)) add_slab();
     nodes_.resize(nodes_.size() + CacheLayout::kChunkTokens);
     for (auto id = static_cast<NodeId>(nodes_.size()); id > first; --id) free_.push_back(id - 1);
   }

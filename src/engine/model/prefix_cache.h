@@ -64,6 +64,7 @@ class PrefixCache {
 
   // Sets `nodes` to those of the longest cached beginning of `tokens`.
   void find(std::span<const TokenId> tokens, bool is_long, std::vector<NodeId>& nodes) const;
+  void add_slab();
   NodeId create(NodeId parent, TokenId token);
   void mark_used(std::span<const NodeId> path);
   void unlink(NodeId id);
@@ -74,7 +75,8 @@ class PrefixCache {
   int64_t max_tokens_, max_snapshots_;
   std::vector<Node> nodes_;
   std::vector<NodeId> free_;
-  std::vector<std::unique_ptr<char[]>> chunks_;
+  std::vector<std::unique_ptr<char[]>> slabs_;
+  std::vector<char*> chunks_;                      // Parts of the slabs.
   std::unordered_map<uint64_t, NodeId> children_;  // By parent and token.
   std::unordered_map<NodeId, std::shared_ptr<Snapshot>> snapshots_;
   // A parent is always newer than its children, so the oldest node is a leaf.

@@ -78,9 +78,6 @@ inline void soft_cap(float* x, int64_t lines, float scale, float cap) {
   }
 }
 
-template <typename Number>
-inline constexpr int kLineVectors = kLanes / kWidth<Number>;
-
 // Each lane's maximum over `count` lines.
 template <typename Number>
 HWY_INLINE void find_largest(const Number* x, int64_t count,

@@ -21,6 +21,8 @@ template <typename Number>
 using Vector = hn::Vec<Tag<Number>>;
 template <typename Number>
 inline constexpr int64_t kWidth = hn::MaxLanes(Tag<Number>());
+template <typename Number>
+inline constexpr int kLineVectors = kLanes / kWidth<Number>;
 
 using Floats = Vector<float>;
 

@@ -9,9 +9,10 @@
 HWY_BEFORE_NAMESPACE();
 namespace muster::engine::HWY_NAMESPACE {
 
-// A tile keeps kTileSums sums in registers, for up to kTileVectors vectors of lanes.
-inline constexpr int kTileVectors = HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_NEON ? 4 : 2;
-inline constexpr int kTileSums = 6 * kTileVectors;
+// A tile keeps kTileSums sums in registers, for up to kTileVectors vectors of lanes. With AVX-512
+// the inputs come from the second-level cache, so three vectors are faster than four.
+inline constexpr int kTileVectors = HWY_TARGET == HWY_NEON ? 4 : HWY_TARGET == HWY_AVX3 ? 3 : 2;
+inline constexpr int kTileSums = kTileVectors == 2 ? 12 : 24;
 
 // Some vectors of lanes, with their inputs and results.
 template <typename Number>
@@ -97,13 +98,16 @@ HWY_NOINLINE void multiply_strip(const Strip<Number>& strip, const Factors& fact
 template <int kVectors, typename Number, typename Factors>
 HWY_INLINE void multiply_vectors(Strip<Number> strip, int64_t vectors, const Factors& factors,
                                  int64_t outputs) {
-  for (; vectors >= kVectors; vectors -= kVectors) {
+  // A strip of one vector is slow, so four vectors are two strips of two.
+  for (; vectors >= kVectors && (kVectors != 3 || vectors != 4); vectors -= kVectors) {
     multiply_strip<kVectors>(strip, factors, outputs);
     if (vectors == kVectors) return;
     strip.in += kVectors * strip.in_step;
     strip.out += kVectors * strip.out_step;
   }
-  if constexpr (kVectors > 1) multiply_vectors<kVectors / 2>(strip, vectors, factors, outputs);
+  if constexpr (kVectors > 1) {
+    multiply_vectors<(kVectors + 1) / 2>(strip, vectors, factors, outputs);
+  }
 }
 
 template <typename Number, typename Factors>

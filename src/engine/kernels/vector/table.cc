@@ -1,5 +1,6 @@
 // The kernels of the instruction set that MUSTER_INSTRUCTION_SET names; see ../CMakeLists.txt.
 #include "engine/kernels/vector/delta_rule.h"
+#include "engine/kernels/vector/elementwise.h"
 #include "engine/kernels/vector/exponentials.h"
 #include "engine/kernels/vector/products.h"
 
@@ -14,6 +15,9 @@ extern const Kernels MUSTER_CONCAT(kKernels_, MUSTER_INSTRUCTION_SET) = {
     .name = MUSTER_QUOTE(MUSTER_INSTRUCTION_SET),
     .widen = target::widen_row,
     .multiply = target::multiply,
+    .add_biases = target::add_biases,
+    .subtract = target::subtract,
+    .normalize = target::normalize,
     .score = target::score<float>,
     .score64 = target::score<double>,
     .soften = target::soften,
