@@ -78,7 +78,7 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
       ->check(CLI::IsMember({"auto", "compute", "storage"}))
       ->capture_default_str();
   command
-      .add_option("--owner", options.owner, "The machine's owner, if its token does not name one")
+      .add_option("--owner", options.owner, "The machine's owner, if it joins without a token")
       ->check(cli::line_of_text(cli::kMostNameBytes));
   command
       .add_option("--threads", options.threads,

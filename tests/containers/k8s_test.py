@@ -213,6 +213,7 @@ class Kubernetes(unittest.TestCase):
         documented("kubectl scale deploy/server --replicas=0")
         documented("kubectl exec -i deploy/website ")
         documented("kubectl scale deploy/server --replicas=1")
+        documented("kubectl rollout restart deploy/website ")
         os.remove(os.path.join(CHECKOUT, "pool.backup"))
         wait_ready("server")
         eventually(lambda: len(json.loads(muster("status", "--json"))["machines"]) == 5, "the machines are not back")
