@@ -77,8 +77,7 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
                   "What the pool may use this machine for; with auto, the server decides")
       ->check(CLI::IsMember({"auto", "compute", "storage"}))
       ->capture_default_str();
-  command
-      .add_option("--owner", options.owner, "The machine's owner, if it joins without a token")
+  command.add_option("--owner", options.owner, "The machine's owner, if it joins without a token")
       ->check(cli::line_of_text(cli::kMostNameBytes));
   command
       .add_option("--threads", options.threads,
