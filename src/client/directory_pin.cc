@@ -1,6 +1,8 @@
 #include "client/directory_pin.h"
 
+#include <atomic>
 #include <cstdio>
+#include <future>
 #include <utility>
 
 #include "base/printable.h"
@@ -103,11 +105,19 @@ Result<pb::ModelPin> pin_model_directory(const std::string& typed,
   // A job with options runs on the transformers engine in any case.
   const bool may_be_native =
       summary->native_obstacle.empty() || summary->native_obstacle == wire::kRelease1Obstacle;
+  std::atomic<bool> is_refused = false;
+  auto hashing = std::async(std::launch::async, [&] {
+    return host::pin_directory(directory, choice, [&](uint64_t) {
+      return is_refused ? fail(Code::kInterrupted, "the model was refused") : Status();
+    });
+  });
   if (may_be_native && !wire::has_options(options)) {
-    MUSTER_TRY(std::string refusal, ask_native_engine(typed, directory));
-    if (!refusal.empty()) summary->native_obstacle = std::move(refusal);
+    auto refusal = ask_native_engine(typed, directory);
+    is_refused = !refusal;
+    if (!refusal) return fail(refusal.error());
+    if (!refusal->empty()) summary->native_obstacle = *std::move(refusal);
   }
-  MUSTER_TRY(pb::ModelPin pin, host::pin_directory(directory, choice));
+  MUSTER_TRY(pb::ModelPin pin, hashing.get());
   summary->bytes = pin.bytes();
   summary->fill(options, pin);
   return pin;

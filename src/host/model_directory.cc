@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "base/model_file.h"
+#include "host/file_digest.h"
 
 namespace muster::host {
 namespace {
@@ -69,16 +70,15 @@ Result<pb::ModelPin> pin_directory(const Path& directory, const FileChoice& choi
   MUSTER_TRY(const auto files, model_files(directory, choice));
   Hasher all;
   uint64_t bytes = 0;
+  const DigestCache cache = DigestCache::of_user();
+  const auto count = [&](uint64_t more) {
+    bytes += more;
+    return progress ? progress(bytes) : Status();
+  };
   for (const Path& path : files) {
-    Hasher file;
-    // Whoever trains may be saving into it: to read a mapped file then would end the process.
-    MUSTER_TRY_STATUS(read_pieces(path, [&](std::string_view piece) -> Status {
-      file.add(piece);
-      bytes += piece.size();
-      return progress ? progress(bytes) : Status();
-    }));
+    MUSTER_TRY(const Digest digest, file_digest(path, cache, count));
     all.add_field(choice.path_of(path.filename().string()));
-    all.add_field(file.finish_sha256().view());
+    all.add_field(digest.view());
   }
   pb::ModelPin pin;
   pin.set_name(directory.filename().string());

@@ -22,7 +22,7 @@ Result<std::vector<Path>> model_files(const Path& directory, const FileChoice& c
 using HashProgress = std::function<Status(uint64_t bytes)>;
 
 // Pins a directory: sets name, path, bytes, the default dtype and commit, which is the hex digest
-// of those files' relative paths and contents. Cost: one pass over the files, about 2 GB/s.
+// of those files' relative paths and contents. Reads each file whose digest is not remembered.
 Result<pb::ModelPin> pin_directory(const Path& directory, const FileChoice& choice = {},
                                    const HashProgress& progress = {});
 

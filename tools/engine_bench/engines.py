@@ -66,6 +66,7 @@ def run_job(pool: Any, *flags: str) -> None:
 def time_pool(work: Work) -> Outcome:
     """Times `muster run` on a running pool, whose one computing worker has not loaded the model yet."""
     pool = Pool(work.bin, purpose="bench")
+    pool.environment["XDG_CACHE_HOME"] = pool.path("cache")  # No digest of the model's files is remembered yet.
     try:
         benchmark, results = Path(pool.path("items.jsonl")), Path(pool.path("results"))
         write_benchmark_file(work, benchmark)
