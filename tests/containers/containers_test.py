@@ -166,6 +166,31 @@ class Database(ContainerTest):
         self.start_server()
         self.assertIn(token, [row["token"] for row in json.loads(self.on_server("token", "ls", "--json").stdout)["tokens"]])
 
+    def test_is_restored_into_a_new_volume(self):
+        self.start_server()
+        token = json.loads(self.on_server("token", "create", "--json").stdout)["token"]
+        self.on_server("backup", self.FILE, "--database", self.ADDRESS)
+        self.compose("down")
+        docker.ask("volume", "rm", "muster_sql")
+        self.compose("run", "--rm", "-T", "server", "restore", self.FILE, "--replace", "--database", self.ADDRESS)
+        self.start_server()
+        self.assertIn(token, [row["token"] for row in json.loads(self.on_server("token", "ls", "--json").stdout)["tokens"]])
+
+
+class LentContainer(ContainerTest):
+    def test_is_paused_and_replaced_as_documented(self):
+        self.start_server()
+        worker = ("muster-worker:0.2.0", "worker", "--status_port", "8787", "--ip", HOST, "--port", "30000")
+        self.run_container("old", "-e", "MUSTER_TOKEN=" + self.token("worker"), *worker)
+        docker.wait_for("old", "connected to the server")
+        docker.ask("exec", "old", "muster", "machine", "pause", "--ip", HOST)
+        docker.ask("stop", "-t", "70", "old")
+        self.run_container("new", "--volumes-from", "old", *worker)
+        docker.ask("rm", "old")
+        docker.wait_for("new", "connected to the server")
+        self.assertEqual(len(json.loads(self.on_server("machine", "ls", "--json").stdout)["machines"]), 1)
+        self.assertIn("paused", self.on_server("machine", "ls").stdout)
+
 
 class WholePool(ContainerTest):
     def test_up_is_a_pool_that_runs_a_job_and_keeps_what_it_was_told(self):

@@ -117,11 +117,19 @@ class Docker:
 
     # Its images.
 
-    def build_images(self, for_gpus=False):
+    @contextlib.contextmanager
+    def for_building(self):
+        """Runs the daemon in this machine's network, which reaches the package registries, with the base image."""
         copy_tree()
         self.start(OWN_MOUNTS, "--iptables=false", "--ip-forward=false", "--bridge=none")
         try:
             self._make_base()
+            yield
+        finally:
+            self.stop()
+
+    def build_images(self, for_gpus=False):
+        with self.for_building():
             network = os.path.join(self.folder, "network.yml")
             with open(network, "w") as file:
                 file.write("services: {sql: {build: {network: host}}, server: {build: {network: host}}, "
@@ -132,8 +140,6 @@ class Docker:
                         "-t", FOR_GPUS, ".")
             self.do("docker", "build", "-t", "sit-distibuted-master", ".", cwd=os.path.join(CHECKOUT, "master"))
             self.do("docker", "build", "-t", "sit-distributed-slave", ".", cwd=os.path.join(CHECKOUT, "slave"))
-        finally:
-            self.stop()
 
     def _make_base(self):
         """Debian's image, from Debian's archive: there may be no registry here."""
