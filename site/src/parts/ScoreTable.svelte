@@ -59,4 +59,8 @@
     .plot { width: 34%; min-width: 4rem; padding-inline: 0 0.5rem !important }
     .phone { display: block; font-size: var(--size-12) }
   }
+  /* On the narrowest screens, a long word in a task's name must break or the table would not fit. */
+  @media (max-width: 359px) {
+    .task { overflow-wrap: anywhere }
+  }
 </style>
