@@ -51,6 +51,7 @@ def parse_arguments() -> argparse.Namespace:
     )
     add("--every_batch_size", action="store_true", help="Run the whole case at each batch size instead")
     add("--items", type=positive, help="Items per case; no targets apply then [the case's own number]")
+    add("--times", type=positive, default=1, help="Run the contenders so many times in turn; the fastest counts [1]")
     add("--threads", type=positive, default=len(os.sched_getaffinity(0)), help="Threads [all cores]")
     return parser.parse_args()
 
@@ -76,7 +77,8 @@ def main() -> int:
         case = replace(CASES[name], items=arguments.items or CASES[name].items)
         show(f"{name}: {case.items} items, load average {os.getloadavg()[0]:.1f}")
         comparison = Comparison(case, make_work(arguments.bin.resolve(), arguments.models, arguments.threads, case))
-        comparison.run(arguments.contenders, arguments.batch_sizes, arguments.every_batch_size)
+        for _ in range(arguments.times):
+            comparison.run(arguments.contenders, arguments.batch_sizes, arguments.every_batch_size)
         comparison.check_answers()
         comparison.check_speeds(max(rates.values()), with_targets=case == CASES[name])
         passed.append(comparison.passed)
