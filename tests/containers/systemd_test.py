@@ -100,7 +100,7 @@ class Services(unittest.TestCase):
         lent = self.wait_for_lender()
 
         table = self.muster(f"run --llm_name /models/{os.path.basename(NEOX)} --tasks tinyMMLU --limit 4")
-        self.assertRegex(table, r"tinyMMLU .*\| +2\|")
+        self.assertRegex(table, r"tinyMMLU.*\| +2\|")
 
         self.lender.shell(f"sudo -u muster muster machine pause --ip {self.pool.address}")
         self.assertIn("paused", self.muster("machine ls"))
