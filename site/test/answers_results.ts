@@ -98,7 +98,7 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   const only = query.get('only'), page = paged(pairs.filter((pair) => !only || kind(pair) === only), query);
   const difference = (counts.only_b - counts.only_a) / n, half = (1.96 * Math.sqrt(counts.only_a + counts.only_b)) / n;
   const p = mcnemar(counts.only_a, counts.only_b), p_adjusted = Math.min(1, p * tasks.length), more = counts.only_b - counts.only_a;
-  const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`} B is right on ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} than A; that ${p_adjusted < 0.05 ? 'is hardly' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;
+  const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`}, B answers ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} correctly than A; that ${p_adjusted < 0.05 ? 'is unlikely to be' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;
   const said = (x: (typeof pairs)[0]['a']) => ({ chosen: 'ABCD'[x.chosen]!, right: x.right, loglikelihood: x.values[x.chosen]!, margin: fx.margin_of(x), disagreed: x.disagree > 0 });
   return ok({
     a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, counts, difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,

@@ -92,10 +92,10 @@ const mmlu_subjects: Schemas['Subject'][] = [];
 }
 const odd: Row = { question: 'أي مما يلي صحيح؟ Which one? 🦙\t<script>alert("x")</script>  \r\nwith a trailing space ', choices: ['نعم', 'لا — no', '<b>both</b>', 'neither 🧪'], gold: 1, subject: 'abstract_algebra' };
 export const kTasks: TaskFixture[] = [
-  { task: 'tinyMMLU', title: 'A hundred questions of MMLU, picked so that they tell as much as all', items: 100, chance: 0.25, metric: 'acc', public: true, row: (n: number) => (n === 3 && !kIsShowcase ? odd : kTiny[n % kTiny.length]!), subjects: [] },
-  { task: 'tinyHellaswag', title: 'A hundred beginnings of HellaSwag: which ending is sensible?', items: 100, chance: 0.25, metric: 'acc_norm_raw', public: true, row: (n: number) => kHella[n % kHella.length]!, subjects: [] },
+  { task: 'tinyMMLU', title: '100 items of mmlu', items: 100, chance: 0.25, metric: 'acc', public: true, row: (n: number) => (n === 3 && !kIsShowcase ? odd : kTiny[n % kTiny.length]!), subjects: [] },
+  { task: 'tinyHellaswag', title: '100 items of hellaswag', items: 100, chance: 0.25, metric: 'acc_norm_raw', public: true, row: (n: number) => kHella[n % kHella.length]!, subjects: [] },
   { task: 'mmlu', title: 'Exam questions of 57 subjects', items: 14_042, chance: 0.25, metric: 'acc', public: true, row: (n: number) => ({ ...kTiny[n % kTiny.length]!, subject: mmlu_subjects.find((s) => n < s.first + s.count)!.name }), subjects: mmlu_subjects },
-  { kind: 'rolling' as const, task: 'wikitext', title: 'How well the next word is foreseen', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
+  { kind: 'rolling' as const, task: 'wikitext', title: 'Perplexity on Wikipedia articles', items: 62, chance: NaN, metric: 'word_perplexity', public: true, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
   { task: 'own_questions', title: 'A researcher’s own file', items: 40, chance: 0.5, metric: 'acc', public: false, row: (n: number) => kTiny[n % kTiny.length]!, subjects: [] },
 ].slice(0, kIsShowcase ? 2 : undefined);
 

@@ -196,24 +196,25 @@ std::string chance_of(double p) {
 }
 
 std::string about_values(double difference, double p) {
-  if (difference == 0) return "both come to the same.";
+  if (difference == 0) return "A and B have the same score.";
   char text[64];
-  std::snprintf(text, sizeof text, "B comes to %+.4f against A; ", difference);
+  std::snprintf(text, sizeof text, "B scores %.4f %s than A; ", std::abs(difference),
+                difference > 0 ? "higher" : "lower");
   return text + chance_of(p) + ".";
 }
 
 std::string about_loglikelihoods(double difference, double p) {
-  if (difference == 0) return "both have the same perplexity.";
+  if (difference == 0) return "A and B have the same perplexity.";
   return std::string("B has a ") + (difference > 0 ? "lower" : "higher") + " perplexity than A; " +
          chance_of(p) + ".";
 }
 
 std::string about_counts(const eval::PairedCounts& counts, double p) {
   const int64_t more = counts.only_b - counts.only_a;
-  if (more == 0 && counts.only_a == 0) return "A and B are right on the very same ones.";
-  if (more == 0) return "A and B are right on equally many, though not on the same ones.";
-  return "B is right on " + in_thousands(std::abs(more)) + (more > 0 ? " more" : " fewer") +
-         " than A; " + chance_of(p) + ".";
+  if (more == 0 && counts.only_a == 0) return "A and B have the same correct answers.";
+  if (more == 0) return "A and B have the same score but differ on some items.";
+  return "B answers " + in_thousands(std::abs(more)) + (more > 0 ? " more" : " fewer") +
+         " correctly than A; " + chance_of(p) + ".";
 }
 
 }  // namespace
@@ -246,12 +247,12 @@ std::string sentence_of(const TaskComparison& comparison) {
            " that both answered cannot be compared: " + comparison.obstacle + ".";
   }
   if (!comparison.result) {
-    return "A was asked " + counted(comparison.items_a) + " and B " + counted(comparison.items_b) +
-           ", and they are not the same.";
+    return "A has " + counted(comparison.items_a) + " and B has " + counted(comparison.items_b) +
+           ", but the items differ.";
   }
   const std::string on = comparison.same_items
-                             ? "On the same " + counted(comparison.common) + " "
-                             : "On the " + counted(comparison.common) + " that both answered ";
+                             ? "On the same " + counted(comparison.common) + ", "
+                             : "On the " + counted(comparison.common) + " that both answered, ";
   const double p = comparison.p_adjusted;
   if (comparison.by_loglikelihood)
     return on + about_loglikelihoods(comparison.result->difference, p);

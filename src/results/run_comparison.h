@@ -60,7 +60,7 @@ struct CompareSources {
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
                                          const IsOurs& is_ours, const CompareSources& sources = {});
 
-// "On the same 100 items B is right on 6 more than A; that may be chance (p = 0.26)."
+// "On the same 100 items, B answers 6 more correctly than A; that may be chance (p = 0.26)."
 std::string sentence_of(const TaskComparison& comparison);
 
 }  // namespace muster::results

@@ -38,17 +38,20 @@ TEST(RunComparison, CountsWhoIsRightOnTheSameItems) {
   EXPECT_EQ(all[0].common, 8);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 2, 5, 0}));
   EXPECT_DOUBLE_EQ(all[0].result->p_value, 2 * (1 + 7 + 21) / 128.0);
-  EXPECT_EQ(said(all[0], 0.26),
-            "On the same 8 items B is right on 3 more than A; that may be chance (p = 0.26).");
+  EXPECT_EQ(
+      said(all[0], 0.26),
+      "On the same 8 items, B answers 3 more correctly than A; that may be chance (p = 0.26).");
 }
 
 TEST(RunComparison, ChanceIsRoundedAsThePagesDoIt) {
   const auto all = compare_runs(run_of({{"t", "10"}}), run_of({{"t", "11"}}), nothing_is_ours);
-  EXPECT_EQ(said(all[0], 0.625),
-            "On the same 2 items B is right on 1 more than A; that may be chance (p = 0.63).");
-  EXPECT_EQ(said(all[0], 0.0034),
-            "On the same 2 items B is right on 1 more than A; that is unlikely to be chance (p = "
-            "0.003).");
+  EXPECT_EQ(
+      said(all[0], 0.625),
+      "On the same 2 items, B answers 1 more correctly than A; that may be chance (p = 0.63).");
+  EXPECT_EQ(
+      said(all[0], 0.0034),
+      "On the same 2 items, B answers 1 more correctly than A; that is unlikely to be chance (p = "
+      "0.003).");
 }
 
 // By itself each task would be called hardly chance (p = 0.031).
@@ -59,8 +62,9 @@ TEST(RunComparison, OfSeveralTasksOneMayDifferByChance) {
   ASSERT_EQ(all.size(), 3u);
   EXPECT_DOUBLE_EQ(all[0].result->p_value, 0.03125);
   EXPECT_DOUBLE_EQ(all[0].p_adjusted, 0.0625) << "of the third there is no test";
-  EXPECT_EQ(sentence_of(all[0]),
-            "On the same 6 items B is right on 6 more than A; that may be chance (p = 0.06).");
+  EXPECT_EQ(
+      sentence_of(all[0]),
+      "On the same 6 items, B answers 6 more correctly than A; that may be chance (p = 0.06).");
 }
 
 TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
@@ -72,14 +76,15 @@ TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
   EXPECT_FALSE(all[0].same_items);
   EXPECT_EQ(all[0].common, 2);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 1, 0, 0}));
-  EXPECT_EQ(said(all[0], 0.0004),
-            "On the 2 items that both answered B is right on 1 fewer than A; that is unlikely to "
-            "be chance "
-            "(p < 0.001).");
+  EXPECT_EQ(
+      said(all[0], 0.0004),
+      "On the 2 items that both answered, B answers 1 fewer correctly than A; that is unlikely to "
+      "be chance "
+      "(p < 0.001).");
   const auto none = compare_runs(a, b, nothing_is_ours);
   EXPECT_EQ(none[0].common, 0);
   EXPECT_FALSE(none[0].result);
-  EXPECT_EQ(said(none[0], 1), "A was asked 4 items and B 2 items, and they are not the same.");
+  EXPECT_EQ(said(none[0], 1), "A has 4 items and B has 2 items, but the items differ.");
 }
 
 TEST(RunComparison, OtherExamplesAreOtherQuestions) {
@@ -92,21 +97,22 @@ TEST(RunComparison, OtherExamplesAreOtherQuestions) {
 TEST(RunComparison, SaysSoWhenThereIsNoDifference) {
   const RunItems run = run_of({{"t", "10"}});
   const auto same = compare_runs(run, run, nothing_is_ours);
-  EXPECT_EQ(said(same[0], 1), "On the same 2 items A and B are right on the very same ones.");
+  EXPECT_EQ(said(same[0], 1), "On the same 2 items, A and B have the same correct answers.");
   const auto crossed = compare_runs(run, run_of({{"t", "01"}}), nothing_is_ours);
   EXPECT_EQ(said(crossed[0], 1),
-            "On the same 2 items A and B are right on equally many, though not on the same ones.");
+            "On the same 2 items, A and B have the same score but differ on some items.");
 }
 
 TEST(RunComparison, ManyItemsAreCountedForPeople) {
   const RunItems run = run_of({{"t", std::string(14042, '1')}});
   EXPECT_EQ(said(compare_runs(run, run, nothing_is_ours)[0], 1),
-            "On the same 14,042 items A and B are right on the very same ones.");
+            "On the same 14,042 items, A and B have the same correct answers.");
   const auto better = compare_runs(run_of({{"t", std::string(14042, '0')}}), run, nothing_is_ours);
-  EXPECT_EQ(said(better[0], 0),
-            "On the same 14,042 items B is right on 14,042 more than A; that is unlikely to be "
-            "chance (p < "
-            "0.001).");
+  EXPECT_EQ(
+      said(better[0], 0),
+      "On the same 14,042 items, B answers 14,042 more correctly than A; that is unlikely to be "
+      "chance (p < "
+      "0.001).");
 }
 
 pb::TaskResult& task_of(RunItems& run, int index = 0) {
@@ -160,11 +166,13 @@ TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
   const auto sentence = [&] {
     return said(compare_runs(a, b, nothing_is_ours, sources).at(0), 0.5);
   };
-  EXPECT_EQ(sentence(),
-            "On the same 20 items B has a lower perplexity than A; that may be chance (p = 0.50).");
+  EXPECT_EQ(
+      sentence(),
+      "On the same 20 items, B has a lower perplexity than A; that may be chance (p = 0.50).");
   sources.metric = "acc";
-  EXPECT_EQ(sentence(),
-            "On the same 20 items B is right on 20 fewer than A; that may be chance (p = 0.50).");
+  EXPECT_EQ(
+      sentence(),
+      "On the same 20 items, B answers 20 fewer correctly than A; that may be chance (p = 0.50).");
   sources.metric = "estimate";
   EXPECT_TRUE(
       sentence().ends_with("estimate is an estimate for the whole task; use its raw mean."));
