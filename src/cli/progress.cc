@@ -43,7 +43,7 @@ std::string fitting(const std::string& text, size_t columns) {
 ProgressView::ProgressView() : terminal_(::isatty(STDERR_FILENO) == 1 && !is_plain_terminal()) {}
 
 std::string ProgressView::rate(const pb::JobRow& row) const {
-  const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - first_at_;
+  const std::chrono::duration<double> passed = shown_at_ - first_at_;
   const auto done = static_cast<double>(row.settled_items() - first_settled_);
   if (first_settled_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return "";
   const double per_second = done / passed.count();
@@ -72,8 +72,8 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";
 }
 
-void ProgressView::show(const pb::JobRow& row) {
-  const auto now = std::chrono::steady_clock::now();
+void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
+  shown_at_ = now;
   // The rate is measured from the first settled item, so that loading the model does not count.
   if (first_settled_ < 0 && row.settled_items() > 0) {
     first_settled_ = row.settled_items();

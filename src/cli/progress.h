@@ -14,7 +14,8 @@ class ProgressView {
  public:
   ProgressView();
   // The state of the job, whether it has changed or not.
-  void show(const pb::JobRow& row);
+  void show(const pb::JobRow& row,
+            std::chrono::steady_clock::time_point now = std::chrono::steady_clock::now());
   // Text that precedes the bar or the line, for a sweep.
   void set_prefix(const std::string& prefix) { prefix_ = prefix; }
   // A sentence that stays.
@@ -30,7 +31,7 @@ class ProgressView {
   bool terminal_;
   bool drawn_ = false, was_unassigned_ = false;
   int64_t first_settled_ = -1, last_settled_ = -1;
-  std::chrono::steady_clock::time_point first_at_{}, last_line_{};
+  std::chrono::steady_clock::time_point first_at_{}, last_line_{}, shown_at_{};
   std::string last_reason_, prefix_;
   QuorumCountdown countdown_;
 };

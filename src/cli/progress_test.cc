@@ -40,6 +40,21 @@ TEST(Progress, AJobThatGetsACoordinatorAtOnceDoesNotWaitForOne) {
   EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
+TEST(Progress, TheEstimateLeavesOutTheTimeBeforeTheFirstItem) {
+  testing::internal::CaptureStderr();
+  ProgressView view;
+  pb::JobRow row;
+  row.set_total_items(41);
+  for (const auto& [second, settled] : {std::pair{10, 0}, {70, 1}, {80, 21}}) {
+    row.set_settled_items(settled);
+    view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
+  }
+  EXPECT_EQ(testing::internal::GetCapturedStderr(),
+            "0 of 41 items settled\n"
+            "1 of 41 items settled\n"
+            "21 of 41 items settled  2.00 items/s, about 10 s left\n");
+}
+
 TEST(Progress, CountsDownTheWaitForASecondVote) {
   pb::JobRow row;
   row.mutable_request()->set_redundancy(2);

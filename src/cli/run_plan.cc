@@ -57,8 +57,10 @@ Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
 Status check_built_in_tasks(const RunFlags& options) {
   const auto selection = eval::select_tasks(options.run.tasks);
   if (!selection) {
-    const bool is_unknown = selection.error().code == Code::kUnsupported;
-    return fail(is_unknown ? leave_to_plugin(selection.error(), options) : selection.error());
+    Error error = selection.error();
+    if (error.code != Code::kUnsupported) return fail(error);
+    error.message += " ('muster ls tasks' lists the built-in tasks)";
+    return fail(leave_to_plugin(error, options));
   }
   if (std::ranges::any_of(options.run.tasks, eval::is_task_pattern)) {
     print_run_note("--tasks selects " + std::to_string(selection->tasks.size()) +

@@ -71,6 +71,12 @@ TEST(Results, TheTableSaysWhatWasSettledOnFewerVotes) {
       "class B: second\n");
 }
 
+TEST(Results, TheTableSaysThatNoItemWasCrossChecked) {
+  pb::JobRow row = finished();
+  row.mutable_result()->mutable_tasks(0)->set_items_below(10);
+  EXPECT_NE(results_table(row).find("|1 (not cross-checked)|"), std::string::npos);
+}
+
 TEST(Results, WhatIsOddAboutTheModelStandsBelowTheTableAndInTheFile) {
   pb::JobRow row = finished();
   row.mutable_result()->set_note("machine ab reports about the model: odd\x1b");

@@ -411,7 +411,7 @@ void Job::ask_for_workers(Instant now, Effects& effects) const {
 
 std::string Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing) return retry_.reason();
-  if (!journal_.has_stores()) return "no storage node is available to store the answers";
+  if (!journal_.has_stores()) return "no storage node is available; start one with 'muster worker'";
   if (journal_.is_cut_off(now)) return "no storage node is responding";
   if (phase_ == Phase::kSealing) return "preparing the run on the storage nodes";
   if (phase_ == Phase::kReading) return "reading the run's records from the storage nodes";
