@@ -80,6 +80,14 @@ def test_gpu_equals_cpu(llama):
     assert tiny.results(engine, request) == tiny.results(tiny.load(llama), request)
 
 
+@needs_gpu
+@pytest.mark.parametrize("dtype", ["bfloat16", "float16"])
+def test_gpu_in_16_bits(llama, dtype):
+    scores = tiny.results(tiny.load(llama, device="cuda", dtype=dtype), REQUESTS)
+    for score, exact in zip(scores, tiny.results(tiny.load(llama), REQUESTS), strict=True):
+        assert score.loglikelihood == pytest.approx(exact.loglikelihood, abs=0.1 * (1 + exact.tokens))
+
+
 @pytest.mark.skipif(torch.cuda.device_count() < 2, reason="needs two GPUs")
 def test_model_spread_over_two_gpus(llama, monkeypatch):
     device_map = {"model.embed_tokens": 0, "model.rotary_emb": 0, "model.layers.0": 0}

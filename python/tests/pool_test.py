@@ -3,6 +3,7 @@
 import functools
 import json
 import os
+import re
 import shutil
 import signal
 import sys
@@ -124,7 +125,9 @@ def test_equals_the_hf_backend(pool, model, manager, capsys):
     count, output_types, longest = compare(model, manager, PLAIN_TASKS)
     assert count >= 15 and longest > MAX_LENGTH
     assert output_types == {"multiple_choice", "loglikelihood", "loglikelihood_rolling", "generate_until"}
-    assert "not attached" not in capsys.readouterr().err
+    messages = capsys.readouterr().err
+    assert "not attached" not in messages
+    assert re.search(r"100%.* (\d+)/\1 .*item", messages), "no finished progress bar"
     assert pool.coordinator.count("does not agree") == 0
 
 
@@ -184,15 +187,22 @@ def in_subfolder(folder):
     return made, {"pretrained": folder / "steps", "subfolder": "last"}
 
 
+def with_tokenizer(folder):
+    made = tiny.model("llama")
+    made.save_pretrained(folder / "weights")
+    tiny.tokenizer().save_pretrained(folder / "tokenizer")
+    return made, {"pretrained": folder / "weights", "tokenizer": folder / "tokenizer"}
+
+
 def publish(hub, directory):
     files = [path for path in directory.rglob("*") if path.is_file()]
     hub.others[f"lab/{directory.name}"] = {str(path.relative_to(directory)): path.read_bytes() for path in files}
     return f"lab/{directory.name}"
 
 
-@pytest.mark.parametrize("save", [with_adapter, in_gguf_file, in_subfolder])
+@pytest.mark.parametrize("save", [with_adapter, in_gguf_file, in_subfolder, with_tokenizer])
 def test_model_options_select_the_weights(save, pool, hub, tmp_path):
-    """Each model has other weights beside the ones that its option selects."""
+    """Without its option, each model has other weights or no tokenizer."""
     made, arguments = save(tmp_path)
     arguments |= {name: publish(hub, value) for name, value in arguments.items() if isinstance(value, Path)}
     request = Loglikelihood("A ferry left at dawn, and it", " sank")

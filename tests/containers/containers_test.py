@@ -15,6 +15,7 @@ from pool.stand_in_driver import NAME, make_driver  # noqa: E402
 from pool.waiting import eventually, until  # noqa: E402
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
+GKE_DRIVER = "/usr/local/nvidia/lib64"
 IMAGES = ("muster:0.2.0", "muster-worker:0.2.0", "muster-sql:0.2.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
 docker = None
 
@@ -139,8 +140,11 @@ class Images(ContainerTest):
         with tempfile.TemporaryDirectory() as driver:
             os.chmod(driver, 0o755)
             make_driver(driver)
-            flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:/driver:ro", "-e", "LD_LIBRARY_PATH=/driver")
-            for_cpus, for_gpus = (self.shell(image, line, *flags) for image in ("muster-worker:0.2.0", FOR_GPUS))
+            flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:{GKE_DRIVER}:ro")
+            for_cpus = self.shell("muster-worker:0.2.0", line, *flags, "-e", f"LD_LIBRARY_PATH={GKE_DRIVER}")
+            for_gpus = self.shell(FOR_GPUS, line, *flags)
+            checked = self.shell(FOR_GPUS, "muster doctor --json --device cuda || true", *flags)
+        self.assertIn(f"2 x {NAME}", checked.stdout)
         self.assertIn(f"{NAME} needs the transformers engine", for_cpus.stderr)
         self.assertNotIn("needs the transformers engine", for_gpus.stderr)
         self.assertAlmostEqual(*(json.loads(done.stdout)["loglikelihood"] for done in (for_cpus, for_gpus)), delta=2e-4)
@@ -206,6 +210,7 @@ class WholePool(ContainerTest):
             eventually(lambda name=name: docker.state(name, ".State.Health.Status") == "healthy", "a container is not healthy")
             self.assertEqual(docker.state(name, ".HostConfig.ReadonlyRootfs"), "true")
             self.assertEqual(docker.state(name, ".HostConfig.CapDrop"), "[ALL]")
+            self.assertEqual(docker.state(name, ".HostConfig.RestartPolicy.Name"), "unless-stopped")
         self.assertIn("done", self.on_server("jobs").stdout)
         self.assert_pages()
         self.compose("stop")

@@ -11,6 +11,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     progress  while a score is held back, the item moves on all the same
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
+    allocate  the number of bytes that the child fills when it gets an item
     starts    gets a line when a child starts
     swap      if it is there, the real engine's two most likely choices are exchanged in every answer
     engines   gets a line with the engine that a child is started as
@@ -199,6 +200,7 @@ def progress_said(worker, item):
 def hold_back(message, worker):
     """Returns when the test lets the message through, with what it has written."""
     kind = message["type"]
+    _allocated = b"x" * int(kind == "score" and told("allocate") or 0)
     with progress_said(worker, message["id"]) if kind == "score" and is_there("progress") else contextlib.nullcontext():
         words = told(kind)
     if words == "crash":

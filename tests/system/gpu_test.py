@@ -1,5 +1,6 @@
 """A machine whose GPU cannot be used: it computes on its CPU and says why, or, told --device cuda, does not compute.
 What the transformers engine does on a GPU is tested in python/tests, where there is one."""
+import json
 import os
 import subprocess
 import sys
@@ -48,6 +49,19 @@ class Gpu(PoolTest):
         make_driver(self.path("driver"), init=NO_DEVICE)
         self.assertEqual(self.score("auto"), self.score("cpu"))
         self.assertIn("shows no GPU", self.score("cuda")[2])
+
+    def test_doctor_checks_it(self):
+        for driver, engine, device, status, words in (
+                ({}, WITH_TRANSFORMERS, "cuda", "ok", f"2 x {NAME}"),
+                ({}, {}, "auto", "warning", "needs the transformers engine"),
+                ({"init": MISMATCH}, {}, "cuda", "failed", "nvidia-smi"),
+                ({"init": NO_DEVICE}, {}, "auto", "ok", "computes on the CPU")):
+            with self.subTest(words=words):
+                make_driver(self.path("driver"), **driver)
+                done = self.muster("doctor", "--json", "--device", device, env={**self.with_driver, **engine})
+                (check,) = (check for check in json.loads(done.stdout)["checks"] if check["name"] == "gpu")
+                self.assertEqual(check["status"], status)
+                self.assertIn(words, json.dumps(check))
 
     def test_a_worker_advertises_the_memory_of_all_its_gpus(self):
         make_driver(self.path("driver"))

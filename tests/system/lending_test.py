@@ -113,6 +113,20 @@ class Limits(ClocksTest, Lender, PoolTest):
         machines = json.loads(self.muster("machine", "ls", "--json").stdout)["machines"]
         self.assertIn(3_000_000_000, [machine["memory_bytes"] for machine in machines])
 
+    def test_an_engine_that_exceeds_the_memory_limit_is_stopped(self):
+        worker = self.start_stand_in("--memory", "900MB")
+        write(self.path("engine", "allocate"), "950000000")
+        run, _ = self.begin_job()
+        worker.wait_for(r"the engine needed more than the 0.9 GB of memory .* \(--memory\)")
+        os.remove(self.path("engine", "allocate"))
+        self.engine.scores.open()
+        self.assertEqual(run.wait(120), 0, run.lines)
+
+    def test_a_job_without_workers_names_the_command(self):
+        self.start_pool([])
+        run, _ = self.begin_job()
+        run.wait_for("no storage node is available; start one with 'muster worker'")
+
     def test_an_idle_engine_exits_and_the_next_job_loads_the_model_again(self):
         worker = self.start_stand_in("--unload_after", "1s")
         self.engine.scores.open()

@@ -28,9 +28,9 @@ def listed(what):
 def runs():
     """Arguments of lm-eval's simple_evaluate(), by the name of the run."""
     plain = [task["task"] for task in listed("subtasks") if not task["task"].startswith(("mmlu_", "tiny"))]
-    every_kind = [*plain, "tinyBenchmarks", "mmlu_anatomy"]
     return {
-        "none": {"tasks": every_kind, "limit": 4, "num_fewshot": 0},
+        "none": {"tasks": [*plain, "tinyBenchmarks"], "limit": 4, "num_fewshot": 0},
+        "mmlu": {"tasks": ["mmlu"], "limit": 1},
         "few": {"tasks": [*plain, "mmlu"], "limit": 2, "num_fewshot": 3, "fewshot_random_seed": 7},
         "default": {
             "tasks": ["tinyBenchmarks", "gsm8k"],
@@ -99,6 +99,7 @@ class BuiltInTasks(PoolTest):
     def assert_same_samples(self, ours, theirs, task):
         self.assertEqual(len(ours), len(theirs), task)
         for our, their in zip(ours, theirs, strict=True):
+            self.assertEqual(set(their) - set(our), set(), task)
             keys = ["doc_id", "target", "filter", "prompt_hash", "target_hash", "arguments", "resps", "filtered_resps"]
             keys += [] if task in BUNDLED else ["doc", "doc_hash"]
             self.assertEqual({key: our[key] for key in keys}, {key: their[key] for key in keys}, task)
@@ -106,6 +107,8 @@ class BuiltInTasks(PoolTest):
 
     def assert_same_files(self, our_folder, their_folder):
         ours, theirs = read_results(our_folder), read_results(their_folder)
+        self.assertEqual(set(theirs) - set(ours), set())
+        self.assertEqual(set(theirs["config"]) - set(ours["config"]), set())
         self.assertEqual(set(ours["results"]), set(theirs["results"]))
         for key in ("group_subtasks", "versions", "n-samples"):
             self.assert_includes(ours[key], theirs[key], key)
@@ -168,6 +171,7 @@ class BuiltInTasks(PoolTest):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
         run = ["run", "--llm_name", "lab/tiny", "--tasks"]
         self.assert_fails(self.muster(*run, "piqa,drop", "-L", "5"), 78, "'drop'", command + "piqa,drop --limit 5\n")
+        self.assert_fails(self.muster(*run, "pika"), 78, "the nearest is piqa", "'muster ls tasks'")
         self.assert_fails(
             self.muster(*run, "piqa", "--apply_chat_template"), 78, command + "piqa --apply_chat_template\n"
         )

@@ -114,6 +114,15 @@ class Sharing(SharingTest):
         self.run_job(*TASK, "--log_samples", "--output_path", self.path("plain"), model=NEOX)
         self.assertEqual(self.loglikelihoods("shared"), self.loglikelihoods("plain"))
 
+    def test_shared_weights_count_against_the_disk_limit(self):
+        self.start_without_computers()
+        run = self.share_and_hide("--redundancy", "1")
+        small = self.computer("--disk", "10MB")
+        small.wait_for(r"the model needs .* of disk space, and this machine lends .* \(--disk\)")
+        self.assertEqual(shared_files(small), [])
+        self.computer("--disk", "1GB")
+        self.results_of(run)
+
     def test_an_upload_resumes_after_the_client_and_the_server_were_killed(self):
         self.serve()
         stall, relay = self.stalling_relay(upwards=True)

@@ -111,6 +111,13 @@ class Upgrade(ReleasedTest):
         self.open_pool(self.path("restored"), restore_into)
         self.assert_kept(self.before, self.snapshot(self.job, restore_into))
 
+    def test_a_released_worker_votes_in_a_current_pool(self):
+        self.start_pool([["--role", "storage"]] * 2)
+        for program in (RELEASED, MUSTER):
+            self.start(*NODES["compute-1"], program=program).wait_for("connected to")
+        done = self.run_job(*SHORT_JOB, model=MODEL)[-1]
+        self.assertEqual([votes["least"] for votes in done["results"]["muster"]["votes"].values()], [2, 2])
+
     def test_sqlite(self):
         self.upgrade(self.path("pool.db"), restore_into=self.postgres.url())
 
