@@ -5,12 +5,34 @@
 
 #include "roles/coordinator/voters.h"
 #include "wire/bounds.h"
+#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 constexpr double kShardSeconds = 10;  // Of work, by the machine's measured speed.
-constexpr size_t kMaxShardBytes = 256u << 10;
+// An engine generates many texts in little more time than one, and most texts end long before their
+// token limit. With kShardSeconds, a machine that was measured on one text would never get two.
+constexpr double kGeneratingShardSeconds = 120;
+// These keep a grant within an envelope, even with 16 drafts per item at three bytes per token.
+constexpr size_t kMaxShardTextBytes = 256u << 10, kMaxShardTokens = 12'288;
+static_assert(kMaxShardTextBytes + kMaxShardTokens * 16 * 3 < kMaxEnvelopeBytes);
+
+// The size of a lease, in each of the measures that limit it.
+struct ShardSize {
+  double needed_speed = 0;  // The cost per second at which it takes the intended time.
+  size_t text_bytes = 0, tokens = 0;
+
+  void add(const Item& item) {
+    needed_speed += static_cast<double>(item.bytes) /
+                    (item.generates() ? kGeneratingShardSeconds : kShardSeconds);
+    text_bytes += item.bytes - kGeneratedTokenCost * item.max_tokens;
+    tokens += item.max_tokens;
+  }
+  [[nodiscard]] bool fits(double speed) const {
+    return needed_speed <= speed && text_bytes <= kMaxShardTextBytes && tokens <= kMaxShardTokens;
+  }
+};
 
 // The position after the machine's last lease, if the item there has a prefix that the machine has
 // cached. Only a first voter continues so: later ones must not be able to follow an accomplice.
@@ -91,7 +113,7 @@ std::optional<Lease> next_shard(const Situation& s, const std::string& machine, 
                                 Rng& rng) {
   const double speed = s.machines.find(machine)->bytes_per_second;
   const size_t most_items = speed > 0 ? max_lease_items(s) : 1;
-  const double most_bytes = speed * kShardSeconds;
+  ShardSize size;
   Lease lease = begin_lease(machine, now);
   in_shard_order(s, machine, rng, [&](uint32_t i) {
     if (lease.items.size() >= most_items) return false;
@@ -99,10 +121,9 @@ std::optional<Lease> next_shard(const Situation& s, const std::string& machine, 
     if (!may_vote(s, machine, item)) return true;
     const bool is_in = std::find(lease.items.begin(), lease.items.end(), i) != lease.items.end();
     if (is_in || s.holders(item).size() >= places(s, machine, item)) return true;
-    const bool full =
-        !lease.items.empty() && (static_cast<double>(lease.bytes + item.bytes) > most_bytes ||
-                                 lease.bytes + item.bytes > kMaxShardBytes ||
-                                 !item.failures.empty());  // It is tried alone.
+    size.add(item);
+    const bool full = !lease.items.empty() &&
+                      (!size.fits(speed) || !item.failures.empty());  // It is tried alone.
     if (full) return false;
     lease.add(item);
     return item.failures.empty();

@@ -20,9 +20,10 @@ size_t places(const Situation& situation, const std::string& machine, const Item
 
 // A list of items for an idle machine: what it was drawn for, then from an item drawn by lot
 // onwards, so that machines cannot bring about that they get the same list. About ten seconds of
-// work by its measured speed, one item while it has none; one that has failed before is tried
-// alone. Items with a common prefix follow each other, and a machine that has cached one continues
-// with it where it would vote first. Nothing: there is none for it.
+// work by its measured speed (two minutes if all texts reach their token limit), one item while
+// it has none; one that has failed before is tried alone. Items with a common prefix follow each
+// other, and a machine that has cached one continues with it where it would vote first. Nothing:
+// there is none for it.
 std::optional<Lease> next_shard(const Situation& situation, const std::string& machine, Instant now,
                                 Rng& rng);
 

@@ -262,6 +262,21 @@ TEST_F(LargeItemsTest, AListHasRoomFor256KiB) {
   EXPECT_EQ(shard("a1").size(), 2u);
 }
 
+// Each item costs 1,616 + 256 * 64 = 18,000.
+class GeneratedItemsTest : public AllocationTest {
+ protected:
+  GeneratedItemsTest() : AllocationTest({.items = 100, .bytes = 1616, .max_tokens = 256}) {}
+};
+
+TEST_F(GeneratedItemsTest, ALeaseIsLargeEnoughToBatchAndSmallEnoughForItsDrafts) {
+  ready({"a1"});
+  EXPECT_EQ(shard("a1").size(), 1u) << "not measured yet";
+  for (const auto& [speed, count] : {std::pair{100u, 1u}, {1000, 6}, {3100, 20}, {1 << 30, 48}}) {
+    measure("a1", speed);
+    EXPECT_EQ(shard("a1").size(), count) << speed << " a second";
+  }
+}
+
 // ---- Copies.
 
 TEST_F(AllocationTest, TheOldestLeaseIsCopiedOneCopyEach) {
