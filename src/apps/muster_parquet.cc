@@ -77,13 +77,16 @@ void limit_this_process() {
 }
 
 // JSON would keep only one of two equally named columns.
-void require_distinct_names(const arrow::FieldVector& fields) {
+void require_valid_names(const arrow::FieldVector& fields) {
   std::set<std::string> names;
   for (const auto& field : fields) {
+    if (!arrow::util::ValidateUTF8(field->name())) {
+      refuse(limits::kInvalidFile, "a column's name is not valid UTF-8");
+    }
     if (!names.insert(field->name()).second) {
       refuse(limits::kInvalidFile, "two columns are named '" + field->name() + "'; rename one");
     }
-    require_distinct_names(field->type()->fields());
+    require_valid_names(field->type()->fields());
   }
 }
 
@@ -226,7 +229,7 @@ void print_file(const std::string& path) {
   }
   const auto file = value_of(builder.properties(properties)->Build());
   const auto batches = value_of(file->GetRecordBatchReader());
-  require_distinct_names(batches->schema()->fields());
+  require_valid_names(batches->schema()->fields());
   RowPrinter printer;
   while (const auto batch = value_of(batches->Next())) {
     require(batch->ValidateFull());  // Includes the UTF-8 of strings.

@@ -165,6 +165,7 @@ class Sources(DataTest):
         files = [(content, "not a valid Parquet file") for content in invalid]
         for name, reason in (
             ("not_utf8", "UTF8"),
+            ("bad_name", "name is not valid UTF-8"),
             ("twice", "two columns are named 'gold'"),
             ("rows", "1000000 rows"),
             ("values", "10000000 values"),

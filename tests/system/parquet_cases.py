@@ -41,6 +41,8 @@ write(
 write("groups", {"n": list(range(1000)), "list": [[n] * (n % 3) for n in range(1000)]}, row_group_size=150)
 write("empty", {"n": pa.array([], pa.int64())})
 write("not_utf8", {"text": pa.array([b"\xff"]).view(pa.string())})
+write("bad_name", {"gold": [1]}, store_schema=False)
+(folder / "bad_name.parquet").write_bytes((folder / "bad_name.parquet").read_bytes().replace(b"gold", b"gol\xff"))
 pq.write_table(pa.table([[1], [2]], names=["gold", "gold"]), folder / "twice.parquet")
 
 # Each of these is smaller than 1 MB. Without the stored schema, a reader expands the dictionary.
