@@ -124,7 +124,7 @@ class Limits(ClocksTest, Lender, PoolTest):
 
     def test_a_job_without_workers_names_the_command(self):
         self.start_pool([])
-        run, _ = self.begin_job()
+        run = self.begin_run("--llm_name", NEOX, *JOB)
         run.wait_for("no storage node is available; start one with 'muster worker'")
 
     def test_an_idle_engine_exits_and_the_next_job_loads_the_model_again(self):
