@@ -1,5 +1,6 @@
 """The lm-eval plugin, on a stand-in for `muster`."""
 
+import functools
 import json
 import subprocess
 import sys
@@ -13,7 +14,7 @@ from lm_eval.api.instance import Instance
 from lm_eval.api.model import CachingLM
 from worker import ENVIRONMENT
 
-from lm_eval_muster import MusterError, MusterLM, items
+from lm_eval_muster import MusterError, MusterLM, client, items
 from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.report import build_report
 
@@ -69,6 +70,12 @@ def test_requests_of_a_document_form_an_item(muster):
     assert (first["task"], first["doc"], second["doc_id"], "doc" in second) == ("quiz", {"q": "é"}, 1, False)
     sent = [(request.get("context"), request["continuation"]) for request in first["requests"]]
     assert sent == [("Q", " a"), (None, "b"), ("R", "\n")]
+
+
+def test_a_progress_bar_counts_the_items(muster, llama, monkeypatch, capsys):
+    monkeypatch.setattr(client, "tqdm", functools.partial(client.tqdm, disable=False))  # conftest.py hides all bars.
+    MusterLM(str(llama)).loglikelihood([instance("a", " b", doc_id=number) for number in range(3)])
+    assert " 3/3 " in capsys.readouterr().err
 
 
 def test_large_input_is_split_into_items_and_jobs(muster, monkeypatch):

@@ -3,7 +3,6 @@
 import functools
 import json
 import os
-import re
 import shutil
 import signal
 import sys
@@ -125,9 +124,7 @@ def test_equals_the_hf_backend(pool, model, manager, capsys):
     count, output_types, longest = compare(model, manager, PLAIN_TASKS)
     assert count >= 15 and longest > MAX_LENGTH
     assert output_types == {"multiple_choice", "loglikelihood", "loglikelihood_rolling", "generate_until"}
-    messages = capsys.readouterr().err
-    assert "not attached" not in messages
-    assert re.search(r"100%.* (\d+)/\1 .*item", messages), "no finished progress bar"
+    assert "not attached" not in capsys.readouterr().err
     assert pool.coordinator.count("does not agree") == 0
 
 
