@@ -28,8 +28,9 @@ def listed(what):
 def runs():
     """Arguments of lm-eval's simple_evaluate(), by the name of the run."""
     plain = [task["task"] for task in listed("subtasks") if not task["task"].startswith(("mmlu_", "tiny"))]
+    every_kind = [*plain, "tinyBenchmarks", "mmlu_anatomy"]
     return {
-        "none": {"tasks": [*plain, "tinyBenchmarks"], "limit": 4, "num_fewshot": 0},
+        "none": {"tasks": every_kind, "limit": 4, "num_fewshot": 0},
         "mmlu": {"tasks": ["mmlu"], "limit": 1},
         "few": {"tasks": [*plain, "mmlu"], "limit": 2, "num_fewshot": 3, "fewshot_random_seed": 7},
         "default": {
