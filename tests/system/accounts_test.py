@@ -385,9 +385,12 @@ class OnSqlite(Accounts, PoolTest):
         eventually(lambda: self.browser().ask("GET", "/session")[2]["site"]["has_mailer"], "the mailer is not seen")
         made = json.loads(self.user_command("invite", "ada@example.org", "--url", "https://pool.example", "--json").stdout)
         self.assertTrue(made["emailed"])
-        message = email.message_from_string(eventually(lambda: smtp.mails, "no email is sent")[0])
+        # Operators may get other emails, such as an alert about the host's disk.
+        message, = eventually(lambda: [mail for mail in map(email.message_from_string, list(smtp.mails)) if "ada@example.org" in mail["To"]],
+                              "no email is sent")
         self.assertIn(made["link"], message.get_payload()[0].get_payload(decode=True).decode())
-        eventually(lambda: "invitation=" not in self.sql("SELECT data FROM outbox")[0], "the link stays in the outbox")
+        eventually(lambda: "invitation=" not in self.sql("SELECT data FROM outbox WHERE audience = 'address:ada@example.org'")[0],
+                   "the link stays in the outbox")
 
     def test_in_a_browser(self):
         done = subprocess.run([NODE, os.path.join(TREE, "site/test/accounts.ts"), f"http://127.0.0.1:{self.port_of_pages}",

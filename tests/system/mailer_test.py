@@ -27,6 +27,10 @@ class Mailer(PoolTest):
         self.server = self.start("server")
         self.server.wait_for("serving on")
         self.database = os.path.join(self.server.state, "server.db")
+        # The server alerts operators when its disk is nearly full. These tests count emails, so they must not depend on the host's disk.
+        self.sql("CREATE TRIGGER no_disk_alert BEFORE INSERT ON outbox WHEN NEW.message_id LIKE 'operator_attention.disk.%' "
+                 "BEGIN SELECT RAISE(IGNORE); END")
+        self.sql("DELETE FROM outbox WHERE message_id LIKE 'operator_attention.disk.%'")
 
     def mail_by(self, url, *more, **settings):
         mailer = self.start("mailer", "--smtp", url, "--from", "muster@pool.example", "--url", "https://pool.example/",
