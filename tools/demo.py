@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Scenario 1 of the manual on one machine: a server, workers (two turn into storage), a
-coordinator, and a researcher's `muster run`. Tells what happens, ends with the table and the time,
-and leaves no process and no file behind. With --faults also scenario 2, on a pool of its own: a worker,
-the coordinator and a storage node are killed on the way, and the same table arrives."""
+"""Runs a real job on a temporary pool on this machine: a server, a coordinator and workers, two of which
+become storage nodes. It prints the pool's events, the table and the time, and then removes the pool.
+With --faults, it repeats the job while it kills a worker, the coordinator and a storage node, and
+checks that the table is the same."""
 import argparse
 import math
 import os
@@ -54,7 +54,7 @@ class DemoPool(Pool):
             if author == "coordinator" or (name, author) in self.seen:
                 return
             self.seen.add((name, author))
-            text = f"the first answer of {author} is stored here"
+            text = f"stored the first answer from {author}"
         # A machine gets its name; a job keeps the id that the researcher sees.
         story = re.sub(r"(?:machine|worker|coordinator) ([0-9a-f]{8})\b|\b([0-9a-f]{8})\b",
                        lambda m: self.names.get(m[1] or m[2], m[0]), text)
@@ -74,13 +74,13 @@ class DemoPool(Pool):
             self.named[name].wait_for(pattern, count, seconds=seconds, check=self.check_alive)
         except NotSaid:
             self.check_alive()
-            sys.exit(f"demo: {name} did not say '{pattern}' in {seconds} s")
+            sys.exit(f"demo: {name} did not log '{pattern}' within {seconds} s")
 
     def pull_the_plug(self, name):
         """Of a process: SIGKILL."""
         self.killed.add(self.named[name])
         self.named[name].kill()
-        self.say(name, "IS KILLED")
+        self.say(name, "KILLED")
 
     def check_alive(self):
         for daemon in self.daemons:
@@ -97,13 +97,13 @@ def flags():
     parser = argparse.ArgumentParser(prog="./dev demo", description=__doc__)
     parser.add_argument("--bin", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--model", required=True, help="a model directory or ORG/NAME")
-    parser.add_argument("--limit", default="25", help="items of each task")
+    parser.add_argument("--limit", default="25", help="the number of items per task")
     parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag")
     parser.add_argument("--workers", type=int, default=6)
-    parser.add_argument("--faults", action="store_true", help="scenario 2 too: the run through three failures")
+    parser.add_argument("--faults", action="store_true", help="repeat the job with three failures")
     either = parser.add_mutually_exclusive_group()
-    either.add_argument("--keep", action="store_true", help="leave the pool up, with its website")
-    either.add_argument("--insecure", action="store_true", help="without TLS and tokens, to see what they cost")
+    either.add_argument("--keep", action="store_true", help="keep the pool and its website running")
+    either.add_argument("--insecure", action="store_true", help="run without TLS and tokens, to measure their cost")
     return parser.parse_args()
 
 
@@ -118,7 +118,7 @@ def gather(pool, workers):
         if number <= 2:
             pool.wait_for("server", "holds a copy", count=number)
         elif number == 3:
-            pool.say("worker 3", "is not needed for storage: two are there; it waits for work")
+            pool.say("worker 3", "waiting for work; the pool already has two storage nodes")
     pool.begin("coordinator", "coordinator")
     pool.wait_for("coordinator", "connected")
 
@@ -159,7 +159,7 @@ def three_failures(pool, args):
     pool.begin("coordinator", "coordinator")
     pool.wait_for("coordinator", "taking over")
     away = time.monotonic() - began
-    pool.say("coordinator", "recognises the request: what was stored counts, and no machine is asked for anew")
+    pool.say("coordinator", "resumes the job from the stored answers")
 
     stored = pool.stored_answers()
     until(lambda: pool.stored_answers() > stored or not run.alive(), seconds=math.inf)
@@ -175,13 +175,13 @@ def compare(args, calm, hurt, away):
     """The same table, and no more time lost than the failures account for."""
     print("\n".join(hurt.printed))
     same = calm.printed == hurt.printed
-    print("the table is " + ("the one of the undisturbed run" if same else "NOT the one of the undisturbed run:"))
+    print("the table is " + ("the same as without failures" if same else "DIFFERENT from the one without failures:"))
     if not same:
         print("\n".join(calm.printed))
     computing = max(1, args.workers - 2)
     detection, lease = 1 + 1 + 10, 10  # Two closed lines, one silence; the longest time to a lease's end.
     limit = calm.seconds * computing / max(1, computing - 1) + away + detection + lease
-    print(f"undisturbed {calm.seconds:.0f} s; through three failures {hurt.seconds:.0f} s, at most {limit:.0f} s expected "
+    print(f"{calm.seconds:.0f} s without failures; {hurt.seconds:.0f} s with three failures, at most {limit:.0f} s expected "
           f"({computing} workers, then {computing - 1}; {away:.1f} s without a coordinator)")
     return same and hurt.seconds <= limit
 
@@ -195,11 +195,11 @@ def faults(args, threads):
         return pools[-1]
 
     try:
-        calm, code = undisturbed(fresh_pool("undisturbed"), args)
+        calm, code = undisturbed(fresh_pool("without failures"), args)
         pools[-1].close()
         if code != 0:
             return code
-        hurt, code, away = three_failures(fresh_pool("three failures"), args)
+        hurt, code, away = three_failures(fresh_pool("with three failures"), args)
         if code != 0:
             return code
         return 0 if compare(args, calm, hurt, away) else 1
@@ -217,7 +217,7 @@ def main():
     threads = max(1, (os.cpu_count() or 1) // max(1, args.workers - 2))
     if args.faults:
         if args.workers < 5:
-            sys.exit("demo: --faults wants 5 workers or more: two store, one is killed, two go on")
+            sys.exit("demo: --faults requires at least 5 workers: two store answers, one is killed and two continue")
         return faults(args, threads)
     return flawless(args, threads)
 
@@ -243,12 +243,12 @@ def flawless(args, threads):
         keep = args.keep and code == 0
         if keep:
             pids = " ".join(str(daemon.process.pid) for daemon in pool.daemons)
-            print(f"\nThe pool is up. Use it:   {pool.program} status --port {pool.port} "
+            print(f"\nThe pool is up.\nShow its status:   {pool.program} status --port {pool.port} "
                   f"--token_file {pool.path('server', 'operator.token')}\n"
-                  f"Look at it:               {pages}\n"
-                  f"Sign in there, as NAME:   {pool.program} user create NAME --email NAME@example.org --role operator "
+                  f"Website:           {pages}\n"
+                  f"Create an account: {pool.program} user create NAME --email NAME@example.org --role operator "
                   f"--state_dir {pool.path('server')}\n"
-                  f"Stop it:                  kill {pids} && sleep 3 && rm -rf {pool.folder}")
+                  f"Stop it:           kill {pids} && sleep 3 && rm -rf {pool.folder}")
         return code
     except KeyboardInterrupt:
         print("\ndemo: stopping", file=sys.stderr)
