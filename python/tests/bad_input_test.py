@@ -187,7 +187,7 @@ def test_input_that_gives_nan(run, llama):
         ("score", {"context": "a"}, "in:3: 'continuation' must be a string"),
         ("score", {"context": "\ud800", "continuation": "a"}, "not valid Unicode"),
         ("score", {"context": "a", "continuation": ""}, "in:3: the continuation is empty"),
-        ("score", {"context": "a", "continuation": "b" * 513}, "513 tokens, the model sees 512"),
+        ("score", {"context": "a", "continuation": "b" * 513}, "513 tokens, but the model's length is 512"),
         ("generate", {"context": "a", "max_gen_toks": 512}, "less than 512"),
         ("generate", {"context": "a", "max_gen_toks": 0}, "max_gen_toks"),
         ("generate", {"context": "a", "until": [1]}, "'until' must be a string"),

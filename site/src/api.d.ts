@@ -1676,7 +1676,7 @@ export interface components {
             kind: "quarantined" | "mail-undeliverable" | "mail-late" | "copies" | "no-coordinator" | "versions" | "database" | "disk";
             /**
              * @description A short description, with the relevant count.
-             * @example copies 1 of 2
+             * @example storage has 1 of 2 copies
              */
             text: string;
             /**

@@ -426,7 +426,7 @@ await test('a new password signs this browser out, too', 'user=lender', async (p
 });
 await test('what needs an operator is the first line of his page', 'user=operator', async (page) => {
   await shown(page, '/operator/users');
-  await page.getByRole('link', { name: 'copies 1 of 2' }).click();
+  await page.getByRole('link', { name: 'storage has 1 of 2 copies' }).click();
   await page.getByRole('heading', { name: 'Versions' }).waitFor();
 });
 await test('two machines that helped with one run are two lines', 'user=lender', async (page) => {

@@ -21,7 +21,7 @@ const bounds = (cell: Schemas['Cell'], higher: boolean): [number, number] => {
 
 export function leaderboard(query: URLSearchParams, scenario: fx.Scenario, everything: boolean): Reply {
   const names = query.get('task')?.split(',') ?? kColumns;
-  for (const name of names) if (!fx.task_of(name)?.public) return not_found(`no task is called '${name}'; the nearest is tinyMMLU`);
+  for (const name of names) if (!fx.task_of(name)?.public) return not_found(`This pool has no task named '${name}'.`);
   const tasks = names.map((name) => fx.task_of(name)!), first = tasks[0]!, higher = first.task !== 'wikitext';
   const q = query.get('q')?.toLowerCase(), shows_all = query.get('show') === 'all';
   const all = fx.board_models(scenario).map((entry) => ({ entry, cell: cell(entry.index, entry.values.get(first.task)!, first, entry.partial) }));

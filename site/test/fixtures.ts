@@ -422,7 +422,7 @@ export function pool_of(scenario: Scenario): Schemas['Pool'] {
 export function needs_of(scenario: Scenario): Schemas['Need'][] {
   return scenario.machines < 5 ? [] : [
     { kind: 'mail-undeliverable', text: '3 mails undeliverable in the last 7 days', link: '/operator/mail?state=dead' }, { kind: 'mail-late', text: "2 mails over an hour late: does 'muster mailer' run?", link: '/operator/mail?state=due' }, { kind: 'quarantined', text: '1 machine quarantined', link: '/operator/machines?state=quarantined' },
-    { kind: 'copies', text: 'copies 1 of 2', link: '/operator/health' }];
+    { kind: 'copies', text: 'storage has 1 of 2 copies', link: '/operator/health' }];
 }
 export function map_of(scenario: Scenario): Schemas['PoolMap'] {
   const machines = machines_in(scenario);

@@ -29,7 +29,8 @@ using What = CommandLine::What;
 Status print_json(const Json& value) {
   std::printf("%s\n", value.dump(2).c_str());
   if (std::fflush(stdout) == 0) return {};
-  return fail(Code::kDisk, "what was printed could not be written");
+  return fail(Code::kDisk,
+              "the output could not be written; check the disk or the pipe that receives it");
 }
 
 class Program {

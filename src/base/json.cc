@@ -151,7 +151,7 @@ Result<Json> read(std::string_view bytes, size_t max_bytes, Json::input_format_t
                   const char* name) {
   if (bytes.size() > max_bytes) {
     return fail(Code::kDataLoss, std::string(name) + " of " + std::to_string(bytes.size()) +
-                                     " bytes, at most " + std::to_string(max_bytes) + " are read");
+                                     " bytes; the limit is " + std::to_string(max_bytes));
   }
   BoundedReader reader;
   if (format == Json::input_format_t::json) {

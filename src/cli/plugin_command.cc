@@ -72,8 +72,8 @@ std::string plugin_command(const LmEvalFlags& flags, const client::RunOptions& r
 
 Error with_plugin_advice(Error error, const std::string& command) {
   error.message +=
-      ". To run it on the pool through lm-eval, install muster's plugin (pip install "
-      "./python) and use: " +
+      ". To run it on the pool through lm-eval, install muster's wheel with the extra [lm-eval] "
+      "and use: " +
       command;
   return error;
 }

@@ -162,9 +162,9 @@ void add_token_commands(CLI::App& app, Commands& commands) {
   made->add_option("--role", creating->role, "The role that the token grants")
       ->check(CLI::IsMember({"worker", "coordinator", "researcher", "operator"}))
       ->capture_default_str();
-  made->add_option(
-          "--owner", creating->owner,
-          "The user, or the owner of the machines. Votes from one owner's machines count as one")
+  made->add_option("--owner", creating->owner,
+                   "The user, or the owner of the machines. An item's votes come from different "
+                   "owners where possible")
       ->check(line_of_text(kMostNameBytes));
   made->add_option("--uses", creating->uses,
                    "How many times the token can be used; 0 means no limit")

@@ -69,7 +69,7 @@ Result<ModelName> parse_model_name(std::string_view text) {
   if (at < text.size()) model.revision = text.substr(at + 1);
   if (is_model_name(model.name) && is_revision(model.revision)) return model;
   return fail(Code::kUnsupported, "'" + std::string(text) +
-                                      "' is no name of the Hub, like EleutherAI/pythia-14m or "
+                                      "' is not a valid Hub name, such as EleutherAI/pythia-14m or "
                                       "EleutherAI/pythia-14m@main");
 }
 

@@ -122,8 +122,8 @@ Result<const Task*> find_task(std::string_view name) {
   const std::string_view start = name.substr(0, 64);
   const auto nearest = std::ranges::min_element(
       tasks(), {}, [&](const Task& task) { return edit_distance(task.name, start); });
-  return fail(Code::kUnsupported,
-              "no task is called '" + std::string(name) + "'; the nearest is " + nearest->name);
+  return fail(Code::kUnsupported, "unknown task '" + std::string(name) +
+                                      "'; the closest built-in task is " + nearest->name);
 }
 
 const std::string& main_metric_of(std::string_view name) {

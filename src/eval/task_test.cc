@@ -64,7 +64,7 @@ TEST(Tasks, BundledOnesHaveTheirHundredItemsInOrder) {
 
 TEST(Tasks, AnUnknownNameIsToldTheNearest) {
   EXPECT_EQ(find_task("tinymlu").error().message,
-            "no task is called 'tinymlu'; the nearest is tinyMMLU");
+            "unknown task 'tinymlu'; the closest built-in task is tinyMMLU");
   EXPECT_EQ(find_task("drop").error().code, Code::kUnsupported);
 }
 

@@ -93,10 +93,10 @@ void Driver::step_role(Instant now, const Pending& pending, Hosted& hosted) {
   try {
     execute(pending.role, hosted, hosted.role->step(now, pending.event));
   } catch (const std::exception& error) {
-    ports_.console->note(pending.role, {roles::Note::Level::kWarning,
-                                        std::string("an event was dropped, which should be told "
-                                                    "to muster's developers: ") +
-                                            error.what()});
+    ports_.console->note(
+        pending.role,
+        {roles::Note::Level::kWarning,
+         std::string("an event was dropped; please report this bug: ") + error.what()});
   }
 }
 

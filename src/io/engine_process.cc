@@ -89,8 +89,8 @@ void EngineProcess::score(pb::Role owner, const roles::ScoreItems& score) {
     if (items_.size() < kMostWaiting) {
       items_.emplace(item.id, Item{item});
     } else {
-      inbox_.post(owner, roles::ItemScored{
-                             item.id, fail(Code::kTryLater, "too many items wait for the engine")});
+      inbox_.post(owner,
+                  roles::ItemScored{item.id, fail(Code::kTryLater, "the engine's queue is full")});
     }
   }
   wake();
@@ -220,7 +220,8 @@ Status EngineProcess::load_with_first_able_engine() {
 Status EngineProcess::check_files() {
   if (models_.still_has(model_->folders.model, model_->pin)) return {};
   return fail(Code::kFailed,
-              "the model's files have changed since the run began; run it again for the new ones");
+              "the model's files have changed since the run began; submit the job again to use the "
+              "new files");
 }
 
 // Starts a child and waits until it has the model. After a failure there is no child.
@@ -239,7 +240,7 @@ Status EngineProcess::load_into_child() {
   std::optional<Json> reply;
   while (!reply || get_string(*reply, "type") == "progress") {
     clear_event(wake_.fd);
-    if (is_cancelled()) return fail(Code::kInterrupted, "another model is wanted");
+    if (is_cancelled()) return fail(Code::kInterrupted, "the model is no longer needed");
     const auto now = Clock::now();
     if (now > deadline) {
       return fail(Code::kFailed, "the engine did not load the model within 30 minutes");

@@ -128,7 +128,7 @@ Status Hub::check_offline(const Wanted& wanted, const Fetch& fetch) {
   const Path snapshot = cache_.snapshot(wanted.at), folder = snapshot / wanted.choice.folder;
   const auto reader = host::open_directory(snapshot, wanted.choice);
   if (!reader || !used_shards(folder, reader->layout)) {
-    return fail(Code::kNotFound, "model not here: " + in_cache(snapshot) +
+    return fail(Code::kNotFound, "model not found: " + in_cache(snapshot) +
                                      " is missing or incomplete in the Hub's cache, and "
                                      "HF_HUB_OFFLINE is set");
   }
@@ -140,7 +140,7 @@ Status Hub::check_offline(const Wanted& wanted, const Fetch& fetch) {
     if (!is_sha256 && !is_hex(hash, 40)) continue;
     if (cache_.has_content(folder / name, {name, bytes, hash, is_sha256}, fetch)) continue;
     return fail(Code::kNotFound,
-                "model not here: the bytes of " + in_cache(folder / name) +
+                "model not found: the bytes of " + in_cache(folder / name) +
                     " do not match its hash; download it again without HF_HUB_OFFLINE");
   }
   return {};

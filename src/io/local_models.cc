@@ -86,7 +86,7 @@ Result<Path> LocalModels::find(const pb::ModelPart& pin, const host::FileChoice&
                                      "; make it readable for the worker's user, or run with "
                                      "--share_weights");
   }
-  return fail(Code::kNotFound, noun + " not here: looked at " + tried +
+  return fail(Code::kNotFound, noun + " not found: looked at " + tried +
                                    "; copy the folder into each worker's --model_dir, or run with "
                                    "--share_weights");
 }

@@ -27,7 +27,7 @@ Result<MachineKeys> MachineKeys::open(const Path& state_dir) {
   if (!seed) return fail(seed.error());
   if (seed->size() != crypto_sign_SEEDBYTES) {
     return fail(Code::kDataLoss,
-                path.string() + ": not a machine key; delete it to become a new machine");
+                path.string() + ": not a valid machine key; delete it to join as a new machine");
   }
   MachineKeys keys;
   keys.public_key_.resize(crypto_sign_PUBLICKEYBYTES);

@@ -64,7 +64,7 @@ class OtherBytes(InsiderTest):
         job = self.begin_job()
         self.coordinator.wait_for(f"lease \\d+ to {other.machine[:8]}")
         self.scores.open()
-        self.assert_honest(job, table, other, words="it loaded other bytes of the model")
+        self.assert_honest(job, table, other, words="it loaded different model files")
 
 
 class SlowLoads(InsiderTest):

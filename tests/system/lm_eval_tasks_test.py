@@ -172,7 +172,7 @@ class BuiltInTasks(PoolTest):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
         run = ["run", "--llm_name", "lab/tiny", "--tasks"]
         self.assert_fails(self.muster(*run, "piqa,drop", "-L", "5"), 78, "'drop'", command + "piqa,drop --limit 5\n")
-        self.assert_fails(self.muster(*run, "pika"), 78, "the nearest is piqa", "'muster ls tasks'")
+        self.assert_fails(self.muster(*run, "pika"), 78, "the closest built-in task is piqa", "'muster ls tasks'")
         self.assert_fails(
             self.muster(*run, "piqa", "--apply_chat_template"), 78, command + "piqa --apply_chat_template\n"
         )

@@ -48,10 +48,11 @@ class Encoder:
                 Code.UNSUPPORTED, "the continuation adds no token: it merges into the last one of its context"
             )
         if not context:
-            raise EngineError(Code.UNSUPPORTED, "the context is white space only, which makes no token")
+            raise EngineError(Code.UNSUPPORTED, "the context is white space only and has no tokens")
         if len(continuation) > max_length:
             raise EngineError(
-                Code.UNSUPPORTED, f"the continuation has {len(continuation)} tokens, the model sees {max_length}"
+                Code.UNSUPPORTED,
+                f"the continuation has {len(continuation)} tokens, but the model's length is {max_length}",
             )
         return Sequence((context + continuation)[-max_length - 1 : -1], continuation)
 

@@ -8,7 +8,7 @@
 namespace muster::engine {
 
 Result<DecoderSpec> decoder_spec_from(const Json& config) {
-  if (!config.is_object()) return fail(Code::kDataLoss, "config.json: it is no object");
+  if (!config.is_object()) return fail(Code::kDataLoss, "config.json: not a JSON object");
   DecoderSpec spec;
   MUSTER_TRY(spec.family, get_string(config, "model_type"));
   Status status;

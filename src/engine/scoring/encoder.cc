@@ -28,12 +28,12 @@ Result<Window> Encoder::loglikelihood(const std::string& context, const std::str
                     : "the continuation adds no token: it merges into the last one of its context");
   }
   if (pair.context.empty()) {
-    return fail(Code::kUnsupported, "the context is white space only, which makes no token");
+    return fail(Code::kUnsupported, "the context is white space only and has no tokens");
   }
   if (pair.continuation.size() > max_positions_) {
     return fail(Code::kUnsupported,
                 "the continuation has " + std::to_string(pair.continuation.size()) +
-                    " tokens, the model sees " + std::to_string(max_positions_));
+                    " tokens, but the model's length is " + std::to_string(max_positions_));
   }
   std::vector<TokenId> tokens = std::move(pair.context);
   tokens.insert(tokens.end(), pair.continuation.begin(), pair.continuation.end());

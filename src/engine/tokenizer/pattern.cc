@@ -66,7 +66,7 @@ Result<Pattern> Pattern::compile(const std::string& pattern) {
   compiled->shown = "pattern '" + printable(pattern, kMostShown) + "': ";
   if (pattern.size() > kMostPatternBytes) {
     return fail(Code::kUnsupported, compiled->shown + std::to_string(pattern.size()) +
-                                        " bytes, of which 4096 at most are implemented");
+                                        " bytes; patterns above 4096 bytes are not implemented");
   }
   auto rewritten = with_newer_code_points(pattern);
   if (!rewritten) return fail(rewritten.error().code, compiled->shown + rewritten.error().message);
@@ -92,13 +92,13 @@ Result<Pattern> Pattern::literal(const std::string& text) { return compile(escap
 Status Pattern::check(std::string_view text) const {
   if (compiled_->is_exact || !has_newer_code_points(text)) return {};
   return fail(Code::kUnsupported, compiled_->shown +
-                                      "a text has a character that came after Unicode 14, and "
-                                      "what this makes of it is not known here");
+                                      "a text has a character newer than Unicode 14, which the "
+                                      "native engine cannot match against this pattern");
 }
 
 Error Pattern::gave_up(int error) const {
   return {Code::kUnsupported,
-          compiled_->shown + "it gave up on a text: " + words_of(error, nullptr)};
+          compiled_->shown + "matching a text failed: " + words_of(error, nullptr)};
 }
 
 Result<size_t> Pattern::match_end(std::string_view text, size_t from) const {

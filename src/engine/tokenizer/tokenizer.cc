@@ -131,7 +131,7 @@ Status Tokenizer::load_post_processor(const Json& settings) {
     }
     for (const Json& id : ids) {
       const bool fits = id.is_number_unsigned() && id.get<uint64_t>() <= INT32_MAX;
-      if (!fits) return fail(Code::kDataLoss, "post_processor: an id that is none");
+      if (!fits) return fail(Code::kDataLoss, "post_processor: a token id is not valid");
       (behind ? after_ : before_).push_back(id.get<TokenId>());
     }
   }

@@ -28,7 +28,7 @@ Result<Json> read_object(const Path& path, Hasher& hasher) {
   auto parsed = parse_json(*text, kMaxBytes);
   if (!parsed) return fail(parsed.error().in(path.filename().string()));
   if (!parsed->is_object()) {
-    return fail(Code::kDataLoss, path.filename().string() + ": it is no object");
+    return fail(Code::kDataLoss, path.filename().string() + ": not a JSON object");
   }
   return parsed;
 }

@@ -129,7 +129,7 @@ Status check_tokenizer_shape(const Json& settings) {
   for (const auto& [key, value] : settings.items()) {
     const auto is_it = [&name = key](const JsonField& field) { return field.key == name; };
     if (std::any_of(std::begin(kFile), std::end(kFile), is_it)) continue;
-    return fail(Code::kUnsupported, "'" + key + "' is no field of a tokenizer");
+    return fail(Code::kUnsupported, "'" + key + "' is not a known field of a tokenizer");
   }
   if (const Json& cuts = get_or_null(settings, "truncation"); !cuts.is_null()) {
     MUSTER_TRY_STATUS(check_fields("truncation", cuts, kTruncation));

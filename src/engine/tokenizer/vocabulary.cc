@@ -10,7 +10,7 @@ Result<Vocabulary> Vocabulary::load(const Json& entries) {
   out.texts_.reserve(entries.size());
   for (const auto& [text, id] : entries.get_ref<const Json::object_t&>()) {
     const bool fits = id.is_number_unsigned() && id.get<uint64_t>() <= INT32_MAX;
-    if (!fits) return fail(Code::kDataLoss, "model.vocab: the id of '" + text + "' is no token id");
+    if (!fits) return fail(Code::kDataLoss, "model.vocab: '" + text + "' has an invalid token id");
     out.ids_.push_back(id.get<TokenId>());  // An object's keys are distinct.
     out.by_id_.emplace_back(out.ids_.back(), static_cast<uint32_t>(out.texts_.insert(text)));
   }

@@ -35,7 +35,7 @@ Status refuse_what_changes_all(const Path& directory) {
       return fail(Code::kUnsupported,
                   path +
                       ": adapters are not applied. Merge this one into the weights with PEFT's "
-                      "merge_and_unload(), or move it away to have the model without it");
+                      "merge_and_unload(), or move it away to evaluate the base model");
     }
     const bool is_part = name.starts_with("shard-") && name.ends_with(".safetensors") &&
                          name.find("-model-") != std::string::npos;

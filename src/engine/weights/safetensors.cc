@@ -38,14 +38,14 @@ Result<uint64_t> bytes_of(const TensorView& tensor) {
   const auto type = std::find_if(std::begin(kTypes), std::end(kTypes),
                                  [&](const TypeSize& known) { return tensor.type == known.name; });
   if (type == std::end(kTypes)) {
-    return fail(Code::kUnsupported, "its type " + tensor.type + " is none of safetensors'");
+    return fail(Code::kUnsupported, "its dtype " + tensor.type + " is not a safetensors dtype");
   }
   unsigned __int128 bits = type->bits;
   for (const int64_t size : tensor.shape) {
     bits *= static_cast<uint64_t>(size);
-    if (bits > UINT64_MAX) return fail(Code::kDataLoss, "its shape is absurd");
+    if (bits > UINT64_MAX) return fail(Code::kDataLoss, "its shape is too large");
   }
-  if (bits % 8 != 0) return fail(Code::kDataLoss, "its shape makes no whole bytes");
+  if (bits % 8 != 0) return fail(Code::kDataLoss, "its size is not a whole number of bytes");
   return static_cast<uint64_t>(bits / 8);
 }
 
@@ -54,7 +54,7 @@ Result<std::vector<int64_t>> read_shape(const Json& list) {
   if (!list.is_array()) return fail(Code::kDataLoss, "it has no shape");
   for (const Json& size : list) {
     const bool fits = size.is_number_unsigned() && size.get<uint64_t>() <= INT64_MAX;
-    if (!fits) return fail(Code::kDataLoss, "a size of it is not a whole number");
+    if (!fits) return fail(Code::kDataLoss, "its shape must consist of whole numbers");
     shape.push_back(size.get<int64_t>());
   }
   return shape;
@@ -71,9 +71,9 @@ Result<TensorView> read_entry(const Json& entry, std::string_view data) {
   if (!pair) return fail(Code::kDataLoss, "it has no data_offsets");
   const auto begin = offsets[0].get<uint64_t>(), end = offsets[1].get<uint64_t>();
   if (begin > end || end > data.size()) {
-    return fail(Code::kDataLoss, "its bytes end at " + std::to_string(end) + ", the file's at " +
-                                     std::to_string(data.size()) +
-                                     ": the file is truncated, fetch it again");
+    return fail(Code::kDataLoss, "it ends at byte " + std::to_string(end) +
+                                     ", but the data ends at byte " + std::to_string(data.size()) +
+                                     "; the file is truncated, so download or copy it again");
   }
   tensor.bytes = data.substr(begin, end - begin);
   MUSTER_TRY(const uint64_t needed, bytes_of(tensor));
@@ -92,8 +92,8 @@ Status check_coverage(const std::map<std::string, TensorView>& tensors, std::str
   const char* at = data.data();
   for (const auto& [bytes, name] : ranges) {
     if (bytes.data() != at) {
-      const char* what = bytes.data() < at ? ": its bytes are another's, too"
-                                           : ": before its bytes are some that no tensor has";
+      const char* what = bytes.data() < at ? ": it overlaps another tensor"
+                                           : ": the bytes before it belong to no tensor";
       return fail(Code::kDataLoss, *name + what);
     }
     at += bytes.size();
@@ -122,18 +122,18 @@ int64_t TensorView::elements() const {
 }
 
 Result<std::map<std::string, TensorView>> read_safetensors(std::string_view bytes) {
-  if (bytes.size() < 8) return fail(Code::kDataLoss, "shorter than its own header");
+  if (bytes.size() < 8) return fail(Code::kDataLoss, "the file is too short to have a header");
   uint64_t header_bytes = 0;
   std::memcpy(&header_bytes, bytes.data(), sizeof header_bytes);
   if (header_bytes > kMaxHeaderBytes || header_bytes > bytes.size() - 8) {
-    return fail(Code::kDataLoss, "the header says " + std::to_string(header_bytes) +
-                                     " bytes, the file has " + std::to_string(bytes.size()) +
-                                     ": truncated or not safetensors");
+    return fail(Code::kDataLoss, "the header's length is given as " + std::to_string(header_bytes) +
+                                     " bytes, but the file has " + std::to_string(bytes.size()) +
+                                     "; it is truncated or not safetensors");
   }
   const std::string_view text = bytes.substr(8, header_bytes),
                          data = bytes.substr(8 + header_bytes);
   MUSTER_TRY(const Json header, parse_json(text, kMaxHeaderBytes));
-  if (!header.is_object()) return fail(Code::kDataLoss, "the header is no object");
+  if (!header.is_object()) return fail(Code::kDataLoss, "the header is not a JSON object");
   MUSTER_TRY_STATUS(check_metadata(header));
   std::map<std::string, TensorView> tensors;
   for (const auto& [name, entry] : header.items()) {

@@ -117,8 +117,7 @@ std::string detail_of(const People::Change& change) {
   std::string detail;
   if (change.role) detail = "role " + std::string(to_word(*change.role));
   if (!change.is_disabled) return detail;
-  return detail + (detail.empty() ? "" : ", ") +
-         (*change.is_disabled ? "disabled" : "let in again");
+  return detail + (detail.empty() ? "" : ", ") + (*change.is_disabled ? "disabled" : "enabled");
 }
 
 void write_change(soci::session& sql, const Person& person, const People::Change& change,

@@ -97,7 +97,7 @@ class MeshClient::Line final : public grpc::ClientBidiReactor<pb::Envelope, pb::
     if (late_ || status_.error_message() == kUnansweredPing) {
       return "the server does not answer";
     }
-    return status_.ok() ? "the server closed it" : status_.error_message();
+    return status_.ok() ? "closed by the server" : status_.error_message();
   }
   // Behind wait(): why the way to the server is none.
   [[nodiscard]] const std::optional<Error>& trouble() const { return trouble_; }

@@ -115,11 +115,11 @@ bool VotingRules::may_give(const std::string& numeric_class) const {
 
 std::string difference(const Vote& odd_vote, const Vote& other_votes) {
   if (!is_same_model(odd_vote, other_votes)) {
-    return "it loaded other bytes of the model: SHA-256 " + odd_vote.model_digest.substr(0, 12) +
+    return "it loaded different model files: SHA-256 " + odd_vote.model_digest.substr(0, 12) +
            ", others " + other_votes.model_digest.substr(0, 12);
   }
   const auto &odd = odd_vote.responses, &others = other_votes.responses;
-  if (odd.size() != others.size()) return "another number of answers";
+  if (odd.size() != others.size()) return "it returned a different number of answers";
   if (odd.size() == 1 && is_generation(odd[0])) return generation_difference(odd[0], others[0]);
   size_t most = 0;
   double largest = -1;

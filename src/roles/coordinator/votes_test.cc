@@ -67,7 +67,7 @@ TEST(Votes, OfOtherBytesOfTheModelDoNotAgree) {
   EXPECT_FALSE(agree(a, b));
   EXPECT_FALSE(agree(b, a));
   EXPECT_EQ(difference(a, b),
-            "it loaded other bytes of the model: SHA-256 aaaaaaaaaaaa, others bbbbbbbbbbbb");
+            "it loaded different model files: SHA-256 aaaaaaaaaaaa, others bbbbbbbbbbbb");
   ItemVotes votes;
   votes.add(a, kRules);
   votes.add(b, kRules);

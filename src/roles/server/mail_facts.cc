@@ -123,24 +123,24 @@ PostMail mail_of_coordinator(const std::string& machine, int64_t now_ms) {
 }
 
 PostMail mail_of_copies(size_t copies, size_t wanted, int64_t now_ms) {
-  const std::string needs = "copies " + std::to_string(copies) + " of " + std::to_string(wanted);
+  const std::string needs =
+      "storage has " + std::to_string(copies) + " of " + std::to_string(wanted) + " copies";
   return post("operator_attention", "copies." + std::to_string(now_ms / kDayMs), "operators",
               {{"needs", needs},
-               {"text", needs + " of the answers of running jobs, for 10 minutes. Add another "
-                                "machine that can be a storage node."},
+               {"text", needs + " of the answers of running jobs. This has lasted for 10 minutes. "
+                                "Add another machine that can be a storage node."},
                {"link", "/operator/health"}},
               now_ms);
 }
 
 PostMail mail_of_disk(uint32_t percent, int64_t now_ms) {
-  const std::string needs = "disk " + std::to_string(percent) + " %";
-  return post(
-      "operator_attention", "disk." + std::to_string(now_ms / kDayMs), "operators",
-      {{"needs", needs},
-       {"text", needs + " full. This disk holds the server's state. When it is full, no job "
-                        "can be accepted or finished."},
-       {"link", "/operator/health"}},
-      now_ms);
+  const std::string needs = "disk usage is " + std::to_string(percent) + " %";
+  return post("operator_attention", "disk." + std::to_string(now_ms / kDayMs), "operators",
+              {{"needs", needs},
+               {"text", needs + ". This disk holds the server's state. When it is full, no job "
+                                "can be accepted or finished."},
+               {"link", "/operator/health"}},
+              now_ms);
 }
 
 }  // namespace muster::roles::server

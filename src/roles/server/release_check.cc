@@ -19,10 +19,8 @@ Status may_work_together(const pb::Hello& hello, const Release& own) {
   return fail(Code::kUnsupported,
               "it runs muster " + version + " and the server runs " + own.version +
                   ", which are more than one release apart: upgrade " +
-                  (is_older ? "it" : "the server") +
-                  " ('git pull && ./dev build'; in a container the image of version " +
-                  (is_older ? own.version : version) +
-                  ", which 'docker-compose build' makes and 'docker load' takes elsewhere)");
+                  (is_older ? "it" : "the server") + " to the package or image of version " +
+                  (is_older ? own.version : version) + "; see docs/upgrading.md");
 }
 
 }  // namespace muster::roles::server

@@ -30,8 +30,7 @@ TEST(ReleaseCheck, TheOlderOneIsToBeUpgraded) {
   EXPECT_EQ(old.error().code, Code::kUnsupported);
   EXPECT_THAT(old.error().message, HasSubstr("muster 0.5.0 and the server runs 0.7.0"));
   EXPECT_THAT(old.error().message, HasSubstr("upgrade it "));
-  EXPECT_THAT(old.error().message,
-              HasSubstr("image of version 0.7.0, which 'docker-compose build'"));
+  EXPECT_THAT(old.error().message, HasSubstr("image of version 0.7.0; see docs/upgrading.md"));
   const Status young = may_work_together(of_release("0.9.0", 9), kOwn);
   EXPECT_THAT(young.error().message, HasSubstr("upgrade the server "));
   EXPECT_THAT(young.error().message, HasSubstr("image of version 0.9.0"));
