@@ -4,6 +4,7 @@ import os
 import re
 import signal
 import sys
+import time
 import unittest
 import urllib.request
 
@@ -32,16 +33,21 @@ class Website(PagesTest):
         self.assertTrue(all(machine["cores"] > 0 and machine["memory_bytes"] > 0 for machine in machines.values()))
         stream = self.follow("pool,board")
         run = self.begin_run("--llm_name", NEOX, "--tasks", TASKS, "--limit", "12", "--json")
+        # A short job can leave the machines' states unchanged between two polls. A new machine always causes an event.
+        self.start("worker", "--threads", "1", "--role", "compute")
         told, name = {}, ""
+        expected = {"job", "machine", "pool", "result", "settled"}
+        deadline = time.monotonic() + RUN_S
         for line in stream:
+            self.assertLess(time.monotonic(), deadline, f"missing events: {expected - told.keys()}")
             if match := re.match(rb"(event|data): (.*)", line):
                 if match[1] == b"event":
                     name = match[2].decode()
                 else:
                     told[name] = json.loads(match[2])
-                if {"result", "settled"} <= told.keys():
+                if expected <= told.keys():
                     break
-        self.assertLessEqual({"job", "machine", "pool"}, told.keys())
+        self.assertLessEqual(expected, told.keys())
         code, printed, complaints = run.end(RUN_S)
         self.assertEqual(code, 0, complaints)
         done = [json.loads(line) for line in printed.splitlines()][-1]

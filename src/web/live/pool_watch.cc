@@ -16,6 +16,7 @@ namespace {
 // At a look.
 constexpr size_t kMostMachinesTold = 400;  // Who missed more reads the map again.
 constexpr size_t kMostEndsRead = 200;
+constexpr size_t kMostNewRunsRead = 20;
 
 }  // namespace
 
@@ -67,7 +68,8 @@ void PoolWatch::look(int64_t now_ms) {
   const Status read = read_database();
   const auto status = sources_.status();
   if (!status) return note_unheard(now_ms, status.error().message);
-  const auto changes = history_.note(now_ms, *status);
+  auto changes = history_.note(now_ms, *status);
+  add_unlisted_runs(changes.over);
   note_over(changes.over);
   tell_over();
   {
@@ -173,6 +175,20 @@ void PoolWatch::tell_marks(const pb::JobRow& row) {
                          marks_event(row, change).dump());
     if (change.settled >= 0 && wire::may_see({}, row)) newest_ = {row, change.task, change.settled};
   }
+}
+
+// A short run can start and end between two polls, so that only the database lists it.
+void PoolWatch::add_unlisted_runs(std::vector<std::string>& over) {
+  const auto rows =
+      sources_.archive.runs({.viewer = wire::JobViewer::all_seeing()}, {}, kMostNewRunsRead);
+  if (!rows) return;  // read_database() reports the error.
+  Runs latest;
+  for (const pb::JobRow& row : *rows) {
+    latest.emplace(row.job(), row.run());
+    const bool is_new = latest_runs_ && !latest_runs_->contains({row.job(), row.run()});
+    if (is_new && !history_.now().jobs.contains(row.job())) over.push_back(row.job());
+  }
+  latest_runs_ = std::move(latest);
 }
 
 // One that has begun anew is told as it goes.

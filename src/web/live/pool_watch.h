@@ -9,6 +9,8 @@
 #include <set>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
@@ -62,6 +64,7 @@ class PoolWatch {
   void tell_machines(const std::vector<std::string>& machines);
   void tell_marks(const std::vector<std::string>& moved);
   void tell_marks(const pb::JobRow& row);
+  void add_unlisted_runs(std::vector<std::string>& over);
   void note_over(const std::vector<std::string>& jobs);
   void tell_over();
   bool tell_end(const std::string& job);
@@ -77,6 +80,8 @@ class PoolWatch {
   MarksHistory marks_;
   std::set<std::string> over_;  // Jobs whose end is to be read in the database, and told.
   std::string asked_;           // The last of them that was looked for.
+  using Runs = std::set<std::pair<std::string, uint32_t>>;  // Job ids and run numbers.
+  std::optional<Runs> latest_runs_;  // The newest runs in the database at the last poll.
   // The item that settled last, until pages are told of it.
   struct Settled {
     pb::JobRow run;

@@ -118,6 +118,28 @@ TEST_P(PoolWatchTest, TellsHowARunEndedAndWhatItScored) {
   EXPECT_EQ(watch_->now()->items_per_s, 2) << "eight items in four seconds";
 }
 
+TEST_P(PoolWatchTest, ReportsARunThatStartedAndFinishedBetweenTwoPolls) {
+  begin();
+  watch_->look(1000);
+  const auto reader = follow({"pool"});
+  save(pb::JOB_STATE_DONE);
+  save_items();
+  watch_->look(3000);
+  EXPECT_THAT(reader->take().text, AllOf(HasSubstr(R"("run":1,"state":"done")"),
+                                         HasSubstr("event: settled"), HasSubstr("event: pool")));
+  watch_->look(5000);
+  EXPECT_THAT(reader->take().text, IsEmpty());
+}
+
+TEST_P(PoolWatchTest, ReportsARunThatStartedAndFailedBetweenTwoPolls) {
+  begin();
+  watch_->look(1000);
+  const auto reader = follow({"job:aa"});
+  save(pb::JOB_STATE_FAILED);
+  watch_->look(3000);
+  EXPECT_THAT(reader->take().text, HasSubstr(R"("run":1,"state":"failed")"));
+}
+
 TEST_P(PoolWatchTest, TellsOnceThatNothingSettlesAnyMore) {
   begin();
   save(pb::JOB_STATE_RUNNING);
