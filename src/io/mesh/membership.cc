@@ -100,7 +100,9 @@ Status Membership::join() {
   MUSTER_TRY(auto request, identity::make_join_request(keys_.secret_key(), role_));
   request.set_owner(owner_);
   request.set_token(token.word());
-  return unless_stale(enter(request, token.authority));
+  const dial::Patience patience(identity::kKnockWait, given_up_);
+  MUSTER_TRY(auto socket, reach(patience));
+  return unless_stale(enter(std::move(socket), request, token.authority, patience));
 }
 
 // What a server here says no to may have been left by the one before: soon there is another token.
@@ -118,13 +120,20 @@ Status Membership::renew_if_due() {
   MUSTER_TRY(const Digest authority, identity::fingerprint(pass_->authority));
   MUSTER_TRY(auto request, identity::make_join_request(keys_.secret_key(), role_));
   request.set_certificate(pass_->certificate);
-  const Status renewed = enter(request, authority);
+  // A server that is just starting could miss the renewal and then accept the old certificate for
+  // a connection that lasts months. So it must be reachable, and a failed request is repeated once.
+  Status renewed;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const dial::Patience patience(identity::kKnockWait, given_up_);
+    MUSTER_TRY(auto socket, reach(patience));
+    renewed = enter(std::move(socket), request, authority, patience);
+    if (renewed || renewed.error().code == Code::kPermission) break;
+  }
   return identity::check_time(certificate, now) ? Status() : renewed;
 }
 
-Status Membership::enter(const pb::JoinRequest& request, const Digest& authority) {
-  const dial::Patience patience(identity::kKnockWait, given_up_);
-  MUSTER_TRY(auto socket, reach(patience));
+Status Membership::enter(Descriptor socket, const pb::JoinRequest& request, const Digest& authority,
+                         const dial::Patience& patience) {
   MUSTER_TRY(auto pass,
              identity::knock_on(std::move(socket), access_.address, request, authority, patience));
   MUSTER_TRY_STATUS(write_file_atomically(file_, pass.certificate + pass.authority));

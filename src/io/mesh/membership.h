@@ -35,7 +35,7 @@ class Membership {
   [[nodiscard]] dial::Dialer& dialer() { return dialer_; }
   [[nodiscard]] bool is_insecure() const { return access_.insecure; }
 
-  // What to connect with now. Blocks for 10 s at most. kPermission: trying again is of no use, and
+  // What to connect with now. Blocks for 20 s at most. kPermission: trying again is of no use, and
   // says why; anything else may pass.
   Result<std::shared_ptr<grpc::ChannelCredentials>> credentials();
   // Once after credentials() has got a new certificate, if by that the two clocks differ.
@@ -55,7 +55,8 @@ class Membership {
   Status unless_brief(Status checked);
   Status join();
   Status renew_if_due();
-  Status enter(const pb::JoinRequest& request, const Digest& authority);
+  Status enter(Descriptor socket, const pb::JoinRequest& request, const Digest& authority,
+               const dial::Patience& patience);
   Result<Descriptor> reach(const dial::Patience& patience);
   [[nodiscard]] Status unless_stale(Status answered) const;
 
