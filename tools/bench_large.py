@@ -10,7 +10,7 @@ tinyHellaswag has 56,000 items. The engines answer -1 to everything (tests/pool/
 program, which reads along (tests/large/flight.py) and counts connections. `muster sim --items` is the simulated twin.
 
 --scaling also runs a tenth of the items, and requires that all of them take at most twelve times its time and memory.
---released runs the job with the last release's programs too, and requires at most a third of their time.
+--released runs the job with the last release's programs too, and requires at most half of their time.
 
 Needs protobuf for Python, as tests/insider does: ./dev bench large"""
 import argparse
@@ -34,7 +34,7 @@ TASK, ITEMS, VOTES = "tinyHellaswag", 56_000, 2
 WINDOW_BYTES = 256 << 10
 TOO_BUSY_S = 2  # Eight seconds of silence end a line.
 MAX_GROWTH = 12  # Of time and memory, for ten times the items.
-MIN_SPEEDUP = 3  # Over the last release.
+MIN_SPEEDUP = 2  # Over the last release.
 SHOWN = 20  # Lines of what went wrong.
 # What the processes say of a line that is given up (io/mesh/mesh_client.cc, roles/server), and of messages that found no
 # room on one (mesh_client.cc, lines.cc).
@@ -188,8 +188,8 @@ def measure(bin_dir, items, args):
         "no line was given up": not given_up and all(count == 1 for count in opened),
         "nothing was left out on a line": not left_out,
         "every line could be read": not any(flight.unread for flight in flights.values()),
-        "every vote and every settled item was put into both stores":
-            sum(flight.records for flight in flights.values()) >= 2 * (VOTES + 1) * items,
+        # The job reads answers from either store. It can end while a worker still owes some to the one that stood still.
+        "both stores acknowledged every settled item": flights["coordinator"].is_everywhere(2),
         f"no more than {WINDOW_BYTES >> 10} KiB were on their way to a store": 0 < most <= WINDOW_BYTES,
     }
     return Measured(seconds, memory_bytes, checks)

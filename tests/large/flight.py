@@ -104,6 +104,11 @@ class Flight:
         except Exception as error:  # Whatever it is: the line goes on, and the count is worth nothing.
             self.unread = self.unread or repr(error)
 
+    def is_everywhere(self, count):
+        """Whether this many stores have acknowledged every record that the node put."""
+        put = {digest for store in self.stores.values() for digest in (*store.on_the_way, *store.acknowledged)}
+        return len(self.stores) == count and all(store.acknowledged == put for store in self.stores.values())
+
     def _on_message(self, envelope, upwards):
         body = envelope.WhichOneof("body")
         with self.lock:
