@@ -12,6 +12,7 @@ elseif(MUSTER_WHOLE)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
   add_test(NAME sim.liars COMMAND muster sim --liars 5000)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
+  add_test(NAME sim.scaling COMMAND muster sim --scale 200)
 endif()
 if(MUSTER_WHOLE)
   add_executable(bench_submits bench/submits.cc)

@@ -31,6 +31,7 @@ namespace muster::apps {
 namespace {
 
 constexpr int kServerPort = 30000;
+constexpr size_t kMaxWebsiteUrlBytes = 500;
 
 struct ServerOptions {
   DaemonFlags daemon;
@@ -44,6 +45,7 @@ struct ServerOptions {
   roles::server::LimitOptions limits;
   PoolStateFlags state;
   std::string token_dir, operator_dir;
+  std::string redundancy = "2", website_url;
   bool insecure = false, no_reuse = false, private_runs = false, idle_after_takeover = false;
 };
 
@@ -137,7 +139,8 @@ Duration retention_of(const ServerOptions& options, const io::ServerDatabase& da
 
 roles::server::ServerOptions role_options(const ServerOptions& options,
                                           const io::ServerDatabase& database,
-                                          const LocalTokens& tokens) {
+                                          const LocalTokens& tokens,
+                                          const identity::Authority& authority) {
   return {.storage_nodes = options.storage_nodes,
           .release = {MUSTER_VERSION, wire::kRelease},
           .quarantine_after = options.quarantine_after,
@@ -146,7 +149,17 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           .insecure = options.insecure,
           .coordinators = options.coordinators,
           .local_tokens = tokens.known(),
-          .limits = options.limits};
+          .limits = options.limits,
+          // Every server of the pool has this key, also after a restore or a takeover.
+          .pool_secret = sha256("muster records " + authority.credentials().key).hex()};
+}
+
+io::SubmitSettings submit_settings(const ServerOptions& options) {
+  const bool adaptive = options.redundancy == "auto";
+  return {.private_runs = options.private_runs,
+          .redundancy = adaptive ? 0 : static_cast<uint32_t>(std::stoul(options.redundancy)),
+          .adaptive = adaptive,
+          .website_url = options.website_url};
 }
 
 Result<Address> address_of_server(const ServerOptions& options) {
@@ -209,7 +222,7 @@ Status serve_pool(const ServerOptions& options) {
        .reuse = !options.no_reuse});
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
-  mesh.private_runs = options.private_runs;
+  mesh.submit_settings = submit_settings(options);
   if (options.shared_weights_gb > 0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "open connections");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
@@ -218,9 +231,9 @@ Status serve_pool(const ServerOptions& options) {
   };
   LogConsole console;
   host::Driver driver("", {.net = &mesh, .console = &console, .database = database.get()});
-  driver.add_role(pb::ROLE_SERVER,
-                  std::make_unique<roles::server::Server>(role_options(options, *database, tokens),
-                                                          database->take_state(), io::Loop::now()));
+  driver.add_role(pb::ROLE_SERVER, std::make_unique<roles::server::Server>(
+                                       role_options(options, *database, tokens, authority),
+                                       database->take_state(), io::Loop::now()));
   if (options.insecure) {
     spdlog::warn("--insecure: anyone on this machine can join the pool and act as an operator");
   } else {
@@ -318,6 +331,18 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
           "Disk space for weights from 'muster run --share_weights', in GB; 0 disables sharing")
       ->check(cli::number_between(0, 1'000'000))
       ->capture_default_str();
+  command
+      ->add_option(
+          "--redundancy", options->redundancy,
+          "The votes per item of jobs that name no --redundancy; 'auto' skips most second votes")
+      ->type_name("N|auto")
+      ->check(CLI::IsMember({"1", "2", "3", "4", "5", "auto"}))
+      ->capture_default_str();
+  command
+      ->add_option("--website_url", options->website_url,
+                   "The address of the pool's website, for the link that 'muster run' prints")
+      ->type_name("URL")
+      ->check(cli::line_of_text(kMaxWebsiteUrlBytes));
   command->add_flag("--no_reuse", options->no_reuse,
                     "Compute every item of every job, even if an earlier job has answered it");
   command->add_flag("--private_runs", options->private_runs,

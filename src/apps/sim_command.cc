@@ -6,6 +6,7 @@
 #include "sim/large_job.h"
 #include "sim/liars.h"
 #include "sim/plan.h"
+#include "sim/scaling.h"
 
 namespace muster::apps {
 
@@ -57,11 +58,17 @@ void add_sim_command(CLI::App& app, cli::Commands& commands) {
                    "Instead, run one job of N items of 3 kB and report the data in flight to the "
                    "storage nodes")
       ->check(CLI::Range(1, 1'000'000));
+  auto machines = std::make_shared<int>(0);
+  command
+      ->add_option("--scale", *machines,
+                   "Instead, measure the efficiency of one job on N machines of mixed speed")
+      ->check(CLI::Range(8, 4000));
   command->footer("Example:\n  muster sim --seed 1 --count 1000");
-  commands["sim"] = [options, liars, detection, items]() -> Status {
+  commands["sim"] = [options, liars, detection, items, machines]() -> Status {
     detection->seed = options->seed;
     const int code = *liars > 0             ? sim::print_liars(*liars, options->seed)
                      : detection->nodes > 0 ? sim::print_detection(*detection)
+                     : *machines > 0        ? sim::print_scaling(*machines, options->seed)
                      : *items > 0           ? sim::print_large_job(*items, options->seed)
                                             : sim::run_campaign(*options);
     if (code != 0) std::exit(code);  // 1 wrong, 3 stuck: these are the simulator's own.

@@ -155,6 +155,11 @@ void add_up_command(CLI::App& app, cli::Commands& commands) {
   auto* command = app.add_subcommand(
       "up", "Start a pool: server, coordinator, website, a worker, and the mailer if configured");
   add_up_address_flags(*command, *flags);
+  command
+      ->add_option("--redundancy", flags->redundancy,
+                   "The votes per item of jobs that name no --redundancy (default: 2)")
+      ->type_name("N|auto")
+      ->check(CLI::IsMember({"1", "2", "3", "4", "5", "auto"}));
   command->add_flag("--no_worker", flags->no_worker,
                     "Do not compute or store answers on this machine");
   command->add_option("--state_dir", flags->state_dir,

@@ -6,6 +6,7 @@
 
 #include "apps/own_archive.h"
 #include "base/network.h"
+#include "cli/join_command.h"
 
 namespace muster::apps {
 namespace {
@@ -75,7 +76,9 @@ class UpPlanner {
     const std::string port = "--port=" + std::to_string(plan_.server.port);
     const std::string token = "--token_file=" + plan_.token_file().string();
     const std::string database = "--server_state_dir=" + plan_.server_state_dir.string();
-    add_command({"server", "--ip=" + plan_.server.text(), port});
+    add_command({"server", "--ip=" + plan_.server.text(), port, "--website_url=" + public_url()});
+    if (!flags_.redundancy.empty())
+      plan_.commands.back().push_back("--redundancy=" + flags_.redundancy);
     // The whole pool stops together, so a node has nobody to hand its work to.
     add_command({"coordinator", server, port, token, "--drain=0"});
     add_command({"website", server, port, token, database, "--listen=" + plan_.website.text()});
@@ -88,7 +91,20 @@ class UpPlanner {
     if (!setting("", "mailer", "smtp", smtp != nullptr ? smtp : "").empty()) {
       add_command({"mailer", database});
     }
-    if (!flags_.no_worker) add_command({"worker", server, port, token, "--drain=0"});
+    if (flags_.no_worker) return;
+    add_command({"worker", server, port, token, "--drain=0"});
+    // This worker runs its owner's jobs, which would starve at a lender's low priority.
+    const char* priority = std::getenv("MUSTER_PRIORITY");
+    if (setting("", "worker", "priority", priority != nullptr ? priority : "").empty()) {
+      plan_.commands.back().emplace_back("--priority=normal");
+    }
+  }
+
+  [[nodiscard]] std::string public_url() const {
+    const std::string host =
+        plan_.public_address.empty() ? cli::own_network_host() : plan_.public_address;
+    const std::string own = website_url(plan_, parse_address(host).value_or(plan_.local_server));
+    return setting("", "server", "website_url", setting("", "mailer", "url", own));
   }
 
   // Appends the flags that every daemon has.
@@ -121,6 +137,12 @@ Result<UpPlan> plan_up(const UpFlags& flags, const ConfigFile& config) {
 bool is_wildcard_host(const std::string& host) {
   const std::string plain = plain_address(host);
   return plain == "0.0.0.0" || plain == "::";
+}
+
+std::string website_url(const UpPlan& plan, const Address& server) {
+  Address address = plan.website;
+  if (is_wildcard_host(address.host)) address.host = server.host;
+  return (plan.website_has_tls ? "https://" : "http://") + address.text();
 }
 
 }  // namespace muster::apps

@@ -14,6 +14,7 @@ namespace muster::apps {
 // The flags of `muster up`. An empty text or a negative number means that the flag was not given,
 // and the daemon's own section of the configuration applies.
 struct UpFlags {
+  std::string redundancy;
   std::string ip, listen, address, state_dir, log_level, log_format, config;
   int port = -1, status_port = -1;
   bool no_worker = false;
@@ -41,5 +42,8 @@ Result<UpPlan> plan_up(const UpFlags& flags, const ConfigFile& config);
 
 // Whether the host stands for all addresses of this machine, as 0.0.0.0 does.
 bool is_wildcard_host(const std::string& host);
+
+// `server` is where other machines reach the server.
+std::string website_url(const UpPlan& plan, const Address& server);
 
 }  // namespace muster::apps

@@ -28,12 +28,6 @@ Address advertised_address(const UpPlan& plan, std::string& note) {
   return address;
 }
 
-std::string website_url(const UpPlan& plan, const Address& server) {
-  Address address = plan.website;
-  if (is_wildcard_host(address.host)) address.host = server.host;
-  return (plan.website_has_tls ? "https://" : "http://") + address.text();
-}
-
 Result<std::string> new_join_line(const UpPlan& plan, const Address& server) {
   cli::ServerAddress local;
   local.ip = plan.local_server.text();
@@ -42,6 +36,7 @@ Result<std::string> new_join_line(const UpPlan& plan, const Address& server) {
   pb::CreateToken request;
   request.set_role(pb::POOL_ROLE_WORKER);
   request.set_ttl_s(kJoinTokenSeconds);
+  request.set_trusted(true);
   MUSTER_TRY(const auto made, client::PoolClient(access).create_token(request));
   return cli::join_command(pb::POOL_ROLE_WORKER, made.token, server);
 }
@@ -54,7 +49,7 @@ std::string account_command(const UpPlan& plan, bool is_for_log) {
 }
 
 std::string token_command(const UpPlan& plan) {
-  std::string command = "muster token create --print_join_command --ip " +
+  std::string command = "muster token create --trusted --print_join_command --ip " +
                         cli::shell_word(plan.local_server.text()) + " --token_file " +
                         cli::shell_word(plan.token_file().string());
   if (plan.public_address.empty()) return command;
@@ -74,7 +69,9 @@ void print_summary(const UpPlan& plan, const Address& server, const std::string&
                      website_url(plan, server) + "\n\nCreate the first account:\n  " +
                      account_command(plan, false) + "\n\n";
   if (const auto line = new_join_line(plan, server)) {
-    text += "Add a machine by running this on it within 24 hours:\n  " + *line + "\n";
+    text +=
+        "Add a machine by running this on it within 24 hours:\n  " + *line +
+        "\nThese machines are trusted to check each other, so use the line only for your own.\n";
   } else {
     text += "No join line could be created (" + line.error().message + "). To get one, run:\n  " +
             token_command(plan) + "\n";

@@ -8,12 +8,14 @@
 #include "apps/node.h"
 #include "apps/worker_options.h"
 #include "base/address.h"
+#include "base/printable.h"
 #include "cli/lending_hours.h"
 #include "host/engine_program.h"
 #include "io/disk_budget.h"
 #include "io/engine_process.h"
 #include "io/local_models.h"
 #include "io/mesh/weights_client.h"
+#include "io/model_prefetcher.h"
 #include "io/record_store.h"
 #include "io/weights/shared_models.h"
 #include "roles/storage/storage.h"
@@ -109,12 +111,19 @@ Status work(const WorkerOptions& options) {
   }
   io::EngineProcess engine(std::move(engine_settings),
                            budget ? static_cast<io::ModelSource&>(*budget) : models, node->loop());
+  io::Models next_models(expanded(options.model_dir), hub);
+  io::ModelPrefetcher prefetcher(next_models, [](const std::string& name) {
+    spdlog::info("fetched {} for the next job", printable(name));
+  });
   node->daemon().count_tokens([&engine] { return engine.computed_tokens(); });
   const io::StopSignal::Ending ending_engine(node->signal(), "the engine or a model download");
   MUSTER_TRY(auto identity, identity_of(options, store.get()));
   identity.abilities = std::move(abilities);
-  return node->run(server, identity, {.engine = &engine, .records = store.get()},
-                   roles_of(options, *node, store.get()), options.role, options.drain.at_most());
+  // A disk budget may have room for only one model.
+  return node->run(
+      server, identity,
+      {.engine = &engine, .records = store.get(), .prefetcher = budget ? nullptr : &prefetcher},
+      roles_of(options, *node, store.get()), options.role, options.drain.at_most());
 }
 
 }  // namespace
@@ -122,7 +131,7 @@ Status work(const WorkerOptions& options) {
 void add_worker_command(CLI::App& app, cli::Commands& commands) {
   auto options = std::make_shared<WorkerOptions>();
   auto* command =
-      app.add_subcommand("worker", "Lend this machine to a pool, to compute or to store answers");
+      app.add_subcommand("worker", "Lend this machine to a pool, to compute and to store answers");
   add_worker_flags(*command, *options);
   command->footer("Example:\n  muster worker --ip 127.0.0.1 --port 30000 --owner lab-3");
   commands["worker"] = [options] { return told_in_log(options->daemon, "worker", work(*options)); };

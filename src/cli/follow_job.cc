@@ -71,6 +71,7 @@ class JobFollower {
     MUSTER_TRY(const auto reply, pool_.submit(request));
     if (output_.json) print_json_line(accepted_line(reply));
     view_.say(acceptance_text(reply));
+    page_ = reply.page();
     MUSTER_TRY_STATUS(follow_or_detach(reply.job()));
     MUSTER_TRY_STATUS(outcome());
     return row_;
@@ -153,6 +154,7 @@ class JobFollower {
     } else {
       std::printf("%s", results_table(row_).c_str());
       std::fflush(stdout);
+      view_.say(summary_line(row_, page_));
     }
     return written ? Status() : fail(written.error());
   }
@@ -161,6 +163,7 @@ class JobFollower {
   const JobOutput& output_;
   ProgressView view_;
   pb::JobRow row_;
+  std::string page_;
   bool over_ = false;
 };
 
@@ -272,6 +275,8 @@ Json progress_line(const pb::JobRow& row) {
   return {{"type", "progress"},
           {"settled", row.settled_items()},
           {"total", row.total_items()},
+          {"machines", row.activity().machines()},
+          {"limit", row.activity().limit()},
           {"reason", row.reason()}};
 }
 

@@ -69,6 +69,13 @@ std::string where(const Address& server) {
 
 }  // namespace
 
+std::string own_network_host() {
+  const std::optional<in_addr> own = own_address();
+  char text[INET_ADDRSTRLEN] = "";
+  if (own) inet_ntop(AF_INET, &*own, text, sizeof text);
+  return text;
+}
+
 std::string join_command(pb::PoolRole role, const identity::Token& token, const Address& server) {
   const char* what = role == pb::POOL_ROLE_WORKER        ? "worker"
                      : role == pb::POOL_ROLE_COORDINATOR ? "coordinator"

@@ -28,4 +28,7 @@ Address address_for_others(const Address& server, std::string& warning);
 // without a dot, as containers have beside each other.
 Address address_for_reader(const Address& server, std::string_view asked_at);
 
+// This machine's IPv4 address on its network; empty if it has none.
+std::string own_network_host();
+
 }  // namespace muster::cli

@@ -1,4 +1,4 @@
-// machine ls, pause, resume, drain, quarantine, remove.
+// machine ls, pause, resume, trust, distrust, drain, quarantine, remove.
 #include <atomic>
 #include <cstdio>
 #include <memory>
@@ -62,11 +62,13 @@ Status list_machines(const MachineOptions& options) {
                {"Version"},
                {"Reason"},
                {"Engines"},
-               {"Memory", Table::Align::kRight}});
+               {"Memory", Table::Align::kRight},
+               {"Trusted"}});
   for (const auto& machine : status.machines()) {
     table.add_row({machine.machine(), std::string(wire::to_word(machine.role_flag())),
                    machine.state(), machine.owner(), machine.token(), machine.version(),
-                   machine.reason(), engines_cell(machine), memory_cell(machine)});
+                   machine.reason(), engines_cell(machine), memory_cell(machine),
+                   machine.trusted() ? "yes" : ""});
   }
   std::printf("%s", table.text().c_str());
   note_left_out(status.left_out());
@@ -116,6 +118,18 @@ Status resume_machine(const MachineOptions& options) {
   return {};
 }
 
+Status trust_machine(const MachineOptions& options, bool trusted) {
+  MUSTER_TRY(const auto server, access_for(options));
+  pb::TrustMachine asked;
+  asked.set_machine(options.machine);
+  asked.set_trusted(trusted);
+  MUSTER_TRY(const auto reply, client::PoolClient(server).trust_machine(asked));
+  print_change(options, reply.machine(), trusted ? "trusted" : "untrusted",
+               trusted ? "is trusted: any other machine may check its answers"
+                       : "is not trusted: its answers need a second owner");
+  return {};
+}
+
 Status remove(const MachineOptions& options, const Removal& removal) {
   MUSTER_TRY(const auto server, access_for(options));
   client::PoolClient pool(server);
@@ -154,8 +168,8 @@ CLI::App* add_switch(CLI::App& machine, const char* name, const char* what,
 }  // namespace
 
 void add_machine_commands(CLI::App& app, Commands& commands) {
-  auto* machine =
-      app.add_subcommand("machine", "List, pause, resume, drain, quarantine or remove machines");
+  auto* machine = app.add_subcommand(
+      "machine", "List, pause, resume, trust, drain, quarantine or remove machines");
   machine->require_subcommand(1);
   machine->footer("Example:\n  muster machine ls");
   const auto listing = std::make_shared<MachineOptions>(),
@@ -176,13 +190,23 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
   const auto* resumed = add_switch(
       *machine, "resume", "End a pause, or add a machine again that its owner drained or removed",
       *resuming);
-  add_removal(*machine, "remove", "Disconnect a machine and ban it from the pool", *removing);
+  add_removal(*machine, "remove", "Disconnect a machine and ban it from the pool. If an operator does this, its earlier votes no longer count", *removing);
   const auto* quarantined = add_removal(
       *machine, "quarantine", "Stop giving a machine work; it stays connected", *quarantining);
   const auto* drained = add_removal(
       *machine, "drain",
       "Remove a machine after it has finished its work and its data has been copied", *draining);
+  const auto trusting = std::make_shared<MachineOptions>(),
+             distrusting = std::make_shared<MachineOptions>();
+  const auto* trusted = add_removal(
+      *machine, "trust", "Let machines of the same owner check this machine's answers", *trusting);
+  const auto* distrusted =
+      add_removal(*machine, "distrust",
+                  "Require a second owner for this machine's answers, even if its token is trusted",
+                  *distrusting);
   commands["machine"] = [=] {
+    if (trusted->parsed()) return trust_machine(*trusting, true);
+    if (distrusted->parsed()) return trust_machine(*distrusting, false);
     if (listed->parsed()) return list_machines(*listing);
     if (paused->parsed()) return remove(*pausing, kPaused);
     if (resumed->parsed()) return resume_machine(*resuming);

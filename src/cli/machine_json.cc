@@ -24,6 +24,7 @@ Json machine_json(const pb::Machine& machine) {
           {"reason", machine.reason()},
           {"quarantined", machine.quarantined()},
           {"paused", machine.paused()},
+          {"trusted", machine.trusted()},
           {"charges", std::move(charges)},
           {"storage_address", machine.storage_address()},
           {"engines", std::move(engines)},

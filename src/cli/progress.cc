@@ -15,7 +15,7 @@ namespace muster::cli {
 namespace {
 
 constexpr size_t kMostWords = 1000;  // Bytes of a line.
-constexpr int64_t kBarWidth = 30;
+constexpr int64_t kBarWidth = 16;
 constexpr size_t kLeastColumns = 20;  // To draw in.
 constexpr auto kLineEvery = std::chrono::seconds(5);
 constexpr double kMinRateSeconds = 3;  // A shorter measurement says little about the rest.
@@ -25,6 +25,15 @@ std::string duration_text(double seconds) {
   const auto whole = static_cast<long>(std::ceil(seconds));
   if (whole < 90) return std::to_string(whole) + " s";
   return std::to_string((whole + 30) / 60) + " min";
+}
+
+std::string machines_text(uint32_t count) {
+  return std::to_string(count) + (count == 1 ? " machine" : " machines");
+}
+
+// First votes count, because few items have both votes early in a job.
+double items_done(const pb::JobRow& row) {
+  return std::max(static_cast<double>(row.settled_items()), row.activity().items_done());
 }
 
 // "waiting: machine 8ca2d714: it is asked again later"; empty: nobody waits.
@@ -44,14 +53,16 @@ ProgressView::ProgressView() : terminal_(::isatty(STDERR_FILENO) == 1 && !is_pla
 
 std::string ProgressView::rate(const pb::JobRow& row) const {
   const std::chrono::duration<double> passed = shown_at_ - first_at_;
-  const auto done = static_cast<double>(row.settled_items() - first_settled_);
-  if (first_settled_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return "";
+  const double done = items_done(row) - first_done_;
+  const uint32_t working = row.activity().machines();
+  std::string machines = working == 0 ? "" : "  " + machines_text(working);
+  if (first_done_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return machines;
   const double per_second = done / passed.count();
   char text[96];
-  const auto left = static_cast<double>(row.total_items() - row.settled_items());
-  std::snprintf(text, sizeof text, "  %.2f items/s, about %s left", per_second,
+  const double left = static_cast<double>(row.total_items()) - items_done(row);
+  std::snprintf(text, sizeof text, "%.2f items/s, about %s left", per_second,
                 duration_text(left / per_second).c_str());
-  return text;
+  return machines + (machines.empty() ? "  " : ", ") + text;
 }
 
 std::string ProgressView::bar(const pb::JobRow& row) const {
@@ -74,9 +85,11 @@ std::string ProgressView::reason_of(const pb::JobRow& row) {
 
 void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_point now) {
   shown_at_ = now;
-  // The rate is measured from the first settled item, so that loading the model does not count.
-  if (first_settled_ < 0 && row.settled_items() > 0) {
-    first_settled_ = row.settled_items();
+  const std::string& limit = row.activity().limit();
+  if (!limit.empty() && shown_limits_.insert(limit).second) say(limit);
+  // The rate is measured from the first answer, so that loading the model does not count.
+  if (first_done_ < 0 && items_done(row) > 0) {
+    first_done_ = items_done(row);
     first_at_ = now;
   }
   const std::string countdown = countdown_.text(row, now, terminal_ ? 1 : 10);
@@ -90,7 +103,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
     drawn_ = true;
     return;
   }
-  const bool moved = row.settled_items() != last_settled_;
+  const bool moved = items_done(row) != last_done_;
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
   const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (!due || (!is_built && reason.empty())) return;
@@ -98,7 +111,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
                             std::to_string(row.total_items()) + " items settled" + rate(row) +
                             behind;
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());
-  last_settled_ = row.settled_items();
+  last_done_ = items_done(row);
   last_line_ = now;
   last_reason_ = reason;
 }
@@ -111,6 +124,14 @@ void ProgressView::say(const std::string& text) {
 void ProgressView::clear() {
   if (drawn_) std::fprintf(stderr, "\r\033[K");
   drawn_ = false;
+}
+
+std::string summary_line(const pb::JobRow& row, const std::string& page) {
+  const double seconds = static_cast<double>(row.ended_at_ms() - row.accepted_at_ms()) / 1000;
+  const uint32_t machines = row.result().timeline().machines();
+  return "finished in " + duration_text(std::max(seconds, 1.0)) +
+         (machines == 0 ? "" : " on " + machines_text(machines)) +
+         (page.empty() ? "" : ": " + page);
 }
 
 }  // namespace muster::cli

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <set>
 #include <string>
 
 #include "cli/quorum_countdown.h"
@@ -30,10 +31,14 @@ class ProgressView {
 
   bool terminal_;
   bool drawn_ = false, was_unassigned_ = false;
-  int64_t first_settled_ = -1, last_settled_ = -1;
+  double first_done_ = -1, last_done_ = -1;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{}, shown_at_{};
   std::string last_reason_, prefix_;
+  std::set<std::string> shown_limits_;
   QuorumCountdown countdown_;
 };
+
+// "finished in 42 s on 4 machines", followed by `page` unless that is empty.
+std::string summary_line(const pb::JobRow& row, const std::string& page);
 
 }  // namespace muster::cli

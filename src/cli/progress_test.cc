@@ -72,5 +72,22 @@ TEST(Progress, CountsDownTheWaitForASecondVote) {
   EXPECT_EQ(at(125, 1), "");
 }
 
+TEST(Progress, CountsFirstVotesAndShowsTheMachinesAndEachLimitOnce) {
+  testing::internal::CaptureStderr();
+  ProgressView view;
+  pb::JobRow row;
+  row.set_total_items(100);
+  row.mutable_activity()->set_machines(4);
+  row.mutable_activity()->set_limit("limited by owners");
+  for (const int second : {10, 20}) {
+    row.mutable_activity()->set_items_done(2 * second);
+    view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
+  }
+  EXPECT_EQ(testing::internal::GetCapturedStderr(),
+            "limited by owners\n"
+            "0 of 100 items settled  4 machines\n"
+            "0 of 100 items settled  4 machines, 2.00 items/s, about 30 s left\n");
+}
+
 }  // namespace
 }  // namespace muster::cli

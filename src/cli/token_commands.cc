@@ -1,4 +1,4 @@
-// token create, ls, revoke: an operator's.
+// token create, ls, trust, distrust, revoke: an operator's.
 #include <cstdio>
 #include <ctime>
 #include <memory>
@@ -23,6 +23,7 @@ struct TokenOptions {
   bool json = false, all = false, print_join_command = false, print_docker_command = false;
   std::string role = "worker", owner, ttl = "24h", id, address;
   uint32_t uses = 0;
+  bool trusted = false;
 
   [[nodiscard]] bool prints_command() const { return print_join_command || print_docker_command; }
 };
@@ -39,6 +40,7 @@ Json token_json(const pb::TokenRow& row) {
           {"role", wire::to_word(row.role())},
           {"owner", row.owner()},
           {"state", state_of(row)},
+          {"trusted", row.trusted()},
           {"uses", row.uses()},
           {"used", row.used()},
           {"created_ms", row.created_at_ms()},
@@ -89,6 +91,7 @@ Status create(const TokenOptions& options) {
   asked.set_role(wire::to_pool_role(options.role));
   asked.set_owner(options.owner);
   asked.set_uses(options.uses);
+  asked.set_trusted(options.trusted);
   MUSTER_TRY(const auto ttl, parse_duration(options.ttl));
   asked.set_ttl_s(static_cast<uint64_t>(ttl.count()));
   client::PoolClient pool(server);
@@ -113,10 +116,18 @@ Status list_tokens(const TokenOptions& options) {
                 Json{{"tokens", rows}, {"in_all", list.in_all()}}.dump(-1, ' ', true).c_str());
     return {};
   }
-  Table table({{"Token"}, {"Role"}, {"Owner"}, {"State"}, {"Used"}, {"Expires"}, {"Created by"}});
+  Table table({{"Token"},
+               {"Role"},
+               {"Owner"},
+               {"State"},
+               {"Used"},
+               {"Expires"},
+               {"Created by"},
+               {"Trusted"}});
   for (const auto& row : list.rows()) {
     table.add_row({row.id(), std::string(wire::to_word(row.role())), row.owner(), state_of(row),
-                   uses_of(row), local_time(row.expires_at_ms()), row.created_by()});
+                   uses_of(row), local_time(row.expires_at_ms()), row.created_by(),
+                   row.trusted() ? "yes" : ""});
   }
   std::printf("%s", table.text().c_str());
   if (list.in_all() > static_cast<uint64_t>(list.rows_size())) {
@@ -126,16 +137,30 @@ Status list_tokens(const TokenOptions& options) {
   return {};
 }
 
+void print_token_change(const TokenOptions& options, const pb::TokenRow& row, const char* text) {
+  if (options.json) {
+    std::printf("%s\n", token_json(row).dump(-1, ' ', true).c_str());
+  } else {
+    std::printf("token %s %s\n", printable(row.id()).c_str(), text);
+  }
+}
+
 Status revoke(const TokenOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
-  MUSTER_TRY(const auto reply, pool.revoke_token(options.id));
-  if (options.json) {
-    std::printf("%s\n", token_json(reply.row()).dump(-1, ' ', true).c_str());
-  } else {
-    std::printf("token %s is revoked; its holders have lost access\n",
-                printable(reply.row().id()).c_str());
-  }
+  MUSTER_TRY(const auto reply, client::PoolClient(server).revoke_token(options.id));
+  print_token_change(options, reply.row(), "is revoked; its holders have lost access");
+  return {};
+}
+
+Status trust_token(const TokenOptions& options, bool trusted) {
+  MUSTER_TRY(const auto server, options.server.access_of_person());
+  pb::TrustToken asked;
+  asked.set_id(options.id);
+  asked.set_trusted(trusted);
+  MUSTER_TRY(const auto reply, client::PoolClient(server).trust_token(asked));
+  print_token_change(options, reply.row(),
+                     trusted ? "is trusted: its machines may check each other"
+                             : "is not trusted: its machines' answers need a second owner");
   return {};
 }
 
@@ -147,11 +172,22 @@ CLI::App* add(CLI::App& token, const char* name, const char* what,
   return command;
 }
 
+CLI::App* add_token_change(CLI::App& token, const char* name, const char* what,
+                           const std::shared_ptr<TokenOptions>& options) {
+  auto* command = add(token, name, what, options);
+  command
+      ->add_option("token", options->id, "The token's id from 'muster token ls', or a prefix of it")
+      ->required()
+      ->check(line_of_text(kMostNameBytes));
+  command->footer(std::string("Example:\n  muster token ") + name + " 3fa9c2d1");
+  return command;
+}
+
 }  // namespace
 
 void add_token_commands(CLI::App& app, Commands& commands) {
   auto* token = app.add_subcommand(
-      "token", "Create, list or revoke the tokens that admit machines and users");
+      "token", "Create, list, trust or revoke the tokens that admit machines and users");
   token->require_subcommand(1);
   token->footer("Example:\n  muster token create --role worker --owner lab --print_join_command");
   const auto creating = std::make_shared<TokenOptions>(),
@@ -166,6 +202,8 @@ void add_token_commands(CLI::App& app, Commands& commands) {
                    "The user, or the owner of the machines. An item's votes come from different "
                    "owners where possible")
       ->check(line_of_text(kMostNameBytes));
+  made->add_flag("--trusted", creating->trusted,
+                 "Let the token's machines check each other, without a second owner");
   made->add_option("--uses", creating->uses,
                    "How many times the token can be used; 0 means no limit")
       ->check(CLI::Range(0, 1000))
@@ -190,15 +228,19 @@ void add_token_commands(CLI::App& app, Commands& commands) {
   listed->alias("list");
   listed->add_flag("--all", listing->all, "Include expired, spent and revoked tokens");
   listed->footer("Example:\n  muster token ls --all");
-  auto* revoked =
-      add(*token, "revoke", "Revoke a token and disconnect its holders within seconds", revoking);
-  revoked
-      ->add_option("token", revoking->id,
-                   "The token's id from 'muster token ls', or a prefix of it")
-      ->required()
-      ->check(line_of_text(kMostNameBytes));
-  revoked->footer("Example:\n  muster token revoke 3fa9c2d1");
+  const auto trusting = std::make_shared<TokenOptions>(),
+             distrusting = std::make_shared<TokenOptions>();
+  const auto* trusted = add_token_change(
+      *token, "trust", "Let the machines that joined with a token check each other", trusting);
+  const auto* distrusted =
+      add_token_change(*token, "distrust",
+                       "Require a second owner for the answers of a token's machines", distrusting);
+  add_token_change(*token, "revoke", "Revoke a token and disconnect its holders within seconds",
+                   revoking);
+
   commands["token"] = [=] {
+    if (trusted->parsed()) return trust_token(*trusting, true);
+    if (distrusted->parsed()) return trust_token(*distrusting, false);
     if (made->parsed()) return create(*creating);
     return listed->parsed() ? list_tokens(*listing) : revoke(*revoking);
   };

@@ -147,8 +147,9 @@ Result<pb::JobRequest> make_request(const RunOptions& options) {
   MUSTER_TRY_STATUS(set_tasks_and_options(options, request));
   MUSTER_TRY_STATUS(set_model_and_options(options, request));
   request.set_adaptive(options.redundancy == "auto");
-  request.set_redundancy(
-      request.adaptive() ? 2 : static_cast<uint32_t>(std::stoul(options.redundancy)));
+  if (!options.redundancy.empty())
+    request.set_redundancy(
+        request.adaptive() ? 2 : static_cast<uint32_t>(std::stoul(options.redundancy)));
   request.set_quorum_wait_ms(static_cast<uint32_t>(options.quorum_wait_seconds * 1000));
   request.set_username(options.username);
   request.set_force(options.force);

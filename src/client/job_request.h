@@ -22,7 +22,7 @@ struct RunOptions {
   std::optional<uint32_t> fewshot_seed;   // Absent: 1234.
   std::optional<uint64_t> sampling_seed;  // Absent: 1234.
   std::string gen_kwargs;                 // As in pb::JobRequest.
-  std::string redundancy = "2";           // Votes each item wants, or "auto".
+  std::string redundancy;  // Votes per item, "auto", or empty for the pool's default.
   double quorum_wait_seconds = 30;
   std::string username;
   bool force = false;

@@ -356,7 +356,7 @@ Result<pb::PoolStatus> PoolClient::status(bool all) {
   });
 }
 
-Status PoolClient::check_can_pause() {
+Status PoolClient::require_release(uint32_t release, const std::string& action) {
   // A worker may not ask for the status, and a server of release 1 refuses its other calls too.
   if (const auto& login = line_->access.login) {
     const auto own = identity::read_certificate(login->certificate);
@@ -368,14 +368,13 @@ Status PoolClient::check_can_pause() {
     return stub.Status(context, request, out);
   };
   MUSTER_TRY(const auto pool, call<pb::PoolStatus>(send, kTries));
-  if (pool.release() >= 2) return {};
-  return fail(Code::kUnsupported,
-              "the server runs an older release of muster, which cannot pause or resume machines; "
-              "upgrade it");
+  if (pool.release() >= release) return {};
+  return fail(Code::kUnsupported, "the server runs an older release of muster, which cannot " +
+                                      action + "; upgrade it");
 }
 
 Result<pb::RemoveMachineReply> PoolClient::remove_machine(const pb::RemoveMachine& asked) {
-  if (asked.pause()) MUSTER_TRY_STATUS(check_can_pause());
+  if (asked.pause()) MUSTER_TRY_STATUS(require_release(2, "pause or resume machines"));
   return call<pb::RemoveMachineReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.RemoveMachine(context, asked, out); },
       kTries);
@@ -430,7 +429,7 @@ Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
 }
 
 Result<pb::PardonReply> PoolClient::pardon(const pb::Pardon& request) {
-  if (request.resume()) MUSTER_TRY_STATUS(check_can_pause());
+  if (request.resume()) MUSTER_TRY_STATUS(require_release(2, "pause or resume machines"));
   return call<pb::PardonReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); },
       kTries);
@@ -497,6 +496,7 @@ Status PoolClient::put_report(const std::string& job, uint32_t run, const std::s
 }
 
 Result<PoolClient::MadeToken> PoolClient::create_token(pb::CreateToken asked) {
+  if (asked.trusted()) MUSTER_TRY_STATUS(require_release(3, "trust machines"));
   if (line_->access.insecure) {
     return fail(
         Code::kUnsupported,
@@ -521,6 +521,20 @@ Result<pb::TokenList> PoolClient::tokens(bool all) {
   request.set_all(all);
   return call<pb::TokenList>(
       [&](auto& stub, auto* context, auto* out) { return stub.ListTokens(context, request, out); },
+      kTries);
+}
+
+Result<pb::RevokeTokenReply> PoolClient::trust_token(const pb::TrustToken& asked) {
+  MUSTER_TRY_STATUS(require_release(3, "trust machines"));
+  return call<pb::RevokeTokenReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.TrustToken(context, asked, out); },
+      kTries);
+}
+
+Result<pb::RemoveMachineReply> PoolClient::trust_machine(const pb::TrustMachine& asked) {
+  MUSTER_TRY_STATUS(require_release(3, "trust machines"));
+  return call<pb::RemoveMachineReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.TrustMachine(context, asked, out); },
       kTries);
 }
 

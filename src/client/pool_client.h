@@ -87,6 +87,8 @@ class PoolClient {
   };
   Result<MadeToken> create_token(pb::CreateToken asked);
   Result<pb::TokenList> tokens(bool all);
+  Result<pb::RevokeTokenReply> trust_token(const pb::TrustToken& asked);
+  Result<pb::RemoveMachineReply> trust_machine(const pb::TrustMachine& asked);
   Result<pb::RevokeTokenReply> revoke_token(const std::string& id);
 
   // Follows a job until it is over or `visit` returns false, which sees every change once.
@@ -99,7 +101,7 @@ class PoolClient {
  private:
   struct Line;
   class Watching;
-  Status check_can_pause();
+  Status require_release(uint32_t release, const std::string& action);
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);

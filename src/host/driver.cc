@@ -137,6 +137,9 @@ void Driver::execute(pb::Role name, const roles::Command& command) {
                  [&](const roles::Evaluate& work) { ports_.compute->evaluate(name, work); },
                  [&](const roles::LoadModel& load) { ports_.engine->load(name, load); },
                  [&](const roles::UnloadModel&) { ports_.engine->unload(); },
+                 [&](const roles::PrefetchModel& next) {
+                   if (ports_.prefetcher != nullptr) ports_.prefetcher->prefetch(next.model);
+                 },
                  [&](const roles::ScoreItems& items) { ports_.engine->score(name, items); },
                  [&](const roles::StopScoring& stop) { ports_.engine->stop_scoring(stop); },
                  [&](const roles::ReadRecords& read) { ports_.records->read(name, read); },

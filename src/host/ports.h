@@ -54,6 +54,12 @@ class Engine {
   virtual void stop_scoring(const roles::StopScoring& stop) = 0;
 };
 
+class Prefetcher {
+ public:
+  virtual ~Prefetcher() = default;
+  virtual void prefetch(const pb::ModelPin& model) = 0;
+};
+
 class Hub {
  public:
   virtual ~Hub() = default;
@@ -99,6 +105,7 @@ struct Ports {
   Compute* compute = nullptr;
   MailQueue* mails = nullptr;
   Smtp* smtp = nullptr;
+  Prefetcher* prefetcher = nullptr;  // Optional.
 };
 
 }  // namespace muster::host

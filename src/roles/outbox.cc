@@ -42,10 +42,10 @@ class Puts {
 
 }  // namespace
 
-void Outbox::add(const pb::SignedRecord& record, uint64_t tag) {
+void Outbox::add(const pb::SignedRecord& record, std::span<const uint64_t> tags) {
   auto [entry, is_new] = waiting_.try_emplace(record_digest(record));
   Waiting& waiting = entry->second;
-  waiting.tags.insert(tag);
+  waiting.tags.insert(tags.begin(), tags.end());
   if (!is_new) return;
   waiting.record = record;
   waiting.bytes = record.ByteSizeLong();

@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,9 @@ class Outbox {
   static constexpr Duration kPatience = seconds(8), kLongest = seconds(10);
 
   // Puts a record in; `tag` comes back when it is acknowledged.
-  void add(const pb::SignedRecord& record, uint64_t tag);
+  void add(const pb::SignedRecord& record, uint64_t tag) { add(record, {&tag, 1}); }
+  // The same for a batch, with a tag for each entry.
+  void add(const pb::SignedRecord& record, std::span<const uint64_t> tags);
   // The view as the server says it is; the same one changes nothing. What waits is due at once.
   void set_view(const pb::View& view);
   // Takes in an acknowledgement and returns the tags of the records that it completed.

@@ -55,6 +55,10 @@ struct LoadModel {
 };
 // Drop the loaded model, and delete its files if they were shared for one job. Not answered.
 struct UnloadModel {};
+// Obtains a model's files in the background, so that a later LoadModel is quick. It has no answer.
+struct PrefetchModel {
+  pb::ModelPin model;
+};
 // The requests of one item.
 struct ScoreItem {
   uint64_t id = 0;
@@ -69,9 +73,9 @@ struct ScoreItems {
 struct StopScoring {
   std::vector<uint64_t> ids;
 };
-using Command =
-    std::variant<PinModel, FreezeRequests, Evaluate, LoadModel, UnloadModel, ScoreItems,
-                 StopScoring, ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
+using Command = std::variant<PinModel, FreezeRequests, Evaluate, LoadModel, UnloadModel,
+                             PrefetchModel, ScoreItems, StopScoring, ReadRecords, ReadDigests,
+                             FindJobs, TakeMails, SettleMails, SendMail>;
 
 // ---- What can happen to a role.
 

@@ -34,8 +34,7 @@ bool has_swapper(const Plan& plan) {
 // asked.
 bool only_liars_voted(const pb::Settled& settled, World& world, Ledger& ledger) {
   return std::all_of(settled.votes().begin(), settled.votes().end(), [&](const auto& vote) {
-    const auto digest = Digest::from_bytes(vote);
-    const KnownRecord* known = digest ? ledger.find(*digest) : nullptr;
+    const KnownRecord* known = ledger.find_vote(vote, settled.item());
     const Node* voter = known == nullptr ? nullptr : world.find(known->author);
     const bool lies = voter != nullptr && (!voter->engine.lie.empty() || voter->insider);
     return lies && ledger.was_asked(*known);
@@ -103,16 +102,15 @@ class VotesAreSound final : public Checker {
   void on_acknowledged(const KnownRecord& known) override {
     // Also where only intruders' stores have it.
     if (known.record.has_answer()) note_vote(known);
-    if (!known.record.has_settled() || !checked_.insert(known.digest).second) return;
+    if (!known.record.has_settled() ||
+        !checked_.emplace(known.digest, known.record.settled().item()).second)
+      return;
     const pb::Settled& settled = known.record.settled();
     const ItemKey key = item_key(known.record, settled.item());
     std::set<std::string> machines, owners, models;
     for (const std::string& bytes : settled.votes()) {
-      const auto digest = Digest::from_bytes(bytes);
-      const KnownRecord* vote = digest ? ledger_.find(*digest) : nullptr;
-      const bool is_vote = vote != nullptr && vote->record.has_answer() &&
-                           vote->record.answer().item() == settled.item() &&
-                           vote->record.job() == known.record.job() &&
+      const KnownRecord* vote = ledger_.find_vote(bytes, settled.item());
+      const bool is_vote = vote != nullptr && vote->record.job() == known.record.job() &&
                            vote->record.run() == known.record.run();
       if (!is_vote) return wrong(name_of(key) + " counts something that is no vote on it");
       if (!ledger_.was_asked(*vote))
@@ -136,12 +134,9 @@ class VotesAreSound final : public Checker {
     check_count(key, many ? owners.size() : machines.size());
   }
   void on_stored(const Node&, const roles::RecordChange& change) override {
-    const auto* put = std::get_if<roles::PutRecords>(&change);
-    if (put == nullptr) return;
-    for (const roles::StoredRecord& stored : put->records) {
-      const KnownRecord* known = ledger_.find(stored.digest);
-      if (known != nullptr && known->record.has_answer()) note_answer(*known);
-      if (known == nullptr || !known->record.has_settled()) continue;
+    for (const KnownRecord* known : ledger_.entries_of(change)) {
+      if (known->record.has_answer()) note_answer(*known);
+      if (!known->record.has_settled()) continue;
       first_written_.try_emplace(verdict_of(known->record), world_.now());
     }
   }
@@ -237,7 +232,7 @@ class VotesAreSound final : public Checker {
   std::map<std::string, std::set<std::string>> lent_;             // By job.
   std::set<std::pair<ItemKey, std::string>> failed_;              // By machine.
   std::map<ItemKey, std::map<std::string, std::string>> voted_;   // By machine: whose it was.
-  std::set<Digest> checked_;
+  std::set<std::pair<Digest, uint32_t>> checked_;
   std::map<RunKey, Instant> accepted_;
   std::map<std::string, Instant> first_written_;  // By verdict.
   std::map<std::string, Instant> many_since_;  // By job: its coordinator was told of many owners.
@@ -335,11 +330,8 @@ class NoiseIsNotExploited final : public Checker {
  public:
   using Checker::Checker;
   void on_stored(const Node&, const roles::RecordChange& change) override {
-    const auto* put = std::get_if<roles::PutRecords>(&change);
-    if (put == nullptr || plan_.noise == 0) return;
-    for (const roles::StoredRecord& stored : put->records) {
-      const KnownRecord* known = ledger_.find(stored.digest);
-      if (known == nullptr) continue;
+    if (plan_.noise == 0) return;
+    for (const KnownRecord* known : ledger_.entries_of(change)) {
       if (known->record.has_settled()) look_at(known->record);
       if (!known->record.has_answer()) continue;
       voters_[item_key(known->record, known->record.answer().item())].try_emplace(known->author,
@@ -360,8 +352,7 @@ class NoiseIsNotExploited final : public Checker {
     if (world_.now() - first > seconds(4)) return;  // The shortest quorum wait is 5 s.
     std::set<int> choices;
     for (const std::string& bytes : settled.votes()) {
-      const auto digest = Digest::from_bytes(bytes);
-      const KnownRecord* vote = digest ? ledger_.find(*digest) : nullptr;
+      const KnownRecord* vote = ledger_.find_vote(bytes, settled.item());
       if (vote != nullptr) choices.insert(best_choice(vote->record.answer()));
     }
     if (choices.size() > 1) wrong(name_of(key) + " is a near tie and got no third vote");

@@ -123,7 +123,11 @@ class NobodyIsAskedTwice final : public Checker {
       const KnownRecord* known = ledger_.find(record);
       if (known == nullptr || !known->record.has_answer()) continue;  // Altered, or no answer.
       if (!is_remembered(known->record)) continue;
-      answered.emplace(known->record.answer().item(), known->author);
+      const auto was_asked = [this](const KnownRecord& entry) { return ledger_.was_asked(entry); };
+      const auto& entries = known->entries;
+      if (!std::all_of(entries.begin(), entries.end(), was_asked)) continue;  // It is ignored.
+      for (const KnownRecord& entry : entries)
+        answered.emplace(entry.record.answer().item(), known->author);
     }
     const FeedKey key{feed.next(), mix(store.machine), epoch_key(feed)};
     auto [entry, is_new] = sent_.try_emplace(key, answered);

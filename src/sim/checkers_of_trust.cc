@@ -87,6 +87,28 @@ class AnswersAreNotShown final : public Checker {
   }
 };
 
+// Storage nodes vote too, so what current programs send them has no readable response.
+class AnswersAreEncrypted final : public Checker {
+ public:
+  using Checker::Checker;
+  void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (!envelope.has_put() || node.insider || has_older_key(node)) return;
+    for (const pb::SignedRecord& signed_record : envelope.put().records()) {
+      pb::Record record;
+      record.ParseFromString(signed_record.body());
+      if (record.answer().responses().empty() && record.settled().responses().empty()) continue;
+      return wrong(node.name + " sends a storage node a response that it can read");
+    }
+  }
+
+ private:
+  [[nodiscard]] bool has_older_key(const Node& node) const {
+    return std::any_of(world_.nodes().begin(), world_.nodes().end(), [&](const auto& entry) {
+      return entry.second->machine == node.machine && entry.second->version == "older";
+    });
+  }
+};
+
 // An honest machine is not punished: no charge, no quarantine. Two liars who say the same may
 // outvote one that is honest, of what they were asked; then nobody is held to it.
 class HonestAreNotPunished final : public Checker {
@@ -186,6 +208,7 @@ void add_checkers_of_trust(AllCheckers& all) {
   all.add<OnlyWhatWasAskedFor>("a store keeps only what was asked for");
   all.add<LongWordsAreNotRepeated>("words have an end");
   all.add<AnswersAreNotShown>("answers are not shown");
+  all.add<AnswersAreEncrypted>("answers are encrypted");
   all.add<HonestAreNotPunished>("an honest machine is not punished");
   all.add<HonestAreNotRefused>("an honest machine is not refused");
   all.add<HonestStoresAreNotStruck>("a store that does its duty keeps its place");

@@ -4,7 +4,10 @@
 
 #include "sim/hash_keys.h"
 #include "sim/intruder_records.h"
+#include "sim/stand_in_model.h"
+#include "wire/item_requests.h"
 #include "wire/record.h"
+#include "wire/record_batch.h"
 
 namespace muster::sim {
 namespace {
@@ -88,12 +91,31 @@ void UnaskedAnswers::answer_again() {
   if (record.answer().responses().empty()) return;
   *record.mutable_answer()->mutable_grant() = grant.terms();
   record.set_epoch(grant.key().epoch());
+  if (grant.lease().number() % 2 == 0) hide_in_a_batch(run->second, grant, record);
   std::vector<pb::SignedRecord> records;
   for (size_t n = 0; n < kRecordsAtOnce; ++n) {
     record.mutable_answer()->mutable_responses(0)->set_margin(static_cast<double>(n));
     records.push_back(wire::sign_record(record, *node_.keys));
   }
   voice_.put(pb::ROLE_WORKER, records);
+}
+
+// Storage nodes see only the requested answer. The others are right, so they would count as votes.
+void UnaskedAnswers::hide_in_a_batch(const OverheardRun& run, const pb::Grant& grant,
+                                     pb::Record requested) {
+  std::vector<pb::Record> entries = {requested};
+  for (const auto& [number, item] : run.items) {
+    if (was_asked(run, node_.machine, number)) continue;
+    pb::Answer& answer = *requested.mutable_answer();
+    answer.set_item(number);
+    answer.set_request_digest(item.digest());
+    const auto responses =
+        answers_of({.name = run.numeric_class}, wire::unpack_requests(item.requests()), 0);
+    answer.mutable_responses()->Assign(responses.begin(), responses.end());
+    entries.push_back(requested);
+  }
+  const auto packed = wire::pack_records(std::move(entries), grant.batch_key());
+  voice_.put(pb::ROLE_WORKER, {wire::sign_record(packed.front().record, *node_.keys)});
 }
 
 void UnaskedAnswers::ask_for_answers() {

@@ -29,6 +29,7 @@ class UnaskedAnswers {
 
  private:
   void answer_all(const OverheardRun& run);
+  void hide_in_a_batch(const OverheardRun& run, const pb::Grant& grant, pb::Record requested);
   void alter_answer(pb::Record& record);
 
   Voice& voice_;

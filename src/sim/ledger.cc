@@ -84,6 +84,10 @@ void Ledger::learn(const Digest& digest, const pb::SignedRecord& signed_record) 
   known.author = wire::machine_id(signed_record.public_key());
   known.record.ParseFromString(signed_record.body());
   if (known.record.has_answer()) read_terms(known);
+  for (pb::Record& record : record_entries(signed_record)) {
+    known.entries.push_back(
+        {digest, {}, known.author, std::move(record), known.lease, known.owner});
+  }
 }
 
 void Ledger::on_records(const google::protobuf::RepeatedPtrField<pb::SignedRecord>& records) {
@@ -151,11 +155,11 @@ std::vector<KnownRecord*> Ledger::on_put_done(const Node& store, const pb::PutDo
     KnownRecord* known = find(*digest);
     if (known == nullptr || !is_genuine(*known)) continue;
     if (!std::all_of(stores.begin(), stores.end(), has_said)) {
-      across_a_loss_.push_back(known);
+      for (KnownRecord& entry : known->entries) across_a_loss_.push_back(&entry);
       continue;
     }
     if (!std::exchange(known->acknowledged, true)) acknowledged_.push_back(known);
-    acknowledged.push_back(known);
+    for (KnownRecord& entry : known->entries) acknowledged.push_back(&entry);
   }
   return acknowledged;
 }
@@ -177,6 +181,28 @@ KnownRecord* Ledger::find(const pb::SignedRecord& record) {
 KnownRecord* Ledger::find(const Digest& digest) {
   auto found = records_.find(digest);
   return found == records_.end() ? nullptr : &found->second;
+}
+
+const KnownRecord* Ledger::find_vote(const std::string& digest, uint32_t item) {
+  const auto parsed = Digest::from_bytes(digest);
+  const KnownRecord* known = parsed ? find(*parsed) : nullptr;
+  if (known == nullptr) return nullptr;
+  for (const KnownRecord& entry : known->entries) {
+    if (entry.record.has_answer() && entry.record.answer().item() == item) return &entry;
+  }
+  return nullptr;
+}
+
+std::vector<const KnownRecord*> Ledger::entries_of(const roles::RecordChange& change) {
+  const auto* put = std::get_if<roles::PutRecords>(&change);
+  if (put == nullptr) return {};
+  std::vector<const KnownRecord*> entries;
+  for (const roles::StoredRecord& stored : put->records) {
+    const KnownRecord* known = find(stored.digest);
+    if (known == nullptr) continue;
+    for (const KnownRecord& entry : known->entries) entries.push_back(&entry);
+  }
+  return entries;
 }
 
 }  // namespace muster::sim

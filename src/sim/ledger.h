@@ -24,6 +24,8 @@ struct KnownRecord {
   // two processes with one key may say different things.
   std::string owner;
   bool acknowledged = false;
+  // One for each item of a batch, or for a plain record itself. They share the record's digest.
+  std::vector<KnownRecord> entries;
 };
 
 // What the outside of a pool can know of its promises: every view that was committed, every record
@@ -45,8 +47,12 @@ class Ledger {
 
   [[nodiscard]] const pb::View& view() const { return view_; }
   KnownRecord* find(const Digest& digest);
+  // The answer to the item in the record with this digest; null if there is none.
+  const KnownRecord* find_vote(const std::string& digest, uint32_t item);
   // The same, without hashing it when it is just what was learnt under its signature.
   KnownRecord* find(const pb::SignedRecord& record);
+  // The entries of the records that a change stores.
+  std::vector<const KnownRecord*> entries_of(const roles::RecordChange& change);
   // Whether its author was asked for this answer, under the lease that it names.
   [[nodiscard]] bool was_asked(const KnownRecord& answer) const;
   // Whether the server had assigned the run to this machine under that epoch.

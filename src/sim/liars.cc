@@ -138,11 +138,11 @@ class LiarRun final : private Observer {
     for (const roles::StoredRecord& stored : put->records) {
       if (!seen_.emplace(stored.digest.view()).second) continue;
       pb::SignedRecord signed_record;
-      pb::Record record;
       signed_record.ParseFromString(stored.bytes);
-      record.ParseFromString(signed_record.body());
-      outcome_.answers += record.has_answer() ? 1 : 0;
-      if (record.has_settled()) count(record.settled());
+      for (const pb::Record& record : record_entries(signed_record)) {
+        outcome_.answers += record.has_answer() ? 1 : 0;
+        if (record.has_settled()) count(record.settled());
+      }
     }
   }
 

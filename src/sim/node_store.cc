@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/process.h"
+#include "wire/record_batch.h"
 
 namespace muster::sim {
 namespace {
@@ -12,8 +13,10 @@ constexpr size_t kMostStalled = 20'000;  // What may wait for a disk.
 // Every answer in the feed says something else now; whose it is stays as it was.
 void alter(pb::Feed& feed) {
   for (auto& signed_record : *feed.mutable_records()) {
-    pb::Record record;
-    if (!record.ParseFromString(signed_record.body()) || !record.has_answer()) continue;
+    // A batch is replaced by its first answer in plain, as if the node had guessed it.
+    std::vector<pb::Record> entries = record_entries(signed_record);
+    if (entries.empty() || !entries.front().has_answer()) continue;
+    pb::Record& record = entries.front();
     for (auto& response : *record.mutable_answer()->mutable_responses()) {
       response.set_loglikelihood(response.loglikelihood() - 7);
     }

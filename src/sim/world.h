@@ -15,7 +15,9 @@
 #include "sim/disk.h"
 #include "sim/hash_keys.h"
 #include "sim/lines.h"
+#include "sim/record_entries.h"
 #include "sim/stand_in_model.h"
+#include "wire/release.h"
 
 namespace muster::sim {
 
@@ -136,7 +138,8 @@ class World {
   Lines lines{*this};
   // The items of a job; by default those of the real tasks.
   std::function<Result<std::shared_ptr<const roles::FrozenTasks>>(const pb::JobRequest&)> freeze;
-  roles::server::ServerOptions server_options{.release = {"test", 2}};
+  roles::server::ServerOptions server_options{.release = {"test", wire::kRelease},
+                                              .pool_secret = kPoolSecret};
   Duration freezing{};  // Building a job's requests takes up to so much.
   // Each role is looked through after each step (it costs time).
   bool roles_are_checked = false;

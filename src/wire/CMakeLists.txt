@@ -1,1 +1,1 @@
-muster_library(wire DEPS muster_base muster_eval muster_proto LIBS z)
+muster_library(wire DEPS muster_base muster_eval muster_proto LIBS z sodium)

@@ -58,6 +58,8 @@ constexpr Row kRows[] = {
     {Body::kCreateTokenReply, kServer, kClient},
     {Body::kListTokens, kClient, kServer},
     {Body::kTokenList, kServer, kClient},
+    {Body::kTrustToken, kClient, kServer},
+    {Body::kTrustMachine, kClient, kServer},
     {Body::kRevokeToken, kClient, kServer},
     {Body::kRevokeTokenReply, kServer, kClient},
     {Body::kRemoveMachine, kClient, kServer},

@@ -5,9 +5,8 @@
 namespace muster::wire {
 
 // Counts the versions of muster that were released (CMakeLists.txt has its name): each is one more
-// than the last. A server works with machines whose release is its own, the one before or the one
-// after, so that a pool can be upgraded one machine after the other. So no field of a message may
-// mean anything else before it was unused for two releases.
-inline constexpr uint32_t kRelease = 2;
+// than the last. A server admits machines of every earlier release and of the next one, so a field
+// of a message never changes its meaning.
+inline constexpr uint32_t kRelease = 3;
 
 }  // namespace muster::wire

@@ -16,7 +16,7 @@ from pool.waiting import eventually, until  # noqa: E402
 
 HOST = "172.17.0.1"  # The machine itself, as its containers see it.
 GKE_DRIVER = "/usr/local/nvidia/lib64"
-IMAGES = ("muster:0.2.0", "muster-worker:0.2.0", "muster-sql:0.2.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
+IMAGES = ("muster:0.3.0", "muster-worker:0.3.0", "muster-sql:0.3.0", "sit-distibuted-master", "sit-distributed-slave", FOR_GPUS)
 docker = None
 
 
@@ -95,7 +95,7 @@ class ContainerTest(unittest.TestCase):
     def begin_researcher(self):
         """Step 5: send.py."""
         return docker.begin("docker", "run", "--rm", "--label", "muster.test", "-v", f"{MODELS}:/models:ro", "-e",
-                            "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.2.0", "run", "--ip", HOST, "--port", "30000",
+                            "MUSTER_TOKEN=" + self.token("researcher"), "muster-worker:0.3.0", "run", "--ip", HOST, "--port", "30000",
                             "--llm_name", SMOL_THERE, "--num_fewshot", "0", "--limit", str(LIMIT))
 
     def assert_table(self, run):
@@ -125,12 +125,12 @@ class Images(ContainerTest):
                 self.assertNotEqual(docker.state(image, ".Config.Healthcheck"), "<nil>")
 
     def test_the_native_worker_is_under_150_mb(self):
-        self.assertLess(int(docker.state("muster-worker:0.2.0", ".Size")), 150e6)
+        self.assertLess(int(docker.state("muster-worker:0.3.0", ".Size")), 150e6)
 
     def test_work_under_a_root_that_cannot_be_written_and_without_capabilities(self):
         done = docker.do("docker", "run", "--rm", "--label", "muster.test", "--read-only", "--tmpfs", "/tmp", "--cap-drop", "ALL",
                          "--security-opt", "no-new-privileges", "--network", "none", "-v", f"{MODELS}:/models:ro", "--entrypoint",
-                         "/usr/bin/muster-engine", "muster-worker:0.2.0", "info", "--model", SMOL_THERE)
+                         "/usr/bin/muster-engine", "muster-worker:0.3.0", "info", "--model", SMOL_THERE)
         self.assertIn('"parameters"', done.stdout)
 
     def test_that_for_gpus_has_the_transformers_engine(self):
@@ -141,7 +141,7 @@ class Images(ContainerTest):
             os.chmod(driver, 0o755)
             make_driver(driver)
             flags = ("--read-only", "--tmpfs", "/tmp", "-v", f"{MODELS}:/models:ro", "-v", f"{driver}:{GKE_DRIVER}:ro")
-            for_cpus = self.shell("muster-worker:0.2.0", line, *flags, "-e", f"LD_LIBRARY_PATH={GKE_DRIVER}")
+            for_cpus = self.shell("muster-worker:0.3.0", line, *flags, "-e", f"LD_LIBRARY_PATH={GKE_DRIVER}")
             for_gpus = self.shell(FOR_GPUS, line, *flags)
             checked = self.shell(FOR_GPUS, "muster doctor --json --device cuda || true", *flags)
         self.assertIn(f"2 x {NAME}", checked.stdout)
@@ -184,7 +184,7 @@ class Database(ContainerTest):
 class LentContainer(ContainerTest):
     def test_is_paused_and_replaced_as_documented(self):
         self.start_server()
-        worker = ("muster-worker:0.2.0", "worker", "--status_port", "8787", "--ip", HOST, "--port", "30000")
+        worker = ("muster-worker:0.3.0", "worker", "--status_port", "8787", "--ip", HOST, "--port", "30000")
         self.run_container("old", "-e", "MUSTER_TOKEN=" + self.token("worker"), *worker)
         docker.wait_for("old", "connected to the server")
         docker.ask("exec", "old", "muster", "machine", "pause", "--ip", HOST)

@@ -16,7 +16,7 @@ from containers.table import LIMIT, expected_values, say, values_of  # noqa: E40
 from pool.programs import BIN, MODELS, SMOL  # noqa: E402
 from pool.waiting import eventually  # noqa: E402
 
-IMAGES = ("muster:0.2.0", "muster-worker:0.2.0", "muster-sql:0.2.0")
+IMAGES = ("muster:0.3.0", "muster-worker:0.3.0", "muster-sql:0.3.0")
 SCRIPT = os.path.join(TREE, "tests/containers/kubernetes.sh")
 INSIDE = "MUSTER_TEST_NODE"  # A folder, in the process that runs on the node.
 FOLDER = os.environ.get(INSIDE, "")

@@ -18,6 +18,7 @@
 #include "wire/bounds.h"
 #include "wire/keys.h"
 #include "wire/record.h"
+#include "wire/record_batch.h"
 
 namespace muster::fuzz {
 namespace {
@@ -78,6 +79,20 @@ void check_foreign(std::string_view bytes) {
   MUSTER_CHECK(!wire::open_record(record, worker()));
 }
 
+// No batch opens that was not packed with the key, and a packed entry comes back unchanged.
+void check_batch(const pb::Record& record) {
+  MUSTER_CHECK(wire::unpack_record(record, "key").has_value() == record.batch().empty());
+  if (!record.has_settled() && !record.answer().has_grant()) return;
+  for (const auto& packed : wire::pack_records({record, record}, "key")) {
+    const auto entries = wire::unpack_record(packed.record, "key");
+    MUSTER_CHECK(entries && entries->size() == packed.entries);
+    MUSTER_CHECK(entries->back().answer().SerializeAsString() ==
+                 record.answer().SerializeAsString());
+    MUSTER_CHECK(entries->back().settled().SerializeAsString() ==
+                 record.settled().SerializeAsString());
+  }
+}
+
 void check_genuine(const pb::SignedRecord& record) {
   pb::Record body;
   const bool is_record = body.ParseFromString(record.body()) && wire::check_bounds(body);
@@ -85,6 +100,7 @@ void check_genuine(const pb::SignedRecord& record) {
   MUSTER_CHECK(opened.has_value() == is_record);
   if (!opened) return;
   MUSTER_CHECK(opened->machine == wire::machine_id(record.public_key()));
+  check_batch(opened->record);
   pb::SignedRecord passed_on;
   MUSTER_CHECK(passed_on.ParseFromString(record.SerializeAsString()));
   const auto again = wire::open_record(passed_on, coordinator());

@@ -60,7 +60,7 @@ class Releases(InsiderTest):
         self.add(self.of_release(3, "0.3.0")).wait_joined(WAIT_S)
         far = self.add(self.of_release(4, "0.4.0"))
         far.wait_closed(WAIT_S)
-        for word in ("it runs muster 0.4.0 and the server runs 0.2.0", "upgrade the server"):
+        for word in ("it runs muster 0.4.0 and the server runs 0.3.0", "upgrade the server"):
             self.assertIn(word, far.refusal)
         self.server.wait_for("is refused: it runs muster 0.4.0")
 

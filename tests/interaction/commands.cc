@@ -111,7 +111,10 @@ void pool(Stage& stage, const CommandLine& line) {
   if (line.has("retain")) stage.set_retain(from_seconds(line.number("retain", 0)));
   for (int i = 1; agreed > 0 && i <= workers; ++i) stage.know("w" + std::to_string(i), agreed);
   stage.start_server();
-  for (int i = 1; i <= workers; ++i) stage.join("w" + std::to_string(i), pb::ROLE_FLAG_AUTO);
+  for (int i = 1; i <= workers; ++i) {
+    stage.join("w" + std::to_string(i),
+               i <= line.count("storage", 0) ? pb::ROLE_FLAG_STORAGE : pb::ROLE_FLAG_AUTO);
+  }
   for (int i = 1; i <= line.count("coordinators", 1); ++i) {
     stage.join("c" + std::to_string(i), pb::ROLE_FLAG_COORDINATOR);
   }
@@ -136,8 +139,9 @@ struct Command {
 // To add a command, add it here. `loud` belongs to those whose set-up is quiet (told_of).
 const std::vector<Command> kCommands = {
     // A server, workers w1 .. wN and coordinators c1 .. cN that join in this order; each worker has
-    // agreed with others on so many items, and what is over is kept for `retain` seconds.
-    {"pool", "workers=N coordinators=N agreed=N retain=N loud", pool},
+    // agreed with others on so many items, and what is over is kept for `retain` seconds. The first
+    // `storage` workers do not compute.
+    {"pool", "workers=N storage=N coordinators=N agreed=N retain=N loud", pool},
     {"join", "NAME role=auto|compute|storage|coordinator owner=NAME loud",
      [](Stage& stage, const CommandLine& line) {
        stage.join(line.subject, flag_of(line.get("role")), line.get("owner"));

@@ -344,14 +344,14 @@ std::string Stage::show_records() const {
     for (const auto& stored : n->records.records()) {
       if (stored.run.job.empty()) continue;  // Dropped.
       pb::SignedRecord signed_record;
-      pb::Record record;
       if (!n->records.holds(stored.digest)) {
         if (!stored.bytes.empty()) ++kinds["damaged"];
         continue;
       }
       MUSTER_CHECK(signed_record.ParseFromString(stored.bytes));
-      MUSTER_CHECK(record.ParseFromString(signed_record.body()));
-      ++kinds[record.has_answer() ? "answers" : record.has_settled() ? "settled" : "seals"];
+      for (const pb::Record& record : sim::record_entries(signed_record)) {
+        ++kinds[record.has_answer() ? "answers" : record.has_settled() ? "settled" : "seals"];
+      }
     }
     if (kinds.empty()) continue;
     text += name + ":";
@@ -376,15 +376,15 @@ std::string Stage::outcome() const {
   for (const auto& [name, n] : pool_.nodes()) {
     for (const auto& stored : n->records.records()) {
       pb::SignedRecord signed_record;
-      pb::Record record;
       if (!n->records.holds(stored.digest)) continue;  // Dropped, or damaged.
       MUSTER_CHECK(signed_record.ParseFromString(stored.bytes));
-      MUSTER_CHECK(record.ParseFromString(signed_record.body()));
-      if (!record.has_settled()) continue;
-      std::string& value = settled[record.settled().item()];
-      value.clear();
-      for (const auto& response : record.settled().responses())
-        value += " " + std::to_string(response.loglikelihood());
+      for (const pb::Record& record : sim::record_entries(signed_record)) {
+        if (!record.has_settled()) continue;
+        std::string& value = settled[record.settled().item()];
+        value.clear();
+        for (const auto& response : record.settled().responses())
+          value += " " + std::to_string(response.loglikelihood());
+      }
     }
   }
   for (const auto& [item, value] : settled) text += "item " + std::to_string(item) + value + "\n";

@@ -8,6 +8,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     engine    the real muster-engine, which is asked; without it every request scores -1
     load      a FIFO: a load goes on when whoever opened it for writing has closed it; with "refuse" written into it, it fails
     score     a FIFO: each item likewise; with "crash" written into it, the child ends instead, and with "nan" it scores NaN
+    sleep     the seconds that each item takes
     progress  while a score is held back, the item moves on all the same
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
@@ -33,6 +34,7 @@ import struct
 import subprocess
 import sys
 import threading
+import time
 
 PROGRESS_EVERY_S = 0.5
 PR_SET_PDEATHSIG = 1
@@ -94,6 +96,14 @@ class StandInEngine:
     def load_instead(self, model):
         with open(os.path.join(self.folder, "model"), "w") as file:
             file.write(model)
+
+    def sleep_per_item(self, seconds):
+        with open(os.path.join(self.folder, "sleep"), "w") as file:
+            file.write(str(seconds))
+
+    def crash_on_every_item(self):
+        with open(os.path.join(self.folder, "score"), "w") as file:
+            file.write("crash")
 
     def swap_best_choices(self):
         with open(os.path.join(self.folder, "swap"), "w"):
@@ -203,6 +213,8 @@ def hold_back(message, worker):
     _allocated = b"x" * int(kind == "score" and told("allocate") or 0)
     with progress_said(worker, message["id"]) if kind == "score" and is_there("progress") else contextlib.nullcontext():
         words = told(kind)
+        if kind == "score" and is_there("sleep"):
+            time.sleep(float(told("sleep")))
     if words == "crash":
         os._exit(1)
     return words

@@ -132,7 +132,7 @@ Status MeshServer::listen(const std::string& host, int port, const identity::Aut
       std::make_unique<WeightsService>(running_->lines, weights, authority != nullptr);
   running_->pool =
       std::make_unique<PoolService>(running_->lines, *running_->weights, authority != nullptr);
-  if (private_runs) running_->pool->make_runs_private();
+  running_->pool->configure(submit_settings);
   if (pages != nullptr) {
     running_->pages = std::make_unique<PagesService>(running_->lines, *pages, authority != nullptr);
     builder.RegisterService(running_->pages.get());

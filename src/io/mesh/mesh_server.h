@@ -7,6 +7,7 @@
 #include "base/result.h"
 #include "identity/authority.h"
 #include "io/intake.h"
+#include "io/mesh/submit_settings.h"
 
 namespace muster::io {
 
@@ -38,8 +39,8 @@ class MeshServer final : public host::Net {
   WeightStore* weights = nullptr;
   // Set before listen(), and outlives the object. Null: there is no Pages service.
   PageStore* pages = nullptr;
-  // Set before listen(): every submitted request is marked as private.
-  bool private_runs = false;
+  // Set before listen().
+  SubmitSettings submit_settings;
 
   // Listens. kUnavailable when the port is taken. `authority`, which outlives the object, is the
   // pool's: TLS, and nobody without a certificate of it but at the door. Null: without TLS, and

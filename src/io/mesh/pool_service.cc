@@ -185,7 +185,12 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
   pb::Envelope ask;
   *ask.mutable_submit() = *request;
   ask.mutable_submit()->set_received_at_ms(unix_ms_now());
-  if (private_runs_) ask.mutable_submit()->mutable_request()->set_is_private(true);
+  pb::JobRequest& job = *ask.mutable_submit()->mutable_request();
+  if (settings_.private_runs) job.set_is_private(true);
+  if (job.redundancy() == 0 && !job.adaptive()) {
+    job.set_redundancy(settings_.redundancy);
+    job.set_adaptive(settings_.adaptive);
+  }
   auto release = weights_.hold_files(*context, ask);
   if (!release) {
     lines_.half_said.find(context->peer())->heard(request->ByteSizeLong());
@@ -194,11 +199,15 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
     reactor->Finish(grpc::Status::OK);
     return reactor;
   }
-  return start(*context, std::move(ask),
-               [reply, release = std::move(*release)](const pb::Envelope& e) {
-                 release();
-                 *reply = e.submit_reply();
-               });
+  return start(
+      *context, std::move(ask),
+      [reply, site = settings_.website_url, release = std::move(*release)](const pb::Envelope& e) {
+        release();
+        *reply = e.submit_reply();
+        if (site.empty() || reply->has_failure()) return;
+        reply->set_page(site + (site.ends_with('/') ? "jobs/" : "/jobs/") + reply->job() + "/" +
+                        std::to_string(reply->run()));
+      });
 }
 
 grpc::ServerUnaryReactor* PoolService::List(grpc::CallbackServerContext* context,
@@ -283,6 +292,24 @@ grpc::ServerUnaryReactor* PoolService::RevokeToken(grpc::CallbackServerContext* 
   *ask.mutable_revoke_token() = *request;
   return start(*context, std::move(ask),
                [reply](const pb::Envelope& e) { *reply = e.revoke_token_reply(); });
+}
+
+grpc::ServerUnaryReactor* PoolService::TrustToken(grpc::CallbackServerContext* context,
+                                                  const pb::TrustToken* request,
+                                                  pb::RevokeTokenReply* reply) {
+  pb::Envelope ask;
+  *ask.mutable_trust_token() = *request;
+  return start(*context, std::move(ask),
+               [reply](const pb::Envelope& e) { *reply = e.revoke_token_reply(); });
+}
+
+grpc::ServerUnaryReactor* PoolService::TrustMachine(grpc::CallbackServerContext* context,
+                                                    const pb::TrustMachine* request,
+                                                    pb::RemoveMachineReply* reply) {
+  pb::Envelope ask;
+  *ask.mutable_trust_machine() = *request;
+  return start(*context, std::move(ask),
+               [reply](const pb::Envelope& e) { *reply = e.remove_machine_reply(); });
 }
 
 grpc::ServerWriteReactor<pb::JobUpdate>* PoolService::Watch(grpc::CallbackServerContext* context,

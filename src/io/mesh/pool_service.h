@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "io/mesh/lines.h"
+#include "io/mesh/submit_settings.h"
 #include "muster/v1/pool.grpc.pb.h"
 
 namespace muster::io {
@@ -41,11 +42,16 @@ class PoolService final : public pb::Pool::CallbackService {
   grpc::ServerUnaryReactor* RevokeToken(grpc::CallbackServerContext*,
                                         const pb::RevokeToken* request,
                                         pb::RevokeTokenReply* reply) override;
+  grpc::ServerUnaryReactor* TrustToken(grpc::CallbackServerContext*, const pb::TrustToken* request,
+                                       pb::RevokeTokenReply* reply) override;
+  grpc::ServerUnaryReactor* TrustMachine(grpc::CallbackServerContext*,
+                                         const pb::TrustMachine* request,
+                                         pb::RemoveMachineReply* reply) override;
   grpc::ServerWriteReactor<pb::JobUpdate>* Watch(grpc::CallbackServerContext*,
                                                  const pb::Watch* request) override;
 
-  // Marks every submitted request as private. Call it before the service starts.
-  void make_runs_private() { private_runs_ = true; }
+  // Call it before the service starts.
+  void configure(SubmitSettings settings) { settings_ = std::move(settings); }
 
  private:
   using Fill = std::function<void(const pb::Envelope&)>;
@@ -55,7 +61,7 @@ class PoolService final : public pb::Pool::CallbackService {
   Lines& lines_;
   WeightsService& weights_;
   const bool secure_;
-  bool private_runs_ = false;
+  SubmitSettings settings_;
 };
 
 }  // namespace muster::io

@@ -10,96 +10,39 @@
 namespace muster::roles::coordinator {
 namespace {
 
-constexpr double kShardSeconds = 10;  // Of work, by the machine's measured speed.
-// An engine generates many texts in little more time than one, and most texts end long before their
-// token limit. With kShardSeconds, a machine that was measured on one text would never get two.
-constexpr double kGeneratingShardSeconds = 120;
-// These keep a grant within an envelope, even with 16 drafts per item at three bytes per token.
-constexpr size_t kMaxShardTextBytes = 256u << 10, kMaxShardTokens = 12'288;
-static_assert(kMaxShardTextBytes + kMaxShardTokens * 16 * 3 < kMaxEnvelopeBytes);
-
-// The size of a lease, in each of the measures that limit it.
-struct ShardSize {
-  double needed_speed = 0;  // The cost per second at which it takes the intended time.
-  size_t text_bytes = 0, tokens = 0;
-
-  void add(const Item& item) {
-    needed_speed += static_cast<double>(item.bytes) /
-                    (item.generates() ? kGeneratingShardSeconds : kShardSeconds);
-    text_bytes += item.bytes - kGeneratedTokenCost * item.max_tokens;
-    tokens += item.max_tokens;
-  }
-  [[nodiscard]] bool fits(double speed) const {
-    return needed_speed <= speed && text_bytes <= kMaxShardTextBytes && tokens <= kMaxShardTokens;
-  }
-};
-
-// The position after the machine's last lease, if the item there has a prefix that the machine has
-// cached. Only a first voter continues so: later ones must not be able to follow an accomplice.
-std::optional<uint32_t> cached_position(const Situation& s, const std::string& machine) {
-  const std::optional<uint32_t>& last = s.machines.find(machine)->last_item;
-  if (!last || s.items[*last].position + size_t{1} == s.items.size()) return std::nullopt;
-  const Item& next = s.items.at_position(s.items[*last].position + 1);
-  const bool is_untouched = next.needed > 0 && next.votes.size() == 0 && s.holders(next).empty();
-  if (next.prefix != s.items[*last].prefix || !is_untouched) return std::nullopt;
-  return next.position;
+// The machines that hold the item and have not answered it yet.
+size_t pending_answers(const Situation& s, const Item& item) {
+  const std::set<std::string>& at_it = s.holders(item);
+  return static_cast<size_t>(std::count_if(
+      at_it.begin(), at_it.end(), [&](const std::string& name) { return !item.votes.has(name); }));
 }
 
-// How many items a lease may have. The last work is spread over all machines rather than handed to
-// the first that asks.
-size_t max_lease_items(const Situation& s) {
-  const size_t machines = s.machines.lent().size();
-  if (machines == 1) return kMostLeaseItems;
-  return std::clamp<size_t>(s.items.votes_wanted() / (2 * machines), 1, kMostLeaseItems);
+bool has_place(const Situation& s, const std::string& machine, const Item& item,
+               size_t claims = 0) {
+  return may_vote(s, machine, item) && pending_answers(s, item) + claims < places(s, machine, item);
 }
 
-// What it may be asked, in the order in which a list of it is cut, until `take` has enough.
-void in_shard_order(const Situation& s, const std::string& machine, Rng& rng,
-                    const std::function<bool(uint32_t)>& take) {
-  for (uint32_t i : s.items.by_lot()) {
-    if (s.items[i].chosen == machine && !take(i)) return;
-  }
-  const auto& wanting = s.items.wanting_positions();
-  const auto drawn = static_cast<uint32_t>(rng.below(s.items.size()));
-  const auto from = wanting.lower_bound(cached_position(s, machine).value_or(drawn));
-  const auto take_at = [&](uint32_t position) {
-    return take(s.items.at_position(position).index());
-  };
-  if (std::all_of(from, wanting.end(), take_at)) (void)std::all_of(wanting.begin(), from, take_at);
+// The position after the item's block.
+uint32_t block_end(const Items& items, const Item& item) {
+  uint32_t end = item.position + 1;
+  while (end < items.size() && items.at_position(end).block == item.block) ++end;
+  return end;
 }
 
-// What of a lease is still to be done.
-std::vector<uint32_t> left_of(const Situation& s, const Lease& lease) {
-  std::vector<uint32_t> left;
-  for (uint32_t i : lease.items) {
-    const Item& item = s.items[i];
-    if (item.needed > 0 && !item.votes.has(lease.machine)) left.push_back(i);
-  }
-  return left;
-}
-
-bool may_copy(const Situation& s, const std::string& machine, const Lease& lease) {
-  if (lease.machine == machine || lease.is_copy || s.leases.is_copied(lease)) return false;
-  const auto left = left_of(s, lease);
-  return !left.empty() && std::all_of(left.begin(), left.end(), [&](uint32_t i) {
-    const Item& item = s.items[i];
-    return may_vote(s, machine, item) && !item.votes.disputed() && !item.failures.contains(machine);
-  });
-}
-
-Lease begin_lease(const std::string& machine, Instant now) {
-  return {.machine = machine, .granted = now, .deadline = now + Lease::kWithoutProgress};
+// Only a first voter continues with its prefix in the next block. Later ones must not be able to
+// follow an accomplice through the job.
+bool continues_at(const Situation& s, const Item& last, uint32_t position) {
+  if (position == s.items.size()) return false;
+  const Item& next = s.items.at_position(position);
+  return next.prefix == last.prefix && next.needed > 0 && next.votes.size() == 0 &&
+         s.holders(next).empty();
 }
 
 }  // namespace
 
 size_t places(const Situation& s, const std::string& machine, const Item& item) {
   const std::set<std::string>& at_it = s.holders(item);
-  const bool answers_alone = s.adaptive && !item.votes.disputed() &&
-                             std::any_of(at_it.begin(), at_it.end(), [&](const std::string& other) {
-                               return s.standings.is_trusted(other) && s.is_reference(other);
-                             });
-  if (answers_alone) return 0;
+  if (is_answered_alone(s, item)) return 0;
   if (item.needs_lot()) return item.chosen == machine ? at_it.size() + 1 : 0;
   if (item.generates() && item.votes.size() == 0) return s.is_reference(machine) ? 1 : 0;
   if (has_better_checker(s, machine, item)) return 0;
@@ -109,60 +52,104 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
   return item.needed - (keep && item.needed > 0 ? 1 : 0);
 }
 
-std::optional<Lease> next_shard(const Situation& s, const std::string& machine, Instant now,
-                                Rng& rng) {
-  const double speed = s.machines.find(machine)->bytes_per_second;
-  const size_t most_items = speed > 0 ? max_lease_items(s) : 1;
-  ShardSize size;
-  Lease lease = begin_lease(machine, now);
-  in_shard_order(s, machine, rng, [&](uint32_t i) {
-    if (lease.items.size() >= most_items) return false;
+Allocator::Allocator(const Situation& s, const Pace& pace, Instant now)
+    : situation_(s), pace_(pace), now_(now) {
+  for (const auto& [name, machine] : s.machines.lent()) {
+    if (!machine.last_item || !machine.ready || machine.failures > 0) continue;
+    const Item& last = s.items[*machine.last_item];
+    if (block_end(s.items, last) > last.position + 1) claimants_.emplace(last.block, name);
+  }
+  size_t leased = 0;
+  for (const auto& [id, lease] : s.leases.all()) leased += lease.items.size();
+  if (s.items.wanting().size() > leased) return;
+  unleased_.emplace();
+  for (const uint32_t i : s.items.wanting()) {
     const Item& item = s.items[i];
-    if (!may_vote(s, machine, item)) return true;
-    const bool is_in = std::find(lease.items.begin(), lease.items.end(), i) != lease.items.end();
-    if (is_in || s.holders(item).size() >= places(s, machine, item)) return true;
-    size.add(item);
-    const bool full = !lease.items.empty() &&
-                      (!size.fits(speed) || !item.failures.empty());  // It is tried alone.
-    if (full) return false;
-    lease.add(item);
-    return item.failures.empty();
-  });
-  if (lease.items.empty()) return std::nullopt;
-  lease.latest = s.machines.latest_end(now, machine, lease.bytes);
+    if (item.needs_lot() || (pending_answers(s, item) < item.needed && !is_answered_alone(s, item)))
+      unleased_->insert(item.position);
+  }
+}
+
+std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng) {
+  if (open().empty()) return std::nullopt;
+  const Situation& s = situation_;
+  LeaseDraft draft(s, pace_, machine, now_);
+  for (const uint32_t i : s.items.by_lot()) {
+    if (s.items[i].chosen == machine) offer(s.items[i], Scope::kOwnItems, draft);
+  }
+  const auto found = open().lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
+  const uint32_t drawn = found == open().end() ? *open().begin() : *found;
+  uint32_t start = s.items.at_position(drawn).block;
+  if (const std::optional<uint32_t>& index = s.machines.find(machine)->last_item) {
+    const Item& last = s.items[*index];
+    const uint32_t end = block_end(s.items, last);
+    offer_range(open().upper_bound(last.position), open().lower_bound(end), Scope::kOwnItems,
+                draft);
+    if (continues_at(s, last, end)) start = end;
+  }
+  offer_from(start, Scope::kUnclaimed, draft);
+  if (draft.empty()) offer_from(drawn, Scope::kAnything, draft);
+
+  std::optional<Lease> lease = std::move(draft).finish();
+  if (!lease) return lease;
+  std::erase_if(claimants_, [&](const auto& entry) { return entry.second == machine; });
+  claimants_.emplace(s.items[lease->items.back()].block, machine);
   return lease;
 }
 
-std::optional<LeaseId> lease_to_copy(const Situation& s, const std::string& machine) {
-  const std::pair<const LeaseId, Lease>* oldest = nullptr;
-  for (const auto& entry : s.leases.all()) {
-    if (oldest != nullptr && entry.second.granted >= oldest->second.granted) continue;
-    if (!entry.second.is_exclusive && may_copy(s, machine, entry.second)) oldest = &entry;
-  }
-  if (oldest == nullptr) return std::nullopt;
-  return oldest->first;
+void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
+  const Situation& s = situation_;
+  const std::string& machine = draft.machine();
+  // After a failure it tries other items first, which shows whether it or the item is at fault.
+  const bool is_retry = item.failures.contains(machine) && !s.machines.is_reliable(machine);
+  if (is_retry && scope != Scope::kAnything) return;
+  const size_t claimed = scope == Scope::kUnclaimed ? claims(item, machine) : 0;
+  if (!has_place(s, machine, item, claimed) || draft.contains(item)) return;
+  if (!draft.empty() || !is_left_to_faster(item, machine)) draft.add(item);
 }
 
-std::optional<Lease> copy_of(const Situation& s, const Lease& original, const std::string& machine,
-                             Instant now) {
-  Lease copy = begin_lease(machine, now);
-  copy.is_copy = true;
-  for (uint32_t i : left_of(s, original)) copy.add(s.items[i]);
-  if (copy.items.empty()) return std::nullopt;
-  copy.latest = s.machines.latest_end(now, machine, copy.bytes);
-  return copy;
+void Allocator::offer_range(Position from, Position to, Scope scope, LeaseDraft& draft) const {
+  for (; from != to && !draft.is_full(); ++from)
+    offer(situation_.items.at_position(*from), scope, draft);
+}
+
+void Allocator::offer_from(uint32_t position, Scope scope, LeaseDraft& draft) const {
+  const auto start = open().lower_bound(position);
+  offer_range(start, open().end(), scope, draft);
+  offer_range(open().begin(), start, scope, draft);
+}
+
+// The votes on the item that the machines within its block will give in their next leases.
+size_t Allocator::claims(const Item& item, const std::string& except) const {
+  const Situation& s = situation_;
+  size_t votes = 0;
+  for (auto [next, end] = claimants_.equal_range(item.block); next != end; ++next) {
+    const std::string& name = next->second;
+    if (name == except || !may_vote(s, name, item)) continue;
+    votes += s.adaptive && s.standings.is_trusted(name) ? item.needed : 1;
+  }
+  return votes;
+}
+
+// Whether faster machines could give all missing votes in half the time, after their other work.
+bool Allocator::is_left_to_faster(const Item& item, const std::string& machine) const {
+  const Situation& s = situation_;
+  const double allowed = pace_.seconds_for(machine, item.bytes) / 2;
+  size_t faster = 0;
+  for (const std::string& other : pace_.fastest()) {
+    double wait = pace_.seconds_for(other, item.bytes) * (1 + pace_.fair_share(other));
+    if (wait >= allowed) break;
+    for (const LeaseId& id : s.leases.of(other)) wait += pace_.seconds_left(*s.leases.find(id));
+    faster += wait < allowed && has_place(s, other, item) ? 1 : 0;
+  }
+  return faster > 0 && faster + pending_answers(s, item) >= item.needed;
 }
 
 bool is_useful(const Situation& s, const std::string& machine) {
-  if (!s.leases.of(machine).empty()) return true;
   const auto& wanting = s.items.wanting();
-  const bool may_vote_somewhere = std::any_of(
-      wanting.begin(), wanting.end(), [&](uint32_t i) { return may_vote(s, machine, s.items[i]); });
-  // What one slow machine works on, another may copy.
-  const auto& leases = s.leases.all();
-  return may_vote_somewhere || std::any_of(leases.begin(), leases.end(), [&](const auto& entry) {
-           return may_copy(s, machine, entry.second);
-         });
+  return !s.leases.of(machine).empty() ||
+         std::any_of(wanting.begin(), wanting.end(),
+                     [&](uint32_t i) { return may_vote(s, machine, s.items[i]); });
 }
 
 size_t machines_wanted(const Situation& s, Instant now) {

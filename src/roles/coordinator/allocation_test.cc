@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "roles/coordinator/situation_stage.h"
+#include "roles/coordinator/stragglers.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -17,15 +18,21 @@ class AllocationTest : public SituationStage {
   size_t places(const std::string& machine, uint32_t index = 0) {
     return coordinator::places(situation(), machine, items[index]);
   }
+  std::optional<Lease> next_lease(const std::string& machine, uint64_t seed = 1) {
+    Rng rng(seed);
+    const Pace pace(situation(), now);
+    return Allocator(situation(), pace, now).next_lease(machine, rng);
+  }
   // The items of a list that the machine would get; none: it would get no list.
   Indices shard(const std::string& machine, uint64_t seed = 1) {
-    Rng rng(seed);
-    const auto lease = next_shard(situation(), machine, now, rng);
+    const auto lease = next_lease(machine, seed);
     return lease ? lease->items : Indices{};
   }
-  std::optional<LeaseId> to_copy(const std::string& machine) {
-    return lease_to_copy(situation(), machine);
+  std::optional<Lease> copy_for(const std::string& machine) {
+    const Pace pace(situation(), now);
+    return Stragglers(situation(), pace, now).copy_for(machine);
   }
+  Indices to_copy(const std::string& machine) { return copy_for(machine).value_or(Lease()).items; }
   bool is_useful(const std::string& machine) {
     return coordinator::is_useful(situation(), machine);
   }
@@ -140,27 +147,48 @@ TEST_F(PrefixAllocationTest, ALoneMachineGetsAllItemsWithEachPrefixTogether) {
   EXPECT_EQ(list, (Indices{0, 2, 4, 1, 3, 5}));
 }
 
-TEST_F(PrefixAllocationTest, AMachineContinuesWithItsPrefixOnlyAsTheFirstVoter) {
+TEST_F(PrefixAllocationTest, BothVotersStartABlockAtItsBeginningAndContinueWithIt) {
   ready({"a1", "b1"});
+  EXPECT_EQ(first_items(), (std::set<uint32_t>{0, 1}));
   machines.note_last_item("a1", 0);
   EXPECT_EQ(first_items(), std::set<uint32_t>{2});
-  for (const uint32_t last : {4u, 5u}) {
-    machines.note_last_item("a1", last);
-    EXPECT_EQ(first_items().size(), 6u) << "its prefix ends with item " << last;
-  }
-  machines.note_last_item("a1", 0);
-  const LeaseId other = hold("b1", {2});
-  EXPECT_EQ(first_items().size(), 6u) << "it could follow an accomplice";
-  (void)leases.end(other);
   vote(2, "b1");
-  EXPECT_EQ(first_items().size(), 6u);
+  EXPECT_EQ(first_items(), std::set<uint32_t>{2});
+}
+
+TEST_F(PrefixAllocationTest, ABlockWithEnoughMachinesIsEnteredOnlyAtTheEnd) {
+  ready({"a1", "b1", "c1"});
+  for (const char* machine : {"b1", "c1"}) {
+    hold(machine, {0});
+    machines.note_last_item(machine, 0);
+  }
+  EXPECT_EQ(first_items(), std::set<uint32_t>{1});
+  for (const uint32_t i : {1u, 3u, 5u}) vote(i, "a1");
+  EXPECT_EQ(first_items(), (std::set<uint32_t>{2, 4}));
+}
+
+class OnePrefixTest : public AllocationTest {
+ protected:
+  OnePrefixTest() : AllocationTest({.items = 256, .bytes = 300}) {}
+};
+
+TEST_F(OnePrefixTest, OnlyAFirstVoterContinuesWithTheNextBlock) {
+  ready({"a1", "b1"});
+  const auto starts = [this] {
+    std::set<uint32_t> firsts;
+    for (uint64_t seed = 0; seed < 100; ++seed) firsts.insert(shard("a1", seed).front());
+    return firsts;
+  };
+  machines.note_last_item("a1", 63);
+  EXPECT_EQ(starts(), std::set<uint32_t>{64});
+  hold("b1", {64});
+  EXPECT_EQ(starts(), (std::set<uint32_t>{0, 64, 128, 192})) << "it could follow an accomplice";
 }
 
 TEST_F(AllocationTest, AListIsALeaseOfTheMachineThatBeginsNow) {
   ready({"a1"});
   measure("a1", 10);
-  Rng rng(1);
-  const auto lease = next_shard(situation(), "a1", now, rng);
+  const auto lease = next_lease("a1");
   ASSERT_TRUE(lease);
   EXPECT_EQ(lease->machine, "a1");
   EXPECT_EQ(lease->bytes, 100u);
@@ -251,6 +279,49 @@ TEST_F(ManyItemsTest, AListIsTenSecondsOfWorkOrOneItemAtLeastAndSixtyFourAtMost)
   }
 }
 
+TEST_F(ManyItemsTest, AFirstLeaseIsTwoSecondsAtTheAssumedSpeedUntilAnAttemptFails) {
+  pb::Lend lend;
+  lend.add_loans()->set_machine("a1");
+  lend.mutable_loans(0)->set_assumed_speed(1000);
+  (void)machines.arrive(now, lend, effects);
+  ready({"a1"});
+  EXPECT_EQ(shard("a1").size(), 20u);
+  machines.back_off(now, "a1");
+  EXPECT_EQ(shard("a1").size(), 1u);
+}
+
+TEST_F(ManyItemsTest, TheLastLeasesAreProportionalToSpeed) {
+  ready({"a1", "b1"});
+  measure("a1", 9000);
+  measure("b1", 1000);
+  for (uint32_t i = 50; i < 400; ++i) settle(i);
+  EXPECT_EQ(shard("a1").size(), 45u);
+  EXPECT_EQ(shard("b1").size(), 5u);
+}
+
+TEST_F(AllocationTest, ASlowMachineLeavesTheLastItemsToFastOnesThatMayVote) {
+  ready({"a1", "b1", "c1"});
+  measure("a1", 1000);
+  measure("b1", 1000);
+  measure("c1", 10);
+  EXPECT_EQ(shard("c1"), Indices{});
+  votes(2, {"a1"});
+  EXPECT_EQ(shard("c1"), Indices{});
+  hold("b1", {0});
+  now += seconds(5);
+  EXPECT_NE(shard("c1"), Indices{}) << "b1 is overdue";
+}
+
+TEST_F(AllocationTest, AfterAFailureAMachineTriesOtherItemsFirst) {
+  ready({"a1"});
+  items.fail(2, "a1", 1, "crashed");
+  items.choose(2, "a1", now);
+  machines.back_off(now, "a1");
+  for (uint64_t seed = 0; seed < 20; ++seed) EXPECT_NE(shard("a1", seed), Indices{2});
+  for (const uint32_t i : {0u, 1u, 3u}) settle(i);
+  EXPECT_EQ(shard("a1"), Indices{2});
+}
+
 class LargeItemsTest : public AllocationTest {
  protected:
   LargeItemsTest() : AllocationTest({.items = 50, .bytes = 100u << 10}) {}
@@ -279,88 +350,74 @@ TEST_F(GeneratedItemsTest, ALeaseIsLargeEnoughToBatchAndSmallEnoughForItsDrafts)
 
 // ---- Copies.
 
-TEST_F(AllocationTest, TheOldestLeaseIsCopiedOneCopyEach) {
+TEST_F(OneVoteAllocationTest, WithoutSpeedsTheOldestLeaseIsCopiedOnce) {
   ready({"a1", "b1", "c1", "d1"});
-  now += seconds(2);
-  const LeaseId young = hold("a1", {0});
-  now -= seconds(1);
-  const LeaseId old = hold("b1", {1});
-  now += seconds(9);
-  EXPECT_EQ(to_copy("c1"), old);
-  const LeaseId copy = leases.add(*copy_of(situation(), *leases.find(old), "c1", now));
-  leases.note_copy(old, copy);
-  EXPECT_EQ(to_copy("d1"), young) << "nor is the copy copied";
-  vote(0, "a1");
-  EXPECT_EQ(to_copy("a1"), std::nullopt) << "that one is its own";
+  hold("b1", {0});
+  now += seconds(1);
+  hold("a1", {1});
+  now += seconds(1);
+  EXPECT_EQ(to_copy("c1"), Indices{0});
+  const LeaseId copy = leases.add(*copy_for("c1"));
+  EXPECT_EQ(to_copy("d1"), Indices{1});
+  EXPECT_EQ(to_copy("a1"), Indices{}) << "the other item is its own";
   (void)leases.end(copy);
-  EXPECT_EQ(to_copy("d1"), old) << "the copy came to nothing";
+  EXPECT_EQ(to_copy("d1"), Indices{0}) << "the copy failed";
+}
+
+TEST_F(OneVoteAllocationTest, AnItemIsCopiedOnlyByAMachineThatWouldAnswerSooner) {
+  ready({"a1", "b1", "c1"});
+  measure("a1", 100);
+  measure("b1", 100);
+  measure("c1", 1000);
+  hold("a1", {0});
+  EXPECT_EQ(to_copy("b1"), Indices{});
+  EXPECT_EQ(to_copy("c1"), Indices{0});
+  now += seconds(2);
+  EXPECT_EQ(to_copy("b1"), Indices{0}) << "a1 is overdue";
+  leases.add(*copy_for("c1"));
+  EXPECT_EQ(to_copy("b1"), Indices{});
+  now += seconds(1);
+  EXPECT_EQ(to_copy("b1"), Indices{0}) << "so is the copy";
 }
 
 TEST_F(AllocationTest, NothingIsCopiedByWhoHasHeldAnsweredOrFailedIt) {
-  ready({"a1", "b1", "c1", "d1", "e1", "f1"});
-  const LeaseId lease = hold("a1", {0, 1});
-  hold("b1", {1});
+  ready({"a1", "a2", "c1", "d1", "e1"});
+  hold("a1", {1});
   vote(1, "c1");
   items.fail(1, "d1", 0, "in a list");
   set_distinct_owners();
-  ready({"a2"});
-  EXPECT_EQ(to_copy("b1"), std::nullopt) << "it is at one of them";
-  EXPECT_EQ(to_copy("c1"), std::nullopt) << "it has answered one";
-  EXPECT_EQ(to_copy("d1"), std::nullopt) << "it has failed on one";
-  EXPECT_EQ(to_copy("a2"), std::nullopt) << "it is of the same owner";
-  EXPECT_EQ(to_copy("e1"), lease);
+  for (const char* machine : {"a1", "a2", "c1", "d1"})
+    EXPECT_EQ(to_copy(machine), Indices{}) << machine;
+  EXPECT_EQ(to_copy("e1"), Indices{1});
 }
 
-TEST_F(AllocationTest, ALeaseWithADisputedItemIsNotCopied) {
+TEST_F(AllocationTest, DisputedAnsweredAndCompleteItemsAreNotCopied) {
   ready({"a1", "d1"});
-  hold("a1", {0, 1});
+  hold("a1", {1, 2, 3});
   vote(1, "b1", -3);
   vote(1, "c1", -5);
-  EXPECT_EQ(to_copy("d1"), std::nullopt) << "who votes on it is drawn";
-}
-
-TEST_F(AllocationTest, WhatIsAnsweredOrWantedNoMoreIsNotLookedAt) {
-  ready({"a1", "b1"});
-  const LeaseId lease = hold("a1", {0, 1, 2});
-  votes(0, {"b1", "c1"});  // Enough: it is to be settled.
-  vote(1, "a1");
-  items.fail(1, "b1", 0, "in a list");
-  EXPECT_EQ(to_copy("b1"), lease);
-  const auto copy = copy_of(situation(), *leases.find(lease), "b1", now);
-  ASSERT_TRUE(copy);
-  EXPECT_EQ(copy->items, Indices{2});
-}
-
-// With --redundancy auto the slow holder of a provisional item keeps its lease, and nothing of that
-// is wanted any more.
-TEST_F(AllocationTest, ALeaseOfWhichNothingIsLeftHidesNoYoungerOne) {
-  ready({"a1", "b1", "c1", "d1"});
-  hold("a1", {0});
-  vote(0, "b1");
-  vote(0, "d1");
-  EXPECT_EQ(items[0].needed, 0u);
+  vote(2, "a1");
+  votes(3, {"b1", "c1"});
+  EXPECT_EQ(to_copy("d1"), Indices{});
   now += seconds(1);
-  const LeaseId young = hold("c1", {1});
-  EXPECT_EQ(lease_to_copy(situation(), "d1"), young);
+  hold("c1", {0});
+  EXPECT_EQ(to_copy("d1"), Indices{0});
 }
 
-TEST_F(AllocationTest, ACopyIsOfWhatTheMachineHasNotAnsweredYet) {
-  ready({"a1", "b1"});
-  measure("b1", 10);
-  const LeaseId lease = hold("a1", {0, 1, 2});
-  vote(1, "a1");
+TEST_F(OneVoteAllocationTest, IdleMachinesShareALateLeaseFromItsEnd) {
+  ready({"a1", "b1", "c1"});
+  measure("b1", 1000);
+  hold("a1", {0, 1, 2, 3});
   now += seconds(5);
-  const auto copy = copy_of(situation(), *leases.find(lease), "b1", now);
+  const Pace pace(situation(), now);
+  Stragglers stragglers(situation(), pace, now);
+  const auto copy = stragglers.copy_for("b1");
   ASSERT_TRUE(copy);
-  EXPECT_EQ(copy->machine, "b1");
-  EXPECT_EQ(copy->items, (Indices{0, 2}));
-  EXPECT_EQ(copy->bytes, 200u);
+  EXPECT_EQ(copy->items, Indices{3});
   EXPECT_EQ(copy->granted, now);
-  EXPECT_EQ(copy->latest, machines.latest_end(now, "b1", 200));
+  EXPECT_EQ(copy->latest, machines.latest_end(now, "b1", 100));
   EXPECT_TRUE(copy->is_copy);
-  votes(0, {"a1"});
-  votes(2, {"a1"});
-  EXPECT_FALSE(copy_of(situation(), *leases.find(lease), "b1", now)) << "all is";
+  EXPECT_EQ(stragglers.copy_for("c1")->items, Indices{2});
 }
 
 // ---- How many machines, and whose work is over.
@@ -387,9 +444,9 @@ TEST_F(AllocationTest, OneMachineIsWantedForEachVoteEachLeaseAndEachThatIsLongGe
   EXPECT_EQ(wanted(), 8u);
   votes(0, {"a1", "b1"});
   EXPECT_EQ(wanted(), 6u);
-  const LeaseId lease = hold("a1", {1});
+  hold("a1", {1});
   EXPECT_EQ(wanted(), 7u) << "an idle one could copy it";
-  leases.note_copy(lease, leases.add(*copy_of(situation(), *leases.find(lease), "b1", now)));
+  leases.add(*copy_for("b1"));
   EXPECT_EQ(wanted(), 7u) << "but not the copy";
   arrive({"c1"});
   for (int second = 0; second < 60; ++second) {

@@ -147,7 +147,7 @@ void Coordinator::on_assign(Instant now, const pb::Assign& assign, Effects& effe
       "job " + short_id(row.job()) + " is assigned to this coordinator: " + row.model().name(),
       {.job = row.job()});
   const Rng rng = rng_.fork(row.job() + std::to_string(row.epoch()));
-  Job& job = jobs_.try_emplace(row.job(), row, keys_, rng, now).first->second;
+  Job& job = jobs_.try_emplace(row.job(), row, keys_, rng, now, assign.run_secret()).first->second;
   assigned_[row.job()] = assign.revision();
   if (is_wary) job.be_wary();
   job.on_pool_state(now, pool_);

@@ -295,7 +295,7 @@ TEST(FreezingJob, WaitsForUnreachableDataAndSaysWhy) {
   pb::JobRow row;
   row.set_total_items(7);
   const Instant now;
-  Job job(row, keys, Rng(1), now);
+  Job job(row, keys, Rng(1), now, "");
   Effects waiting, later;
   job.on_frozen(now, {{}, fail(Code::kTryLater, "the Hub is unreachable")}, waiting);
   job.advance(now, waiting);

@@ -39,9 +39,7 @@ void Feeds::set_view(Instant now, const pb::View& view, int live_runs) {
                 .heard = now};
     }
     readers[member.machine()] = std::move(reader);
-    ever_.insert(member.machine());
   }
-  for (const auto& joiner : view.joiners()) ever_.insert(joiner.machine());
   readers_ = std::move(readers);
 }
 
@@ -218,13 +216,7 @@ void Feeds::settle_dispute(const std::string& lacks, const Digest& record) {
 
 void Feeds::check() const {
   for (const auto& [member, reader] : readers_) {
-    MUSTER_CHECK(ever_.contains(member));
     MUSTER_CHECK(reader.fed.size() <= known_.size() && reader.strangers <= most_strangers_);
-  }
-  for (const auto& [record, incomplete] : incomplete_) {
-    for (const std::string& member : incomplete.acknowledged_by) {
-      MUSTER_CHECK(ever_.contains(member));
-    }
   }
 }
 

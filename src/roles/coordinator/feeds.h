@@ -72,13 +72,8 @@ class Feeds {
   [[nodiscard]] bool all_named() const { return all_named_; }
   // Whoever is to be named at once: it fed nonsense, and was not named for it yet.
   [[nodiscard]] bool has_news() const { return has_news_; }
-  // Members now, and machines that were: what they can read of others' answers, they may have read.
-  [[nodiscard]] bool was_member(const std::string& machine) const {
-    return ever_.contains(machine);
-  }
 
-  // No member has fed more than is known, or more of strangers than a run has; whoever is read, or
-  // has acknowledged something, was a member.
+  // No member has fed more than is known, or more of strangers than a run has.
   void check() const;
 
  private:
@@ -105,7 +100,6 @@ class Feeds {
   bool all_named_ = false, asking_ = false, has_news_ = false;
   size_t most_strangers_ = 0;
   std::map<std::string, Reader> readers_;
-  std::set<std::string> ever_;
   std::set<Digest> known_;
   std::map<Digest, Incomplete> incomplete_;  // What some member has not fed yet.
   std::map<std::string, int> disputes_;

@@ -114,7 +114,12 @@ void Items::order_by_prefix() {
   }
   std::stable_sort(lease_order_.begin(), lease_order_.end(),
                    [this](uint32_t a, uint32_t b) { return items_[a].prefix < items_[b].prefix; });
-  for (uint32_t i = 0; i < lease_order_.size(); ++i) items_[lease_order_[i]].position = i;
+  for (uint32_t i = 0, block = 0; i < lease_order_.size(); ++i) {
+    Item& item = items_[lease_order_[i]];
+    if (item.prefix != at_position(block).prefix || i - block == kMostLeaseItems) block = i;
+    item.position = i;
+    item.block = block;
+  }
 }
 
 std::string Items::too_large() const {

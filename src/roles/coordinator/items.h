@@ -38,6 +38,9 @@ struct Item {
   size_t task = 0;
   uint32_t prefix = 0;    // The first item whose context begins like this one's; at most index().
   uint32_t position = 0;  // In lease order, where the items of one prefix follow each other.
+  // The position at which its block begins: up to 64 items of one prefix, which the same machines
+  // should answer.
+  uint32_t block = 0;
   pb::ItemRequests requests;
   size_t bytes = 0;  // The measure of work: its text, plus 64 per token that may be generated.
   uint32_t max_tokens = 0;  // That may be generated.

@@ -34,7 +34,7 @@ uint64_t life_of(Rng stream, Instant began) {
 
 }  // namespace
 
-Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now)
+Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret)
     : row_(std::move(row)),
       key_(key_of(row_)),
       rng_(rng),
@@ -42,11 +42,11 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now)
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
-      journal_(key_, keys),
+      journal_(key_, keys, run_secret),
       grants_(keys),
       leases_(key_.epoch()),
       machines_(key_.epoch()),
-      leasing_(key_, keys, items_, leases_, machines_, rng_),
+      leasing_(key_, keys, items_, leases_, machines_, rng_, run_secret),
       standings_(key_),
       settling_(key_, redundancy(), row_.request().adaptive(),
                 {items_, leases_, machines_, owners_, standings_, journal_, leasing_,
@@ -81,6 +81,8 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   if (phase_ != Phase::kFreezing) return;
   if (!frozen.tasks) return on_compute_failed(now, frozen.tasks.error(), effects);
   retry_ = {};
+  bottlenecks_.note(
+      now, {"limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
   reusable_ = frozen.reusable;
   items_.freeze(tasks_, rng_);
@@ -191,6 +193,9 @@ void Job::advance(Instant now, Effects& effects) {
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
   if (phase_ == Phase::kRunning) run(now, effects);
+  for (const std::string& machine : leases_.take_changed_machines()) {
+    timeline_.set_busy(now, machine, !leases_.of(machine).empty());
+  }
   journal_.put_due(now, effects);
   supervising_.tell_refusals(now, effects);
   if (phase_ == Phase::kRunning || phase_ == Phase::kFailing) {
@@ -217,6 +222,9 @@ void Job::check() const {
 }
 
 void Job::run(Instant now, Effects& effects) {
+  // A round looks at every machine, so in a large pool several events share one.
+  if (now < next_run_) return effects.wake_by(next_run_);
+  next_run_ = now + milliseconds(2 * (machines_.lent().size() / 100));
   if (journal_.all_named()) {  // Machines work in vain for now, which is not their fault.
     failing_.excuse(now);
     leases_.excuse(now);
@@ -262,10 +270,18 @@ void Job::on_put_refused(Instant now, const std::string& store, const pb::PutRef
 void Job::on_feed(Instant now, const std::string& store, const pb::Feed& feed, Effects& effects) {
   if (!journal_.take_batch(now, store, feed)) return;
   for (const pb::SignedRecord& record : feed.records()) {
-    const auto taken = journal_.take(now, store, record, row_.assignments(), grants_);
+    auto taken = journal_.take(now, store, record, row_.assignments(), grants_);
     if (!taken) continue;
-    if (taken->record.record.has_answer()) on_answer(now, taken->record, taken->owner, effects);
-    if (taken->record.record.has_settled()) settling_.take_settled(taken->record);
+    const std::string author = taken->record.machine;
+    const auto entries = journal_.entries_of(std::move(taken->record), grants_);
+    if (!entries) {
+      report_.note_event(now, author, "a record is ignored: " + entries.error().message);
+      continue;
+    }
+    for (const OpenedRecord& entry : *entries) {
+      if (entry.record.has_answer()) on_answer(now, entry, taken->owner, effects);
+      if (entry.record.has_settled()) settling_.take_settled(entry);
+    }
   }
 }
 
@@ -321,32 +337,51 @@ void Job::begin_evaluating(Instant now, Effects& effects) {
       "job " + short_id(key_.job()) + ": all " + std::to_string(items_.size()) + " items settled",
       {.job = key_.job()});
   end(Phase::kEvaluating);
-  *finish_.mutable_key() = key_;
   *finish_.mutable_result() =
       job_result(row_, items_, to_seconds(now - started_), model_note(situation()));
+  add_timeline(now);
   for (pb::Tally& tally : standings_.tallies(kMostTallies))
     *finish_.add_tallies() = std::move(tally);
   ask_compute(effects);
+}
+
+// Copies can finish the job before a hung machine's lease expires, so it is named here.
+void Job::add_timeline(Instant now) {
+  pb::Timeline& timeline = *finish_.mutable_result()->mutable_timeline();
+  timeline = timeline_.finish(now, situation());
+  timeline.set_limit(bottlenecks_.longest());
+  const auto answers = answers_by_machine(items_);
+  for (const auto& [machine, known] : machines_.known()) {
+    if (answers.contains(machine) || standings_.is_quarantined(machine)) continue;
+    if (2 * timeline_.busy_time(machine) <= now - started_) continue;
+    report_.note_event(now, machine, "held leases for most of the job and returned no answer");
+  }
+}
+
+void Job::send_finish(Instant now) {
+  phase_ = Phase::kFinishing;
+  pb::JobProgress last;
+  report_.add_events(now, last);
+  *finish_.mutable_key() = key_;
+  *finish_.mutable_events() = last.events();
+  pb::Envelope finish = envelope_to_server();
+  *finish.mutable_finish() = std::move(finish_);
+  request_.say(std::move(finish));
 }
 
 void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {
   if (phase_ != Phase::kEvaluating) return;
   if (!evaluated.metrics) return on_compute_failed(now, evaluated.metrics.error(), effects);
   add_metrics(*evaluated.metrics, *finish_.mutable_result());
-  phase_ = Phase::kFinishing;
-  pb::Envelope finish = envelope_to_server();
-  *finish.mutable_finish() = std::move(finish_);
-  request_.say(std::move(finish));
+  send_finish(now);
 }
 
 void Job::give_up(const Error& error, Effects& effects) {
   effects.warn("job " + short_id(key_.job()) + " failed: " + error.message, {.job = key_.job()});
   chunks_.say_last();
   end(Phase::kFailing);
-  pb::Envelope finish = envelope_to_server();
-  *finish.mutable_finish()->mutable_key() = key_;
-  *finish.mutable_finish()->mutable_failure() = to_failure(error);
-  request_.say(std::move(finish));
+  finish_.Clear();
+  *finish_.mutable_failure() = to_failure(error);
 }
 
 // For the first reason that there is; what is over fails no more.
@@ -365,7 +400,7 @@ void Job::wait_for_news(Instant now, Effects& effects) {
   if (!news_end_) news_end_ = now + kNewsWait;
   const bool has_more = chunks_.has_news() || items_.acknowledged() < items_.settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
-  phase_ = Phase::kFinishing;
+  send_finish(now);
 }
 
 void Job::on_finished() {
@@ -378,12 +413,6 @@ void Job::on_finished() {
 // lost.
 void Job::report(Instant now, Effects& effects) {
   if (!report_.begin(now, effects)) return;
-  if (const std::string pace =
-          pace_reported_ || phase_ == Phase::kFreezing ? "" : pace_note(situation(), redundancy());
-      !pace.empty()) {
-    pace_reported_ = true;
-    report_.note_event(now, "", pace);
-  }
   pb::Envelope progress = envelope_to_server();
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;
@@ -392,16 +421,31 @@ void Job::report(Instant now, Effects& effects) {
                              : row_.settled_items());
   said.set_total(has_items ? static_cast<int64_t>(items_.size()) : row_.total_items());
   said.set_reason(waiting_reason(now));
+  const auto unused = has_items ? released(situation(), now) : std::vector<std::string>();
+  if (phase_ == Phase::kRunning) *said.mutable_activity() = activity(now, unused);
   report_.add_events(now, said);
   effects.send.push_back({std::move(progress)});
-  if (has_items) ask_for_workers(now, effects);
+  if (has_items) ask_for_workers(now, unused, effects);
 }
 
-void Job::ask_for_workers(Instant now, Effects& effects) const {
+pb::Activity Job::activity(Instant now, const std::vector<std::string>& released) {
+  const std::string before = bottlenecks_.warning();
+  bottlenecks_.note(now, find_bottleneck(situation(), redundancy(), released, now));
+  pb::Activity activity;
+  activity.set_machines(static_cast<uint32_t>(leases_.all().size()));
+  activity.set_items_done(static_cast<double>(items_.size()) -
+                          static_cast<double>(items_.votes_wanted()) /
+                              static_cast<double>(redundancy()));
+  activity.set_limit(bottlenecks_.warning());
+  if (!activity.limit().empty() && activity.limit() != before)
+    report_.note_event(now, "", activity.limit());
+  return activity;
+}
+
+void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) const {
   pb::Envelope envelope = envelope_to_server();
   pb::WantWorkers& want = *envelope.mutable_want_workers();
   *want.mutable_key() = key_;
-  std::vector<std::string> names = released(situation(), now);
   names.resize(std::min(names.size(), kMostWanted));
   want.mutable_released()->Add(names.begin(), names.end());
   const size_t wanted = machines_wanted(situation(), now);

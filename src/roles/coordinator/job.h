@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/rng.h"
+#include "roles/coordinator/bottleneck.h"
 #include "roles/coordinator/failing.h"
 #include "roles/coordinator/item_chunks.h"
 #include "roles/coordinator/items.h"
@@ -19,6 +20,7 @@
 #include "roles/coordinator/situation.h"
 #include "roles/coordinator/standings.h"
 #include "roles/coordinator/supervising.h"
+#include "roles/coordinator/timeline.h"
 #include "roles/grants.h"
 #include "roles/request.h"
 #include "roles/role.h"
@@ -50,7 +52,7 @@ class Job {
 
   // `keys` outlives the object.
   // `rng` draws which items are checks, and who votes with whom: nobody else should guess.
-  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now);
+  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret);
   Job(const Job&) = delete;
 
   // What there is to do first.
@@ -114,7 +116,10 @@ class Job {
   void wait_for_news(Instant now, Effects& effects);
   void on_finished();
   void report(Instant now, Effects& effects);
-  void ask_for_workers(Instant now, Effects& effects) const;
+  void ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) const;
+  pb::Activity activity(Instant now, const std::vector<std::string>& released);
+  void add_timeline(Instant now);
+  void send_finish(Instant now);
   [[nodiscard]] std::string waiting_reason(Instant now) const;
 
   [[nodiscard]] size_t redundancy() const { return row_.request().redundancy(); }
@@ -130,7 +135,7 @@ class Job {
   Rng rng_;
   Instant started_;
   Phase phase_ = Phase::kFreezing;
-  bool pace_reported_ = false;
+  Instant next_run_{};
 
   std::shared_ptr<const FrozenTasks> tasks_;
   std::shared_ptr<const std::vector<ReusableAnswer>> reusable_;  // Until the job runs.
@@ -151,6 +156,8 @@ class Job {
   Failing failing_;
   Report report_;
   Supervising supervising_;
+  Timeline timeline_{started_};
+  Bottlenecks bottlenecks_{started_};
 
   Request request_;                  // CommitFrozen or Finish.
   std::optional<Instant> news_end_;  // Finish waits no longer; none: it does not wait.

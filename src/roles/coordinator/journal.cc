@@ -39,9 +39,13 @@ void Journal::seal(uint64_t life) {
 void Journal::write(const pb::Settled& settled) {
   pb::Record record = begin_record(key_);
   *record.mutable_settled() = settled;
-  const pb::SignedRecord signed_record = sign_record(record, keys_);
-  unfed_.insert(record_digest(signed_record));
-  outbox_.add(signed_record, settled.item());
+  unsigned_.add(std::move(record), settled.item());
+}
+
+void Journal::put_due(Instant now, Effects& effects) {
+  for (const Digest& digest : unsigned_.flush(own_batch_key_, keys_, outbox_))
+    unfed_.insert(digest);
+  outbox_.send_due(now, effects);
 }
 
 Journal::Acknowledged Journal::acknowledge(Instant now, const std::string& store,
@@ -108,6 +112,22 @@ std::optional<Journal::Taken> Journal::take(Instant now, const std::string& stor
   }
   MUSTER_PROBE("a store feeds what nobody asked for");
   return blame("records that were not requested");
+}
+
+Result<std::vector<OpenedRecord>> Journal::entries_of(OpenedRecord taken, Grants& grants) const {
+  const bool is_batch = !taken.record.batch().empty();
+  MUSTER_TRY(auto records,
+             unpack_record(std::move(taken.record), batch_key(run_secret_, taken.machine)));
+  std::vector<OpenedRecord> entries;
+  for (pb::Record& record : records) {
+    entries.push_back({taken.digest, taken.machine, std::move(record)});
+    const OpenedRecord& entry = entries.back();
+    if (is_batch && entry.record.has_answer() && grants.who_asked(entry).coordinator.empty()) {
+      MUSTER_PROBE("a batch has an answer that was not requested");
+      return fail(Code::kPermission, "a batch has an answer that was not requested");
+    }
+  }
+  return entries;
 }
 
 std::optional<uint64_t> Journal::sealed_over(const std::string& store, const pb::SignedRecord& seal,

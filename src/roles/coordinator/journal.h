@@ -11,6 +11,7 @@
 #include "roles/grants.h"
 #include "roles/outbox.h"
 #include "roles/repeat.h"
+#include "roles/unsigned_records.h"
 #include "wire/keys.h"
 #include "wire/record.h"
 
@@ -29,8 +30,12 @@ namespace muster::roles::coordinator {
 // epochs. What such strangers left counts for nothing, and no store is blamed for having it.
 class Journal {
  public:
-  // `keys` outlives the object.
-  Journal(pb::JobKey key, const Keys& keys) : key_(std::move(key)), keys_(keys) {}
+  // `keys` outlives the object. `run_secret` is as in wire/record_batch.h.
+  Journal(pb::JobKey key, const Keys& keys, std::string run_secret = "")
+      : key_(std::move(key)),
+        keys_(keys),
+        run_secret_(std::move(run_secret)),
+        own_batch_key_(batch_key(run_secret_, machine_id(keys.public_key()))) {}
 
   void set_view(Instant now, const pb::PoolState& state);
   // `life` tells this coordinator's seal from that of another under the same epoch.
@@ -58,6 +63,10 @@ class Journal {
   // Nothing: it is known already, or does not count.
   std::optional<Taken> take(Instant now, const std::string& store, const pb::SignedRecord& record,
                             const Assignments& assignments, Grants& grants);
+  // The answers or settled items in a record that was taken. They share its digest. An error is the
+  // author's fault, because a storage node cannot look into a batch.
+  [[nodiscard]] Result<std::vector<OpenedRecord>> entries_of(OpenedRecord taken,
+                                                             Grants& grants) const;
   // A store shows that somebody has sealed the run over this coordinator: under which epoch. Of one
   // who may have had the run; of a stranger once every member shows such a seal, and then under the
   // highest of these.
@@ -76,7 +85,7 @@ class Journal {
 
   // Append what is due: questions for more; records; names of stores that do not do their duty.
   void ask_due(Instant now, Effects& effects);
-  void put_due(Instant now, Effects& effects) { outbox_.send_due(now, effects); }
+  void put_due(Instant now, Effects& effects);
   void name_silent(Instant now, Effects& effects);
 
   // Nobody sees what machines say that they stored there.
@@ -87,10 +96,6 @@ class Journal {
   [[nodiscard]] bool is_cut_off(Instant now) const { return feeds_.is_cut_off(now); }
   [[nodiscard]] bool all_named() const { return feeds_.all_named(); }
   [[nodiscard]] bool all_read() const { return !feeds_.empty() && feeds_.all_caught_up(); }
-  // The machine is a store of the view, or was: what it can read of others it may have read.
-  [[nodiscard]] bool was_store(const std::string& machine) const {
-    return feeds_.was_member(machine);
-  }
 
   void check() const {
     outbox_.check();
@@ -104,7 +109,9 @@ class Journal {
 
   pb::JobKey key_;
   const Keys& keys_;
-  Outbox outbox_;  // Tag = item index for settled records; kSealTag.
+  std::string run_secret_, own_batch_key_;
+  UnsignedRecords unsigned_;  // Settled since the last put_due().
+  Outbox outbox_;             // Tag = item index for settled records; kSealTag.
   Feeds feeds_;
   std::set<Digest> unfed_;  // Settled records that it wrote and no store has fed back yet.
   std::set<std::string> coordinators_;      // Of the pool.

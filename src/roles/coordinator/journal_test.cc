@@ -435,13 +435,11 @@ TEST_F(JournalTest, TheOnlyStoreIsBlamedForWhatNobodySees) {
               ElementsAre(Pair("new", "delivers none of the workers' answers")));
 }
 
-TEST_F(JournalTest, RemembersWhoWasAStore) {
+TEST_F(JournalTest, NothingIsReadWithoutAStore) {
   EXPECT_TRUE(journal.has_stores());
   set_stores({});
   EXPECT_FALSE(journal.has_stores());
   EXPECT_FALSE(journal.all_read());
-  EXPECT_TRUE(journal.was_store("s"));
-  EXPECT_FALSE(journal.was_store("worker"));
 }
 
 }  // namespace

@@ -32,9 +32,7 @@ bool is_refuted_text(const Item& item, const Vote& vote, std::span<const Vote* c
   return rejected_the_value || was_rejected;
 }
 
-}  // namespace
-
-Judgement judgement_of(const Item& item, const Vote& vote) {
+Judgement compare_with_value(const Item& item, const Vote& vote) {
   std::vector<const Vote*> votes = {&vote};
   for (const Vote& other : item.votes.all()) {
     if (other.machine != vote.machine) votes.push_back(&other);
@@ -58,6 +56,20 @@ Judgement judgement_of(const Item& item, const Vote& vote) {
   judgement.is_outvoted = std::none_of(others.begin(), others.end(), [&](const Vote* other) {
     return agree(item.value, *other, judgement.tolerance) && agree(*other, vote, excused);
   });
+  return judgement;
+}
+
+}  // namespace
+
+Judgement judgement_of(const Item& item, const Vote& vote) {
+  Judgement judgement = compare_with_value(item, vote);
+  if (!judgement.is_outvoted) return judgement;
+  std::set<std::string> owners;
+  for (const Vote& other : item.votes.all()) {
+    if (agree(item.value, other, judgement.tolerance)) owners.insert(other.owner);
+  }
+  judgement.is_contested = owners.size() == 1 && !owners.contains(vote.owner);
+  judgement.is_outvoted = !judgement.is_contested;
   return judgement;
 }
 

@@ -10,6 +10,8 @@ struct Judgement {
   bool agrees = false;
   // It disagrees, and an honest machine cannot be that far off. A vote can also be neither.
   bool is_outvoted = false;
+  // Instead of that: only the machines of one other owner contradict it, so either may be wrong.
+  bool is_contested = false;
 };
 
 // `item` is settled; `vote` may be one of its votes, or a new one. Pure.

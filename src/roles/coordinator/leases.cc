@@ -55,6 +55,7 @@ LeaseId Leases::add(Lease lease) {
 void Leases::adopt(const LeaseId& id, Lease lease) {
   ++changes_;
   of_machine_[lease.machine].insert(id);
+  changed_machines_.insert(lease.machine);
   for (uint32_t item : lease.items) {
     holders_[item].insert(lease.machine);
     take_out(awaited_, item, lease.machine);
@@ -68,6 +69,7 @@ std::optional<Lease> Leases::end(const LeaseId& id) {
   ++changes_;
   std::optional<Lease> lease = std::move(found->second);
   leases_.erase(found);
+  changed_machines_.insert(lease->machine);
   take_out(of_machine_, lease->machine, id);
   for (uint32_t item : lease->items) {
     if (!has_another(lease->machine, item)) take_out(holders_, item, lease->machine);
@@ -107,8 +109,6 @@ void Leases::remove_item(const LeaseId& id, uint32_t item) {
   lease.is_measured = false;
   if (!has_another(lease.machine, item)) take_out(holders_, item, lease.machine);
 }
-
-void Leases::note_copy(const LeaseId& id, const LeaseId& copy) { leases_.at(id).copy = copy; }
 
 void Leases::excuse(Instant now) {
   for (auto& [id, lease] : leases_) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/time.h"
@@ -25,12 +26,11 @@ struct Lease {
   std::vector<uint32_t> items;
   size_t bytes = 0;
   Instant granted{}, deadline{};
-  Instant latest{};             // However much progress there is.
-  bool is_copy = false;         // Of another lease: the same items on an idle machine.
-  bool is_measured = true;      // How long it takes tells the machine's speed.
-  std::optional<LeaseId> copy;  // The one copy that there is of it.
-  bool is_long = false;         // Some item is (Item::is_long).
-  bool is_exclusive = false;    // It generates text and may not be copied yet.
+  Instant latest{};           // However much progress there is.
+  bool is_copy = false;       // Other machines hold its items, but are late.
+  bool is_measured = true;    // How long it takes tells the machine's speed.
+  bool is_long = false;       // Some item is (Item::is_long).
+  bool is_exclusive = false;  // It generates text and may not be copied yet.
 
   void add(const Item& item);
   // How long it may last in any case while it reports progress. A machine's measured speed says
@@ -67,7 +67,6 @@ class Leases {
   void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);
-  void note_copy(const LeaseId& id, const LeaseId& copy);
   // Nothing could be heard of them until now: each has all its time again, and what it takes says
   // nothing of its machine.
   void excuse(Instant now);
@@ -87,9 +86,9 @@ class Leases {
   [[nodiscard]] bool was_granted(uint32_t item) const {
     return item < granted_.size() && granted_[item];
   }
-  // An open lease is a copy of it: one whose machine is gone was none.
-  [[nodiscard]] bool is_copied(const Lease& lease) const {
-    return lease.copy && leases_.contains(*lease.copy);
+  // The machines whose leases have begun or ended since the last call.
+  [[nodiscard]] std::set<std::string> take_changed_machines() {
+    return std::exchange(changed_machines_, {});
   }
 
   void check() const;
@@ -101,6 +100,7 @@ class Leases {
   uint64_t next_ = 1;
   uint64_t changes_ = 0;
   std::map<LeaseId, Lease> leases_;
+  std::set<std::string> changed_machines_;
   std::map<std::string, std::set<LeaseId>> of_machine_;
   std::map<uint32_t, std::set<std::string>> holders_;  // By item.
   std::map<uint32_t, std::set<std::string>> awaited_;  // Likewise: who went away with it.

@@ -77,14 +77,5 @@ TEST_F(LeasesTest, AnExcuseGivesAllTimeAgain) {
   EXPECT_EQ(leases.find(second)->ends(), Instant() + seconds(100)) << "never less";
 }
 
-TEST_F(LeasesTest, ACopyWhoseLeaseHasEndedWasNone) {
-  const LeaseId original = leases.add(lease("a", {1}));
-  const LeaseId copy = leases.add(lease("b", {1}));
-  leases.note_copy(original, copy);
-  EXPECT_TRUE(leases.is_copied(*leases.find(original)));
-  ASSERT_TRUE(leases.end(copy));
-  EXPECT_FALSE(leases.is_copied(*leases.find(original)));
-}
-
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -5,9 +5,11 @@
 #include "base/probe.h"
 #include "roles/coordinator/allocation.h"
 #include "roles/coordinator/grant.h"
+#include "roles/coordinator/stragglers.h"
 #include "roles/coordinator/voters.h"
 #include "wire/envelope.h"
 #include "wire/generation_limits.h"
+#include "wire/record_batch.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -40,13 +42,16 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   seen_ = changes();
   due_ = {};
   draw_voters(now, s, effects);
-  for (const std::string& name : idle_machines(now, effects)) {
-    if (auto shard = next_shard(s, name, now, rng_)) {
-      (void)grant(std::move(*shard), effects);
-    } else {
-      copy_oldest(now, s, name, effects);
-    }
+  const std::vector<std::string> idle = idle_machines(now, effects);
+  if (idle.empty()) return;
+  const Pace pace(s, now);
+  Allocator allocator(s, pace, now);
+  std::vector<std::string> still_idle;
+  for (const std::string& name : idle) {
+    auto lease = allocator.next_lease(name, rng_);
+    lease ? grant(std::move(*lease), effects) : still_idle.push_back(name);
   }
+  if (!still_idle.empty()) copy_stragglers(now, s, pace, std::move(still_idle), effects);
 }
 
 void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
@@ -82,17 +87,26 @@ void Leasing::look_again_at(Instant due, Effects& effects) {
   effects.wake_by(due);
 }
 
-void Leasing::copy_oldest(Instant now, const Situation& s, const std::string& name,
-                          Effects& effects) {
-  const auto original = lease_to_copy(s, name);
-  if (!original) return;
-  auto copy = copy_of(s, *leases_.find(*original), name, now);
-  if (!copy) return;
-  MUSTER_PROBE("an idle machine copies a lease");
-  leases_.note_copy(*original, grant(std::move(*copy), effects));
+void Leasing::copy_stragglers(Instant now, const Situation& s, const Pace& pace,
+                              std::vector<std::string> idle, Effects& effects) {
+  Stragglers stragglers(s, pace, now);
+  if (stragglers.empty()) return;
+  std::stable_sort(idle.begin(), idle.end(), [this](const std::string& a, const std::string& b) {
+    return machines_.find(a)->bytes_per_second > machines_.find(b)->bytes_per_second;
+  });
+  for (const std::string& name : idle) {
+    auto copy = stragglers.copy_for(name);
+    if (!copy) continue;
+    MUSTER_PROBE("an idle machine copies a lease");
+    grant(std::move(*copy), effects);
+  }
+  // A lease becomes late without any event.
+  const Duration quiet = now - leases_.all().rbegin()->second.granted;
+  look_again_at(now + std::max<Duration>(milliseconds(100), quiet / 2), effects);
 }
 
-LeaseId Leasing::grant(Lease granted, Effects& effects) {
+void Leasing::grant(Lease granted, Effects& effects) {
+  machines_.note_last_item(granted.machine, granted.items.back());
   const LeaseId id = leases_.add(std::move(granted));
   const Lease& lease = *leases_.find(id);
   effects.note("lease " + std::to_string(id.number) + " to " + short_id(lease.machine) + ": " +
@@ -101,9 +115,10 @@ LeaseId Leasing::grant(Lease granted, Effects& effects) {
   effects.count(Count::What::kLeaseGranted);
   const std::string& owner = *machines_.owner(lease.machine);
   const bool reads_answers = machines_.reads_answers(lease.machine);
-  effects.send.push_back({grant_of(key_, id, lease, owner, items_, keys_, reads_answers)});
+  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers);
+  envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
+  effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);
-  return id;
 }
 
 bool Leasing::may_go_on(const std::string& name, uint32_t item) const {
@@ -144,7 +159,6 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
     const bool all_in = std::all_of(lease.items.rbegin(), lease.items.rend(),
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
     if (!all_in) continue;
-    if (!lease.items.empty()) machines_.note_last_item(machine, lease.items.back());
     const auto ended = end(id);
     if (!ended || !ended->is_measured) continue;
     machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);

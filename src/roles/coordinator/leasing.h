@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "roles/coordinator/pace.h"
 #include "roles/coordinator/situation.h"
 #include "wire/keys.h"
 #include "wire/lease_id.h"
@@ -12,7 +13,7 @@ namespace muster::roles::coordinator {
 
 // Gives out the work of a job and takes it back.
 //
-// An idle machine gets a list of items, or copies the oldest open lease; in an order drawn anew
+// An idle machine gets a list of items, or copies some that are late; in an order drawn anew
 // each time, for who votes with whom is not for the machines to know before. A lease ends when all
 // its answers are there, when its items are settled without it, without progress, and in any case
 // when it takes too long; whatever has ended can be given out again.
@@ -20,8 +21,14 @@ class Leasing {
  public:
   // All of these outlive the object. `rng` draws who gets what.
   Leasing(const pb::JobKey& key, const Keys& keys, Items& items, Leases& leases, Machines& machines,
-          Rng& rng)
-      : key_(key), keys_(keys), items_(items), leases_(leases), machines_(machines), rng_(rng) {}
+          Rng& rng, std::string run_secret = "")
+      : key_(key),
+        keys_(keys),
+        items_(items),
+        leases_(leases),
+        machines_(machines),
+        rng_(rng),
+        run_secret_(std::move(run_secret)) {}
 
   // There may be something to give out that there was not when it was last looked.
   [[nodiscard]] bool has_changed() const { return changes() != seen_; }
@@ -59,9 +66,9 @@ class Leasing {
   void draw_voters(Instant now, const Situation& situation, Effects& effects);
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
   void look_again_at(Instant due, Effects& effects);
-  void copy_oldest(Instant now, const Situation& situation, const std::string& machine,
-                   Effects& effects);
-  LeaseId grant(Lease lease, Effects& effects);
+  void copy_stragglers(Instant now, const Situation& situation, const Pace& pace,
+                       std::vector<std::string> idle, Effects& effects);
+  void grant(Lease lease, Effects& effects);
   void end_exclusivity(Instant now, const LeaseId& id, const Lease& lease, Effects& effects);
   std::optional<Lease> end(const LeaseId& id);
   void withdraw(const LeaseId& id, Effects& effects);
@@ -77,6 +84,7 @@ class Leasing {
   Leases& leases_;
   Machines& machines_;
   Rng& rng_;
+  std::string run_secret_;      // See wire/record_batch.h.
   uint64_t seen_ = UINT64_MAX;  // Changes, when it was last looked.
   Instant due_{};               // When something else would be found all the same.
 };

@@ -144,14 +144,15 @@ TEST_F(LeasingTest, WhoIsFirstIsDrawnAnewEachTime) {
   EXPECT_EQ(first, (Names{"a1", "b1", "c1"}));
 }
 
-TEST_F(LeasingTest, AnIdleMachineCopiesTheOldestLease) {
-  ready({"a1", "b1"});
-  const LeaseId original = hold("c1", {0, 1});
-  const auto granted = grant();
-  ASSERT_EQ(granted.size(), 1u) << "there is one copy of it";
-  EXPECT_EQ(granted.begin()->second, (Indices{0, 1}));
-  EXPECT_TRUE(leases.is_copied(*leases.find(original)));
-  EXPECT_TRUE(leases.find(*leases.find(original)->copy)->is_copy);
+TEST_F(LeasingTest, IdleMachinesCopyEachItemOnce) {
+  ready({"a1", "b1", "d1"});
+  hold("c1", {0, 1});
+  std::multiset<Indices> copied;
+  for (const auto& [machine, indices] : grant()) {
+    copied.insert(indices);
+    EXPECT_TRUE(leases.find(*leases.of(machine).begin())->is_copy);
+  }
+  EXPECT_EQ(copied, (std::multiset<Indices>{{0}, {1}}));
 }
 
 class DisputedTest : public LeasingTest {

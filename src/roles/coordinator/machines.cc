@@ -26,11 +26,6 @@ constexpr Duration kLeastTime = seconds(60);     // For a lease, however short i
 constexpr double kSlower = 4;
 constexpr double kPatienceFactor = 5;  // Times what it should take.
 
-bool is_named(const pb::Lend& lend, const std::string& machine) {
-  return std::any_of(lend.loans().begin(), lend.loans().end(),
-                     [&](const pb::Loan& loan) { return loan.machine() == machine; });
-}
-
 }  // namespace
 
 bool Machines::hear(const pb::Lend& lend) {
@@ -58,10 +53,15 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
   for (const pb::Loan& loan : lend.loans()) {
     const std::string& name = loan.machine();
     const bool is_new = lent_.try_emplace(name).second;
-    if (is_new) known_.try_emplace(name, Known{.owner = owner_of(name, loan.owner())});
-    if (loan.reads_answers()) known_.at(name).reads_answers = true;
-    known_.at(name).is_outclassed = lend.has_transformers() && loan.native_only();
+    Known& known = known_[name];
+    // The operator can change a machine's trust, and so its owner, during a job.
+    if (known.owner.empty() || known.is_vouched_for != loan.trusted())
+      known.owner = owner_of(name, loan.owner());
+    known.is_vouched_for = loan.trusted();
+    known.reads_answers |= loan.reads_answers();
+    known.is_outclassed = lend.has_transformers() && loan.native_only();
     if (!is_new) continue;
+    if (known.failed_leases == 0) lent_.at(name).assumed_speed = loan.assumed_speed();
     arrived.push_back(name);
     if (backoffs_.waits(now, name)) hold_back(name, effects);  // Back before its time.
   }
@@ -69,9 +69,11 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
 }
 
 std::vector<std::string> Machines::leaving(const pb::Lend& lend) const {
+  std::set<std::string_view> staying;
+  for (const pb::Loan& loan : lend.loans()) staying.insert(loan.machine());
   std::vector<std::string> names;
   for (const auto& [name, machine] : lent_) {
-    if (!is_named(lend, name)) names.push_back(name);
+    if (!staying.contains(name)) names.push_back(name);
   }
   return names;
 }
@@ -84,6 +86,7 @@ void Machines::leave(const std::string& name) {
 void Machines::on_preparing(Instant now, const std::string& name, const std::string& what) {
   const auto found = lent_.find(name);
   if (found == lent_.end() || what.empty()) return;
+  found->second.preparing_at = now;
   if (std::exchange(found->second.preparing, what) == what) return;
   if (auto& patience = known_.at(name).patience) patience->step_since = now;
 }
@@ -162,7 +165,10 @@ void Machines::hold_back(const std::string& name, Effects& effects) {
 
 void Machines::on_served(const std::string& name) {
   barren_.clear();
-  if (const auto known = known_.find(name); known != known_.end()) known->second.fruitless = 0;
+  if (const auto known = known_.find(name); known != known_.end()) {
+    known->second.fruitless = 0;
+    known->second.failed_items.clear();
+  }
   if (!backoffs_.has(name)) return;
   backoffs_.remove(name);
   const auto machine = lent_.find(name);
@@ -198,7 +204,8 @@ void Machines::back_off(Instant now, const std::string& name) {
   const Duration pause = std::min(kLongestRetry, kRetryAfter * (1 << doublings));
   Rng jitter = Rng(epoch_).fork(name + std::to_string(machine.failures));
   machine.not_before = now + pause + pause / 4 * static_cast<int64_t>(jitter.below(100)) / 100;
-  machine.bytes_per_second = 0;  // One item next.
+  machine.bytes_per_second = machine.assumed_speed = 0;  // One item next.
+  ++known_.at(name).failed_leases;
 }
 
 void Machines::forget_failures(const std::string& name) { lent_.at(name).failures = 0; }
@@ -212,7 +219,9 @@ void Machines::note_speed(const std::string& name, size_t bytes, Duration elapse
   if (machine == lent_.end() || elapsed <= Duration()) return;
   const double speed = static_cast<double>(bytes) / to_seconds(elapsed);
   slowest_ = slowest_ == 0 ? speed : std::min(slowest_, speed);
-  machine->second.bytes_per_second = speed;
+  double& average = machine->second.bytes_per_second;
+  const double weight = average == 0 ? 1 : std::min(1.0, to_seconds(elapsed));
+  known_.at(name).last_speed = average = weight * speed + (1 - weight) * average;
   machine->second.failures = 0;
 }
 
@@ -263,6 +272,10 @@ bool Machines::may_serve(const std::string& name) const {
 
 bool Machines::has_claim(const std::string& name) const {
   return may_serve(name) && known_.at(name).fruitless == 0;
+}
+
+bool Machines::is_reliable(const std::string& name) const {
+  return has_claim(name) && find(name)->failures == 0;
 }
 
 size_t Machines::loading_long(Instant now) const {

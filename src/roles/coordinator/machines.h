@@ -35,7 +35,9 @@ class Machines {
     Instant not_before{};               // After a failed attempt.
     int failures = 0;                   // Attempts that failed, since the last that did not.
     double bytes_per_second = 0;        // Measured; 0: not yet.
-    std::optional<uint32_t> last_item;  // Of the last lease that it answered.
+    std::optional<uint32_t> last_item;  // Of the last lease that it was granted.
+    double assumed_speed = 0;           // As in pb::Loan, until an attempt fails.
+    Instant preparing_at{};             // When it last reported `preparing`.
   };
   // Lent to the job now or before.
   struct Known {
@@ -48,9 +50,13 @@ class Machines {
       Instant watched{};
     };
     std::optional<Patience> patience;
-    bool is_outclassed = false;  // See has_abler_peer().
-    bool reads_answers = false;  // It is or was a storage node, or its owner has or had one.
-    int fruitless = 0;           // Leases that came to nothing, since an answer.
+    bool is_outclassed = false;       // See has_abler_peer().
+    bool reads_answers = false;       // As in pb::Loan, now or earlier.
+    bool is_vouched_for = false;      // The operator trusts it.
+    int fruitless = 0;                // Leases that came to nothing, since an answer.
+    std::set<uint32_t> failed_items;  // Since its last answer.
+    uint32_t failed_leases = 0;       // In the whole job.
+    double last_speed = 0;            // Unlike Lent::bytes_per_second, it outlasts a loan.
   };
 
   explicit Machines(uint64_t epoch) : epoch_(epoch) {}
@@ -97,8 +103,11 @@ class Machines {
   // at once.
   void back_off(Instant now, const std::string& machine);
   void forget_failures(const std::string& machine);
+  void note_failed_item(const std::string& machine, uint32_t item) {
+    known_.at(machine).failed_items.insert(item);
+  }
   void note_last_item(const std::string& machine, uint32_t item);
-  // It has answered so much in that time.
+  // It has answered so much in that time. Less than a second changes a known speed only in part.
   void note_speed(const std::string& machine, size_t bytes, Duration elapsed);
   // When it must have answered so much, begun at `from`, however much it says: five times what it
   // should take, ten minutes at most. Who was not measured may be four times as slow as the slowest
@@ -124,6 +133,8 @@ class Machines {
   [[nodiscard]] bool may_serve(const std::string& machine) const;
   // Who takes leases and answers none, or cannot, has no claim to give the values.
   [[nodiscard]] bool has_claim(const std::string& machine) const;
+  // Lent, and its last lease neither failed nor stalled.
+  [[nodiscard]] bool is_reliable(const std::string& machine) const;
   // Gets no more leases.
   [[nodiscard]] bool is_retiring(const std::string& machine) const {
     return retiring_.contains(machine);

@@ -102,12 +102,14 @@ Duration time_between_looks(const Items& items) {
 }
 
 // Whether a class may give values without a wait: two of its machines are ready, of two owners
-// where the pool has several. Otherwise anybody could supply every value by inventing a class.
+// where the pool has several, or one that the operator trusts. Otherwise anybody could supply every
+// value by inventing a class.
 bool may_begin_with(const Situation& s, const std::string& numeric_class) {
   std::set<std::string> voices;
   const bool by_owner = s.owners.able().size() > 1;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || *s.machines.class_of(name) != numeric_class) continue;
+    if (s.machines.known().at(name).is_vouched_for) return true;
     voices.insert(by_owner ? *s.machines.owner(name) : name);
   }
   return voices.size() > 1;
@@ -139,6 +141,15 @@ std::string much_faster_class(const Situation& s) {
   }
   const bool is_faster = reference_speed > 0 && speed > kMuchFaster * reference_speed;
   return is_faster && some_wanting_lacks_candidate(s) ? numeric_class : "";
+}
+
+// The machines that are still loading could not form a larger class.
+bool has_majority(const Situation& s, const std::string& numeric_class) {
+  size_t ready = 0;
+  for (const auto& [name, machine] : s.machines.lent()) {
+    ready += machine.ready && *s.machines.class_of(name) == numeric_class ? 1 : 0;
+  }
+  return 2 * ready > s.machines.lent().size();
 }
 
 bool are_all_ready(const Situation& s) {
@@ -176,8 +187,9 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   if (next.empty()) return since.reset();
   if (!since) since = now;
   const bool all_ready = none && !others_may_come && are_all_ready(s);
-  const Instant due = *since + (none && may_begin_with(s, next) ? kClassWait : quorum_wait);
-  if (!all_ready && now < due) return effects.wake_by(due);
+  const bool qualifies = none && may_begin_with(s, next);
+  const Instant due = *since + (qualifies ? kClassWait : quorum_wait);
+  if (!all_ready && !(qualifies && has_majority(s, next)) && now < due) return effects.wake_by(due);
   if (!none) {
     MUSTER_PROBE("another reference class is committed");
     effects.warn("class " + rules.classes.back() + " can no longer supply all values; " + next +

@@ -232,14 +232,15 @@ void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& e
   const Judgement judgement = judgement_of(item, vote);
   if (judgement.agrees) credit(item, vote);
   if (judgement.is_outvoted) charge(now, item, vote, effects);
+  if (judgement.is_contested) parts_.standings.on_contested(item.index(), vote.machine);
   // Its votes elsewhere are worth something else now.
   if (parts_.standings.is_trusted(vote.machine) != was_trusted) refresh_votes_of(vote.machine);
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
-  // Whoever stores answers could have copied them; an answer before all others is its own.
-  const bool earns_trust =
-      item.is_first(vote.machine) || (!parts_.journal.was_store(vote.machine) && !vote.could_copy);
+  // A storage node could have copied a plain answer, unless it answered first.
+  const bool earns_trust = item.is_first(vote.machine) ||
+                           (!parts_.machines.reads_answers(vote.machine) && !vote.could_copy);
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }

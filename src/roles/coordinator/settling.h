@@ -21,8 +21,8 @@ namespace muster::roles::coordinator {
 // rules change, or whose votes count, the votes are counted anew.
 //
 // With --redundancy auto a trusted machine answers alone, and its item is provisional: open again
-// should the machine be charged, settled at the very end. A store can read what others answered, so
-// it earns no trust by an answer after theirs.
+// should the machine be charged, settled at the very end. A machine that could read earlier answers
+// (pb::Loan) earns no trust by an answer after them.
 class Settling {
  public:
   // All of them outlive the object.

@@ -27,6 +27,11 @@ void Standings::charge(Instant now, uint32_t item, const std::string& machine,
   standing.agreed = 0;
 }
 
+void Standings::on_contested(uint32_t item, const std::string& machine) {
+  judged_.emplace(item, machine);
+  standings_[machine] = {.charged = true};
+}
+
 void Standings::on_noted(const pb::ChargeNoted& noted) {
   charges_.erase({noted.item(), noted.machine()});
 }

@@ -36,6 +36,8 @@ class Standings {
   // It is not: `difference` says to a person where.
   void charge(Instant now, uint32_t item, const std::string& machine,
               const std::string& difference);
+  // It may be wrong. It is not charged, but must earn the right to answer alone again.
+  void on_contested(uint32_t item, const std::string& machine);
   void on_noted(const pb::ChargeNoted& noted);
   // What the server knows of it from before this job. Whether it is trusted now and was not, or
   // the other way round.

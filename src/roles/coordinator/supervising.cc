@@ -18,6 +18,7 @@ namespace {
 
 // Of what a machine says of the model: a task's own note has room beside it.
 constexpr size_t kMostNoteBytes = 300;
+constexpr int64_t kFailedItemsWhenBroken = 3;
 
 // What the machine last reported, if that was that it yields to its owner; otherwise empty.
 std::string yielding_report(const Machines::Lent* machine) {
@@ -110,6 +111,7 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
 
 // Who does not get ready is asked again later; what it has begun goes on.
 void Supervising::prepare_machines(Instant now, Effects& effects) {
+  set_aside_broken(now, effects);
   for (const std::string& name : parts_.machines.overdue(now)) {
     parts_.report.note_event(now, name, "did not load the model in time");
     if (give_back_if_yielding(now, name, effects)) continue;
@@ -202,6 +204,8 @@ std::optional<Error> Supervising::on_lease_failed(Instant now, const std::string
   // In a list it is not known whose fault it was: only an attempt on the item alone excludes.
   const bool alone = items.size() == 1;
   parts_.leasing.close(id);
+  parts_.machines.note_failed_item(name, failed.item());
+  suspects_.insert(name);
   auto why = note_failure(now, name, failed, alone, effects);
   // What fails elsewhere too says nothing against the machine.
   if (parts_.items[failed.item()].failures.size() > 1) parts_.machines.forget_failures(name);
@@ -229,6 +233,23 @@ std::optional<Error> Supervising::note_failure(Instant now, const std::string& n
   parts_.report.note_event(now, name, "excluded from " + where + " after two failures on it alone");
   parts_.items.watch_excluded(now, failed.item());
   return std::nullopt;
+}
+
+// Only items that another machine has answered count, and that answer may come after the failure.
+void Supervising::set_aside_broken(Instant now, Effects& effects) {
+  const auto is_answered = [this](uint32_t i) { return parts_.items[i].votes.size() > 0; };
+  std::erase_if(suspects_, [&](const std::string& name) {
+    const std::set<uint32_t>& failed = parts_.machines.known().at(name).failed_items;
+    if (std::count_if(failed.begin(), failed.end(), is_answered) < kFailedItemsWhenBroken)
+      return failed.empty();
+    MUSTER_PROBE("a broken machine is set aside");
+    const std::string why = "set aside after failing on items that other machines answered (" +
+                            parts_.items[*failed.begin()].last_failure + ")";
+    effects.warn("machine " + short_id(name) + " is " + why, {.job = key_.job(), .machine = name});
+    parts_.report.note_event(now, name, why);
+    give_back(now, name, {Code::kFailed, why}, effects);
+    return true;
+  });
 }
 
 }  // namespace muster::roles::coordinator

@@ -71,12 +71,14 @@ class Supervising {
                                     const pb::LeaseFailed& failed, bool alone, Effects& effects);
   void give_back(Instant now, const std::string& machine, const Error& why, Effects& effects);
   bool give_back_if_yielding(Instant now, const std::string& machine, Effects& effects);
+  void set_aside_broken(Instant now, Effects& effects);
   void came_to_nothing(Instant now, const std::string& machine, Effects& effects);
 
   const pb::JobKey& key_;
   const Assignments& assignments_;
   Parts parts_;
   RefusalLog refusals_;
+  std::set<std::string> suspects_;  // Machines whose last attempt failed.
 };
 
 }  // namespace muster::roles::coordinator

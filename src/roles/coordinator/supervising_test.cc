@@ -11,7 +11,7 @@ namespace {
 // Two items, of a run that this coordinator alone has had.
 class SupervisingTest : public SituationStage {
  protected:
-  SupervisingTest() : SituationStage({.items = 2}) {
+  explicit SupervisingTest(size_t count = 2) : SituationStage({.items = count}) {
     pb::Assignment& mine = *assignments.Add();
     mine.set_epoch(key.epoch());
     mine.set_coordinator(machine_id(keys.public_key()));
@@ -211,6 +211,23 @@ TEST_F(SupervisingTest, NativeOnlyMachinesCannotFailAJobThatTransformersMayRun) 
     EXPECT_FALSE(supervising.on_unable(now, "a1", unable, effects));
     EXPECT_EQ(supervising.on_unable(now, "b1", unable, effects).has_value(), !has_transformers);
   }
+}
+
+class BrokenMachineTest : public SupervisingTest {
+ protected:
+  BrokenMachineTest() : SupervisingTest(3) {}
+};
+
+TEST_F(BrokenMachineTest, IsSetAsideOnceOthersHaveAnsweredThreeItemsThatItFailed) {
+  ready({"a1", "b1"});
+  for (uint32_t i = 0; i < 3; ++i) fails("a1", hold("a1", {i}), i);
+  for (uint32_t i = 0; i < 3; ++i) {
+    supervising.prepare_machines(now, effects);
+    EXPECT_TRUE(machines.may_serve("a1")) << "the items may be at fault";
+    vote(i, "b1");
+  }
+  supervising.prepare_machines(now, effects);
+  EXPECT_FALSE(machines.may_serve("a1"));
 }
 
 }  // namespace

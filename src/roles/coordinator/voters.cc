@@ -48,13 +48,13 @@ bool has_text_to_check(const Item& item) { return item.generates() && item.votes
 
 // It cannot read the earlier answers, and nothing suggests that waiting for it is in vain.
 bool is_preferred_checker(const Situation& s, const std::string& machine) {
-  return !s.machines.reads_answers(machine) && s.machines.has_claim(machine) &&
-         s.machines.find(machine)->failures == 0;
+  return !s.machines.reads_answers(machine) && s.machines.is_reliable(machine);
 }
 
 // All the owner's machines have failed on the item.
 bool is_excluded(const Situation& s, const std::string& owner, const Item& item) {
   const auto& lent = s.machines.lent();
+  if (item.failures.empty()) return false;
   return !s.owners.may_come(owner) && std::all_of(lent.begin(), lent.end(), [&](const auto& entry) {
     return *s.machines.owner(entry.first) != owner || item.excludes(entry.first);
   });
@@ -100,7 +100,8 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
   size_t first = SIZE_MAX;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!may_be_drawn(s, name, item)) continue;
-    const bool comes_second = has_text_to_check(item) && !is_preferred_checker(s, name);
+    const bool comes_second =
+        has_text_to_check(item) ? !is_preferred_checker(s, name) : !s.machines.is_reliable(name);
     const size_t turn = 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);
     if (turn > first) continue;
     if (turn < first) names.clear();
@@ -126,6 +127,14 @@ bool has_nobody(const Situation& s, const Item& item) {
          std::all_of(lent.begin(), lent.end(), [&](const auto& entry) {
            return item.excludes(entry.first) || !entry.second.unable.empty();
          });
+}
+
+bool is_answered_alone(const Situation& s, const Item& item) {
+  if (!s.adaptive || item.votes.disputed()) return false;
+  const std::set<std::string>& at_it = s.holders(item);
+  return std::any_of(at_it.begin(), at_it.end(), [&](const std::string& machine) {
+    return s.standings.is_trusted(machine) && s.is_reference(machine);
+  });
 }
 
 size_t votes_enough(const Situation& s, const Item& item, size_t redundancy) {

@@ -40,6 +40,9 @@ bool owners_are_exhausted(const Situation& situation, const Item& item);
 // Without an answer, and no machine that is lent now may try it; another may yet come.
 bool has_nobody(const Situation& situation, const Item& item);
 
+// With --redundancy auto: a machine that may answer alone holds the item.
+bool is_answered_alone(const Situation& situation, const Item& item);
+
 // How many agreeing votes are enough for the item now: `redundancy`, or one where a trusted machine
 // has answered alone.
 size_t votes_enough(const Situation& situation, const Item& item, size_t redundancy);

@@ -124,6 +124,10 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
   size_t most = 0;
   double largest = -1;
   for (size_t i = 0; i < odd.size(); ++i) {
+    if (odd[i].tokens() != others[i].tokens()) {
+      return "request " + std::to_string(i) + ": " + std::to_string(odd[i].tokens()) +
+             " tokens, others " + std::to_string(others[i].tokens());
+    }
     double by = std::fabs(odd[i].loglikelihood() - others[i].loglikelihood());
     if (odd[i].is_greedy() != others[i].is_greedy()) by += 1e-3;
     if (by > largest) {
@@ -131,9 +135,12 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
       most = i;
     }
   }
+  if (largest == 0) return "the same log-likelihoods from different logits";
+  // Nine digits can hide a difference in the last bits.
+  const int digits = largest < 1e-8 * std::fabs(odd[most].loglikelihood()) ? 17 : 9;
   char text[128];
-  std::snprintf(text, sizeof text, "request %zu: log-likelihood %.9g%s, others %.9g%s", most,
-                odd[most].loglikelihood(), odd[most].is_greedy() ? " greedy" : "",
+  std::snprintf(text, sizeof text, "request %zu: log-likelihood %.*g%s, others %.*g%s", most,
+                digits, odd[most].loglikelihood(), odd[most].is_greedy() ? " greedy" : "", digits,
                 others[most].loglikelihood(), others[most].is_greedy() ? " greedy" : "");
   return text;
 }

@@ -96,8 +96,9 @@ std::string pace_note(const Situation& s, size_t redundancy) {
   constexpr size_t kItemsToMeasure = 20;  // The first leases mostly measure latency.
   if (s.items.settled() < kItemsToMeasure || s.items.wanting().empty()) return "";
   std::vector<double> speeds;
-  for (const auto& [name, machine] : s.machines.lent()) {
-    if (machine.bytes_per_second > 0) speeds.push_back(machine.bytes_per_second);
+  // A fast machine is given back once it has voted on every item.
+  for (const auto& [name, machine] : s.machines.known()) {
+    if (machine.last_speed > 0) speeds.push_back(machine.last_speed);
   }
   if (speeds.size() < redundancy) return "";
   std::sort(speeds.rbegin(), speeds.rend());

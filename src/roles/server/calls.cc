@@ -104,6 +104,10 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return machines.on_remove(call, effects);
     case pb::Envelope::kRevokeToken:
       return parts_.tokens.revoke(start_.unix_ms(now), call, effects);
+    case pb::Envelope::kTrustToken:
+      return parts_.tokens.trust(call, effects);
+    case pb::Envelope::kTrustMachine:
+      return machines.on_trust(call, effects);
     case pb::Envelope::kPardon:
       return machines.on_pardon(call, effects);
     case pb::Envelope::kAskWeights:

@@ -19,7 +19,10 @@ pb::Envelope failed(const pb::Envelope& call, const Error& error) {
   if (call.has_why()) *reply.mutable_why_reply()->mutable_failure() = failure;
   if (call.has_get_items()) *reply.mutable_items_reply()->mutable_failure() = failure;
   if (call.has_join()) *reply.mutable_join_reply()->mutable_failure() = failure;
-  if (call.has_remove_machine()) {
+  if (call.has_revoke_token() || call.has_trust_token()) {
+    *reply.mutable_revoke_token_reply()->mutable_failure() = failure;
+  }
+  if (call.has_remove_machine() || call.has_trust_machine()) {
     *reply.mutable_remove_machine_reply()->mutable_failure() = failure;
   }
   if (call.has_pardon()) *reply.mutable_pardon_reply()->mutable_failure() = failure;

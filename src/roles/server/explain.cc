@@ -21,6 +21,8 @@ std::string items_of(const pb::JobRow& row) {
          " items settled";
 }
 
+std::string limited_by(const std::string& limit) { return limit.empty() ? "" : "; " + limit; }
+
 std::string explain_running(const Situation& pool, const JobTable::Job& job) {
   const pb::JobRow& row = job.row;
   if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
@@ -28,11 +30,12 @@ std::string explain_running(const Situation& pool, const JobTable::Job& job) {
   if (row.coordinator().empty()) return "waits for a coordinator: none is connected";
   if (!row.reason().empty()) return "waits: " + row.reason();
   return "running: " + items_of(row) + ", " + std::to_string(pool.loans.lent(row.job()).size()) +
-         " machines lent";
+         " machines lent" + limited_by(row.activity().limit());
 }
 
 std::string explain_over(const pb::JobRow& row) {
-  if (row.state() == pb::JOB_STATE_DONE) return "done: " + items_of(row);
+  if (row.state() == pb::JOB_STATE_DONE)
+    return "done: " + items_of(row) + limited_by(row.result().timeline().limit());
   return row.state() == pb::JOB_STATE_FAILED ? "failed: " + row.reason() : "cancelled";
 }
 
@@ -122,7 +125,9 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
            " cannot use it now: it voted or failed on all remaining items, or cannot load the "
            "model";
   }
-  if (pool_.view.contains(machine)) return "storage nodes are lent last";
+  if (pool_.view.contains(machine) && has_plain_answers(pool_, pool_.jobs.at(id).row)) {
+    return "storage nodes are lent last until all workers and coordinators are upgraded";
+  }
   return job + " needs no more machines";
 }
 

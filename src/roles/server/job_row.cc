@@ -134,6 +134,7 @@ pb::JobRow assigned(pb::JobRow row, const std::string& coordinator, uint64_t epo
 
 pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
   row.set_ended_at_ms(now_ms);
+  row.clear_activity();
   row.set_state(finish.has_failure() ? pb::JOB_STATE_FAILED : pb::JOB_STATE_DONE);
   row.set_reason(finish.failure().message());
   if (!finish.has_failure()) {
@@ -145,6 +146,7 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
 
 pb::JobRow ended(pb::JobRow row, pb::JobState state, const std::string& reason, int64_t now_ms) {
   row.set_ended_at_ms(now_ms);
+  row.clear_activity();
   row.set_state(state);
   row.set_epoch(row.epoch() + 1);
   row.set_reason(reason);

@@ -55,8 +55,11 @@ const JobTable::Job* JobTable::current(const pb::JobKey& key, const std::string&
 
 bool JobTable::note_progress(const std::string& id, const pb::JobProgress& progress) {
   pb::JobRow& row = jobs_.at(id).row;
-  const bool changed = row.settled_items() != progress.settled() ||
-                       row.total_items() != progress.total() || row.reason() != progress.reason();
+  const bool changed =
+      row.settled_items() != progress.settled() || row.total_items() != progress.total() ||
+      row.reason() != progress.reason() ||
+      row.activity().SerializeAsString() != progress.activity().SerializeAsString();
+  if (progress.has_activity()) *row.mutable_activity() = progress.activity();
   row.set_settled_items(progress.settled());
   row.set_total_items(progress.total());
   row.set_reason(progress.reason());
@@ -67,6 +70,7 @@ std::string JobTable::lose_coordinator(Instant now, const std::string& id,
                                        const std::string& instance) {
   Job& job = jobs_.at(id);
   std::string machine = job.row.coordinator();
+  job.row.clear_activity();
   job.row.clear_coordinator();
   job.tenure.lose(now, machine, instance, job.row.settled_items());
   return machine;

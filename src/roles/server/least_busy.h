@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -7,19 +8,20 @@
 
 #include "roles/server/job_table.h"
 #include "roles/server/leaving.h"
+#include "wire/release.h"
 
 namespace muster::roles::server {
 
-// The coordinator that has the fewest jobs, of those that stay; empty: there is none. One of
-// release 1 is taken only if there is no newer one, and never if the job `needs_release_2`.
+// The coordinator that has the fewest jobs, of those that stay; empty: there is none. The newest
+// release comes first, and release 1 is never taken if the job `needs_release_2`.
 [[nodiscard]] inline std::string least_busy(const Nodes& nodes, const Standings& standings,
                                             const JobTable& jobs, bool needs_release_2 = false) {
   std::string best;
-  std::pair<bool, size_t> least{true, SIZE_MAX};
+  std::pair<uint32_t, size_t> least{UINT32_MAX, SIZE_MAX};
   for (const std::string& machine : nodes.coordinators()) {
-    const bool is_old = nodes.find(machine)->hello.release() < 2;
-    const std::pair rank{is_old, jobs.led_by(machine)};
-    if (rank >= least || (is_old && needs_release_2)) continue;
+    const uint32_t release = std::min(nodes.find(machine)->hello.release(), wire::kRelease);
+    const std::pair rank{wire::kRelease - release, jobs.led_by(machine)};
+    if (rank >= least || (release < 2 && needs_release_2)) continue;
     if (takes_no_work(nodes, standings, machine)) continue;
     best = machine;
     least = rank;

@@ -6,6 +6,7 @@
 #include "base/probe.h"
 #include "roles/server/fair_share.h"
 #include "roles/server/lending.h"
+#include "roles/server/next_jobs.h"
 #include "roles/server/suitability.h"
 #include "wire/envelope.h"
 #include "wire/short_id.h"
@@ -69,6 +70,10 @@ void Lender::change_loans(Instant now, Effects& effects) {
     nodes_.mark_stale(machine);
   }
   if (!loans_.take_moved()) return;
+  for (const auto& [machine, job] : plan_next_jobs(pool_)) {
+    loans_.plan(machine, job);
+    nodes_.mark_stale(machine);
+  }
   auto recalled = recalls(pool_);
   for (const std::string& id : jobs_.live()) {
     if (!loans_.recall(id, recalled[id])) continue;

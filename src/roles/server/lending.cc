@@ -11,6 +11,7 @@
 #include "roles/server/fair_share.h"
 #include "roles/server/leaving.h"
 #include "roles/server/suitability.h"
+#include "roles/server/trust.h"
 #include "wire/authority.h"
 #include "wire/model_needs.h"
 #include "wire/owner.h"
@@ -44,12 +45,12 @@ struct Free {
 };
 
 // The first one first, and stores last.
-std::vector<Free> free_machines(const Situation& pool, bool with_stores) {
+std::vector<Free> free_machines(const Situation& pool) {
   std::vector<Free> free;
   for (const std::string& machine : pool.loans.idle()) {
     const Nodes::Node& node = *pool.nodes.find(machine);
     const bool stores = pool.view.contains(machine);
-    if ((stores && !with_stores) || machine == pool.view.retiring()) continue;
+    if (machine == pool.view.retiring()) continue;
     if (may_be_lent(pool, machine, node)) free.push_back({stores, node.order, machine});
   }
   std::sort(free.begin(), free.end(), [](const Free& a, const Free& b) {
@@ -90,18 +91,27 @@ std::vector<Wish> all_wishes(const Situation& pool) {
   return wishes;
 }
 
+bool is_for(const Situation& pool, const Wish& wish, const Free& one) {
+  return !one.is_taken && (!one.stores || wish.takes_stores) &&
+         !pool.loans.has_released(wish.job, one.machine) &&
+         can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
+}
+
+// The job that was planned for the machine, if it can take the place of `due`; otherwise `due`.
+Wish* planned_or(Wish* due, const Situation& pool, const Free& one, std::vector<Wish>& wishes) {
+  const auto planned = std::ranges::find(wishes, pool.loans.next_job(one.machine), &Wish::job);
+  const bool fits = planned != wishes.end() && planned->of_researcher == due->of_researcher &&
+                    planned->lent < planned->wants && is_for(pool, *planned, one);
+  return fits ? &*planned : due;
+}
+
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
 Wish* neediest(const Situation& pool, const std::vector<Free>& free, std::vector<Wish>& wishes) {
   const auto rank = [](const Wish& wish) { return std::pair(*wish.of_researcher, wish.lent); };
   Wish* chosen = nullptr;
   for (Wish& wish : wishes) {
     if (wish.wants <= wish.lent) continue;
-    const auto is_for_it = [&](const Free& one) {
-      return !one.is_taken && (!one.stores || wish.takes_stores) &&
-             !pool.loans.has_released(wish.job, one.machine) &&
-             can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
-    };
-    while (wish.next < free.size() && !is_for_it(free[wish.next])) ++wish.next;
+    while (wish.next < free.size() && !is_for(pool, wish, free[wish.next])) ++wish.next;
     if (wish.next == free.size()) continue;
     if (chosen == nullptr || rank(wish) < rank(*chosen)) chosen = &wish;
   }
@@ -117,13 +127,25 @@ BestEngine best_engine_of(const pb::Hello& hello) {
                                                             : BestEngine::kNative;
 }
 
+// Cost per second, at two operations per parameter and token. The cores are capped because a worker
+// may use only some of them.
+double assumed_speed(const pb::Hello& hello, const pb::ModelPin& model) {
+  constexpr double kCoreFlops = 50e9, kGpuFlops = 2e12, kBytesPerToken = 4;
+  constexpr uint32_t kMaxCores = 8;
+  if (model.parameters() == 0) return 0;
+  const double flops = hello.abilities().gpu_memory_bytes() > 0
+                           ? kGpuFlops
+                           : kCoreFlops * std::min(hello.hardware().cores(), kMaxCores);
+  return kBytesPerToken * flops / (2 * static_cast<double>(model.parameters()));
+}
+
 // The owners of the storage nodes that are connected.
 std::set<std::string> storage_owners(const Situation& pool) {
   std::set<std::string> owners;
   for (const auto* stores : {&pool.view.view().members(), &pool.view.view().joiners()}) {
     for (const pb::Member& store : *stores) {
       const Nodes::Node* node = pool.nodes.find(store.machine());
-      if (node != nullptr) owners.insert(owner_of(store.machine(), node->hello.owner()));
+      if (node != nullptr) owners.insert(voting_owner(pool, store.machine(), *node));
     }
   }
   return owners;
@@ -145,23 +167,34 @@ bool may_compute(const Situation& pool, const std::string& machine, const Nodes:
          !pool.standings.is_quarantined(machine);
 }
 
+bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
+  return std::any_of(pool.nodes.all().begin(), pool.nodes.all().end(), [&](const auto& entry) {
+    const auto& [machine, node] = entry;
+    return node.hello.release() < 3 &&
+           (machine == job.coordinator() ||
+            (may_compute(pool, machine, node) && can_serve(node, job.model())));
+  });
+}
+
 // Asked at nearly every event, of a pool that has mostly nothing to lend, or nobody who wants it:
 // who is lent already is not looked at.
 std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores) {
   if (pool.loans.idle().empty()) return {};
   auto wishes = all_wishes(pool);
   if (wishes.empty()) return {};
-  auto free = free_machines(pool, with_stores);
+  auto free = free_machines(pool);
   if (free.empty()) return {};
   auto have = lent_by_researcher(pool);
   for (Wish& wish : wishes) {
     const pb::JobRow& row = pool.jobs.at(wish.job).row;
     wish.of_researcher = &have[key_of(row.researcher())];
-    wish.takes_stores = free.back().stores && needs_stores(pool, row);
+    wish.takes_stores = free.back().stores &&
+                        (!has_plain_answers(pool, row) || (with_stores && needs_stores(pool, row)));
   }
   std::vector<NextLoan> loans;
   while (Wish* wish = neediest(pool, free, wishes)) {
     Free& next = free[wish->next];
+    wish = planned_or(wish, pool, next, wishes);
     next.is_taken = true;
     ++wish->lent;
     ++*wish->of_researcher;
@@ -174,12 +207,15 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   pb::Lend lend;
   *lend.mutable_key() = key_of(job);
   const auto& lent = pool.loans.lent(job.job());
-  const std::set<std::string> storing = storage_owners(pool);
+  const std::set<std::string> storing =
+      has_plain_answers(pool, job) ? storage_owners(pool) : std::set<std::string>();
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();
     loan->set_machine(machine);
-    const pb::Hello& hello = pool.nodes.find(machine)->hello;
-    loan->set_owner(owner_of(machine, hello.owner()));
+    const Nodes::Node& node = *pool.nodes.find(machine);
+    loan->set_owner(voting_owner(pool, machine, node));
+    loan->set_trusted(is_trusted(pool, machine, node));
+    loan->set_assumed_speed(assumed_speed(node.hello, job.model()));
     loan->set_reads_answers(storing.contains(loan->owner()));
     loan->set_agreed(pool.standings.agreed(machine));
   }
@@ -192,7 +228,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
     const bool works_elsewhere = !working_for.empty() && working_for != job.job();
-    const std::string owner = owner_of(machine, node.hello.owner());
+    const std::string owner = voting_owner(pool, machine, node);
     const bool is_of_use = may_take(pool, job, machine, node);
     elsewhere += works_elsewhere && is_of_use ? 1 : 0;
     if (may_compute(pool, machine, node) && !pool.standings.is_paused(machine) &&
@@ -215,7 +251,10 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());
   for (const std::string& machine : lent) {
-    if (takes_no_work(pool.nodes, pool.standings, machine)) retiring.insert(machine);
+    // An older worker may have joined since a storage node was lent.
+    const bool could_copy =
+        !storing.empty() && pool.view.contains(machine) && !needs_stores(pool, job);
+    if (could_copy || takes_no_work(pool.nodes, pool.standings, machine)) retiring.insert(machine);
   }
   for (const std::string& machine : retiring) lend.add_retiring(machine);
   return lend;

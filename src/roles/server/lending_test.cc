@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "roles/server/next_jobs.h"
 #include "roles/server/pool_for_test.h"
 
 namespace muster::roles::server {
@@ -60,7 +61,7 @@ TEST(NextLoans, AreOfMachinesThatMayCompute) {
   EXPECT_EQ(next(pool), "e:j") << "d has not said yet what it works for";
 }
 
-TEST(NextLoans, AreOfStoresLastAndOnlyForTheVotes) {
+TEST(NextLoans, AreOfStoresOnlyForTheVotesWhileAnswersArePlain) {
   PoolForTest pool({"s", "t"});
   for (const char* machine : {"s", "t", "a"}) pool.join(machine);
   pool.commit("j");
@@ -172,6 +173,43 @@ TEST(LendMessage, MarksStorageNodesAndTheMachinesOfTheirOwners) {
   std::string marked;
   for (const pb::Loan& loan : lend.loans()) marked += loan.reads_answers() ? loan.machine() : "";
   EXPECT_EQ(marked, "ast");
+}
+
+TEST(NextLoans, IncludeStoresUntilAWorkerJoinsThatDoesNotEncrypt) {
+  PoolForTest pool({"s", "t"});
+  pool.release = 3;
+  for (const char* machine : {"s", "t", "a", "b"}) pool.join(machine);
+  pool.commit("j");
+  pool.want("j", 9);
+  EXPECT_EQ(next(pool, false), "a:j b:j s:j t:j");
+  pool.loans.lend("s", "j");
+  EXPECT_FALSE(message(pool, "j").loans(0).reads_answers());
+  EXPECT_EQ(message(pool, "j").retiring_size(), 0);
+  pool.release = 2;
+  pool.join("old");
+  EXPECT_EQ(next(pool), "a:j b:j old:j");
+  EXPECT_TRUE(message(pool, "j").loans(0).reads_answers());
+  EXPECT_EQ(message(pool, "j").retiring_size(), 1);
+}
+
+TEST(NextLoans, FollowThePlanThatGivesASweepsOldestJobsTheirVotersFirst) {
+  PoolForTest pool;
+  int64_t accepted_ms = 0;
+  for (const char* job : {"first", "z", "y", "x"}) {
+    pool.commit(job, [&](pb::JobRow& row) { row.set_accepted_at_ms(++accepted_ms); });
+    pool.want(job, 9);
+  }
+  for (const char* machine : {"a", "b", "c", "d"}) {
+    pool.join(machine);
+    pool.loans.lend(machine, "first");
+  }
+  for (const auto& [machine, job] : plan_next_jobs(pool.situation())) pool.loans.plan(machine, job);
+  EXPECT_TRUE(plan_next_jobs(pool.situation()).empty()) << "a plan stays";
+  pool.loans.end_run("first");
+  EXPECT_EQ(next(pool), "a:z b:z c:y d:y");
+  pool.commit("theirs", [](pb::JobRow& row) { row.set_researcher("other"); });
+  pool.want("theirs", 9);
+  EXPECT_EQ(next(pool), "a:theirs b:z c:y d:theirs") << "fair shares come first";
 }
 
 }  // namespace

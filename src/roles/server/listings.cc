@@ -8,6 +8,7 @@
 #include "roles/server/explain.h"
 #include "roles/server/hidden_jobs.h"
 #include "roles/server/leaving.h"
+#include "roles/server/trust.h"
 #include "wire/role_flag.h"
 #include "wire/run_key.h"
 
@@ -43,6 +44,7 @@ void describe_node(const Situation& pool, const Nodes::Node& node, pb::Machine& 
   out.set_state(state_of(pool, machine, node));
   out.set_owner(node.hello.owner());
   out.set_token(node.holder.token());
+  out.set_trusted(is_trusted(pool, machine, node));
   out.set_version(node.hello.version());
   out.set_storage_address(node.hello.storage_address());
   out.set_job(pool.loans.job_of(machine));
@@ -135,6 +137,10 @@ pb::PoolState pool_state(const Situation& pool, const pb::PoolRow& row, const st
     *state.mutable_model() = job->row.model();
     state.set_coordinator(job->row.coordinator());
   }
+  // Shared weights are served only to the machines that are lent to their job.
+  const JobTable::Job* next = pool.jobs.find(pool.loans.next_job(machine));
+  if (next != nullptr && !next->row.model().has_shared())
+    *state.mutable_next_model() = next->row.model();
   return state;
 }
 

@@ -14,6 +14,7 @@ void Loans::join(const std::string& machine, bool is_known) {
 std::string Loans::leave(Instant now, const std::string& machine) {
   std::string job = take_back(machine);
   machines_.erase(machine);
+  next_jobs_.erase(machine);
   idle_.erase(machine);
   if (job.empty()) return job;
   auto& before = jobs_[job].lent_before;
@@ -56,9 +57,15 @@ void Loans::lend(const std::string& machine, const std::string& job) {
   MUSTER_CHECK(lent.is_known && lent.job.empty());
   MUSTER_CHECK(!has_released(job, machine));
   lent.job = job;
+  next_jobs_.erase(machine);
   jobs_[job].lent.insert(machine);
   idle_.erase(machine);
   moved_ = true;
+}
+
+std::string Loans::next_job(const std::string& machine) const {
+  const auto found = next_jobs_.find(machine);
+  return found == next_jobs_.end() ? "" : found->second;
 }
 
 std::string Loans::take_back(const std::string& machine) {
@@ -116,6 +123,7 @@ std::vector<std::string> Loans::end_run(const std::string& job) {
   std::vector<std::string> machines(lent.begin(), lent.end());
   for (const std::string& machine : machines) take_back(machine);
   jobs_.erase(job);
+  std::erase_if(next_jobs_, [&](const auto& entry) { return entry.second == job; });
   moved_ = true;
   return machines;
 }

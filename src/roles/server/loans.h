@@ -46,6 +46,10 @@ class Loans {
   void lend(const std::string& machine, const std::string& job);
   // The job that has lost it; empty: none.
   std::string take_back(const std::string& machine);
+  // The job that it will probably get next (next_jobs.h); empty if there is none. Any loan ends the
+  // plan, and so does the end of that job.
+  [[nodiscard]] std::string next_job(const std::string& machine) const;
+  void plan(const std::string& machine, const std::string& job) { next_jobs_[machine] = job; }
 
   // ---- Jobs.
 
@@ -99,6 +103,7 @@ class Loans {
   std::map<std::string, Machine> machines_;  // Those that are connected.
   std::set<std::string> idle_;               // Of those: who is known, and lent to no job.
   std::map<std::string, Job> jobs_;
+  std::map<std::string, std::string> next_jobs_;  // By machine.
   bool changed_ = true, moved_ = true;
 };
 

@@ -56,6 +56,12 @@ void MachineCalls::on_remove(const pb::Envelope& call, Effects& effects) const {
   standings_.remove(client, machine, now_ms_, effects, target->by_owner);
 }
 
+void MachineCalls::on_trust(const pb::Envelope& call, Effects& effects) const {
+  const auto target = find_target(call.holder(), "", call.trust_machine().machine());
+  if (!target) return effects.send.push_back({failed(call, target.error())});
+  standings_.trust(call.from().machine(), target->machine, call.trust_machine().trusted(), effects);
+}
+
 void MachineCalls::on_pardon(const pb::Envelope& call, Effects& effects) const {
   const pb::Pardon& asked = call.pardon();
   if (!asked.resume()) return standings_.pardon(call.from().machine(), asked, effects);

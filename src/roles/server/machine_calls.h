@@ -25,6 +25,7 @@ class MachineCalls {
 
   void on_join(const pb::Envelope& call, Effects& effects) const;
   void on_remove(const pb::Envelope& call, Effects& effects) const;
+  void on_trust(const pb::Envelope& call, Effects& effects) const;
   void on_pardon(const pb::Envelope& call, Effects& effects) const;
 
  private:

@@ -31,6 +31,7 @@ struct PoolForTest {
     pb::Hello hello;
     hello.set_role_flag(flag);
     hello.set_owner(owner);
+    hello.set_release(release);
     hello.set_store_id("s");
     nodes.join(kStart, machine, hello);
     loans.join(machine, true);
@@ -69,7 +70,7 @@ struct PoolForTest {
     standings.restore(row);
   }
   [[nodiscard]] Situation situation() const {
-    return {nodes, loans, standings, view, jobs, kept, sightings};
+    return {nodes, loans, standings, view, jobs, kept, sightings, tokens};
   }
 
   const Start start{kStart, 0, kStart};
@@ -81,6 +82,8 @@ struct PoolForTest {
   JobTable jobs{ids};
   KeptRuns kept{seconds(100)};
   Sightings sightings{ids};
+  Tokens tokens{{}, ids};
+  uint32_t release = 0;  // Of the machines that join.
   FoundJobs found;
   Effects effects;
 };

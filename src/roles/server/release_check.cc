@@ -12,15 +12,14 @@ constexpr size_t kMostVersionBytes = 20;
 
 Status may_work_together(const pb::Hello& hello, const Release& own) {
   const uint64_t theirs = hello.release(), here = own.number;
-  if (theirs <= here + 1 && here <= theirs + 1) return {};
+  if (theirs <= here + 1) return {};
   MUSTER_PROBE("a machine of another age is refused");
-  const bool is_older = theirs < here;
   const std::string version = printable(hello.version(), kMostVersionBytes);
-  return fail(Code::kUnsupported,
-              "it runs muster " + version + " and the server runs " + own.version +
-                  ", which are more than one release apart: upgrade " +
-                  (is_older ? "it" : "the server") + " to the package or image of version " +
-                  (is_older ? own.version : version) + "; see docs/upgrading.md");
+  return fail(Code::kUnsupported, "it runs muster " + version + " and the server runs " +
+                                      own.version +
+                                      ", which are more than one release apart: upgrade the server "
+                                      "to the package or image of version " +
+                                      version + "; see docs/upgrading.md");
 }
 
 }  // namespace muster::roles::server

@@ -13,8 +13,9 @@ struct Release {
   uint32_t number = 0;
 };
 
-// Whether a machine that says this of itself works with the server: at most one release apart.
-// kUnsupported names both versions and what upgrades the older one.
+// Whether a machine that says this of itself works with the server: it is at most one
+// release newer.
+// kUnsupported names both versions.
 [[nodiscard]] Status may_work_together(const pb::Hello& hello, const Release& own);
 
 }  // namespace muster::roles::server

@@ -18,20 +18,17 @@ pb::Hello of_release(const std::string& version, uint32_t number) {
   return hello;
 }
 
-TEST(ReleaseCheck, OneOlderAndOneNewerWork) {
-  for (uint32_t number : {6u, 7u, 8u}) {
+TEST(ReleaseCheck, EveryEarlierReleaseAndTheNextOneWork) {
+  for (uint32_t number : {1u, 5u, 6u, 7u, 8u}) {
     EXPECT_TRUE(may_work_together(of_release("x", number), kOwn)) << number;
   }
   EXPECT_TRUE(may_work_together(of_release("of before they were counted", 0), {"0.1.0", 1}));
 }
 
-TEST(ReleaseCheck, TheOlderOneIsToBeUpgraded) {
-  const Status old = may_work_together(of_release("0.5.0", 5), kOwn);
-  EXPECT_EQ(old.error().code, Code::kUnsupported);
-  EXPECT_THAT(old.error().message, HasSubstr("muster 0.5.0 and the server runs 0.7.0"));
-  EXPECT_THAT(old.error().message, HasSubstr("upgrade it "));
-  EXPECT_THAT(old.error().message, HasSubstr("image of version 0.7.0; see docs/upgrading.md"));
+TEST(ReleaseCheck, AServerTwoReleasesBehindIsToBeUpgraded) {
   const Status young = may_work_together(of_release("0.9.0", 9), kOwn);
+  EXPECT_EQ(young.error().code, Code::kUnsupported);
+  EXPECT_THAT(young.error().message, HasSubstr("muster 0.9.0 and the server runs 0.7.0"));
   EXPECT_THAT(young.error().message, HasSubstr("upgrade the server "));
   EXPECT_THAT(young.error().message, HasSubstr("image of version 0.9.0"));
 }

@@ -10,6 +10,7 @@
 #include "wire/envelope.h"
 #include "wire/job_state.h"
 #include "wire/model_needs.h"
+#include "wire/record_batch.h"
 #include "wire/short_id.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
@@ -94,6 +95,7 @@ void Runs::say_again(Instant now, const JobTable::Job& job, Effects& effects) {
   if (job.tenure.due() <= now) {
     pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, job.row.coordinator()));
     *envelope.mutable_assign()->mutable_row() = job.row;
+    envelope.mutable_assign()->set_run_secret(wire::run_secret(pool_secret_, run_key(job.row)));
     envelope.mutable_assign()->set_revision(parts_.nodes.next_revision());
     effects.send.push_back({std::move(envelope)});
     parts_.jobs.tenure(job.row.job()).put_off(now);
@@ -197,6 +199,10 @@ void Runs::on_finish(Instant now, const std::string& from, const pb::Finish& fin
                      Effects& effects) {
   const JobTable::Job* job = parts_.jobs.current(finish.key(), from);
   if (job == nullptr || job->is_writing) return;
+  pb::JobProgress last;
+  *last.mutable_key() = finish.key();
+  *last.mutable_events() = finish.events();
+  parts_.reasons.note_events(job->row, last, start_.unix_ms(now), effects);
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_finished()->mutable_key() = finish.key();
   parts_.jobs.write({finished(job->row, finish, start_.unix_ms(now)),

@@ -45,8 +45,8 @@ class Runs {
     Notices& notices;
   };
   // `start` outlives it, too.
-  Runs(const Start& start, const Parts& parts, WriteIds& ids)
-      : start_(start), parts_(parts), items_(ids) {}
+  Runs(const Start& start, const Parts& parts, WriteIds& ids, std::string pool_secret = "")
+      : pool_secret_(std::move(pool_secret)), start_(start), parts_(parts), items_(ids) {}
 
   // ---- Who coordinates.
 
@@ -107,6 +107,7 @@ class Runs {
   void note_event(Instant now, const pb::JobRow& run, const std::string& machine,
                   const std::string& text, Effects& effects);
 
+  std::string pool_secret_;
   const Start& start_;
   Parts parts_;
   ItemWrites items_;

@@ -56,7 +56,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
       runs_(start_,
             {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, limits_, watchers_,
              reasons_, notices_},
-            write_ids_),
+            write_ids_, options_.pool_secret),
       calls_(options_, start_, situation(),
              {tokens_, limits_, standings_, coordinators_, jobs_, watchers_, reasons_},
              (state.pool_epoch << 32) + 1) {

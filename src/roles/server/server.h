@@ -93,7 +93,7 @@ class Server final : public Role {
   void mark_coordinators_stale();
 
   [[nodiscard]] Situation situation() const {
-    return {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_};
+    return {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, tokens_};
   }
 
   ServerOptions options_;

@@ -27,6 +27,7 @@ struct ServerOptions {
   std::vector<std::string> coordinators;
   std::vector<LocalToken> local_tokens;
   LimitOptions limits;
+  std::string pool_secret;  // See wire/record_batch.h. It must be the same after a restart.
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

@@ -7,6 +7,7 @@
 #include "roles/server/sightings.h"
 #include "roles/server/standings.h"
 #include "roles/server/storage_view.h"
+#include "roles/server/tokens.h"
 
 namespace muster::roles::server {
 
@@ -20,6 +21,7 @@ struct Situation {
   const JobTable& jobs;
   const KeptRuns& kept;
   const Sightings& sightings;
+  const Tokens& tokens;
 };
 
 }  // namespace muster::roles::server

@@ -294,6 +294,13 @@ void Standings::pause(const std::string& client, const std::string& machine, int
   ask_for(client, std::move(row), effects);
 }
 
+void Standings::trust(const std::string& client, const std::string& machine, bool trusted,
+                      Effects& effects) {
+  pb::MachineRow row = standing_of(machine).row;
+  row.set_trusted(trusted);
+  ask_for(client, std::move(row), effects);
+}
+
 void Standings::resume(const std::string& client, const std::string& machine, Effects& effects) {
   Standing& standing = standing_of(machine);
   const auto refuse = [&](Code code, const std::string& why) {
@@ -348,11 +355,7 @@ void Standings::ask_for(const std::string& client, pb::MachineRow row, Effects& 
     *refusal.mutable_remove_machine_reply()->mutable_failure() = to_failure({Code::kTryLater, why});
     return refusal;
   };
-  const bool is_there = row.removed_at_ms() == standing.row.removed_at_ms() &&
-                        row.drained_at_ms() == standing.row.drained_at_ms() &&
-                        row.paused_at_ms() == standing.row.paused_at_ms() &&
-                        row.removed_by_owner() == standing.row.removed_by_owner() &&
-                        row.quarantined() == standing.row.quarantined();
+  const bool is_there = row.SerializeAsString() == standing.row.SerializeAsString();
   if (is_there) return effects.send.push_back({std::move(reply)});
   if (standing.write) {
     return effects.send.push_back({refused("that machine's record is being updated; try again")});
@@ -571,6 +574,7 @@ void Standings::describe(pb::Machine& machine) const {
   machine.set_strikes(standing->row.strikes());
   machine.set_quarantined(standing->row.quarantined());
   machine.set_paused(standing->row.paused_at_ms() != 0);
+  if (standing->row.has_trusted()) machine.set_trusted(standing->row.trusted());
   machine.set_refused(standing->refused);
   if (machine.owner().empty()) machine.set_owner(standing->row.owner());
   if (standing->row.removed_at_ms() != 0) machine.set_state("removed");

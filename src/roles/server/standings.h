@@ -91,6 +91,8 @@ class Standings {
   // The machine stays connected and gets no new work.
   void pause(const std::string& client, const std::string& machine, int64_t now_ms,
              Effects& effects);
+  // Records whether the operator vouches for the machine (trust.h).
+  void trust(const std::string& client, const std::string& machine, bool trusted, Effects& effects);
   // Ends a pause, and a drain or removal that the owner asked for. Strikes and a quarantine stay.
   void resume(const std::string& client, const std::string& machine, Effects& effects);
   // The same without a reply, for a machine that its owner has removed. kTryLater.

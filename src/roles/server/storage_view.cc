@@ -234,8 +234,7 @@ std::string StorageView::keep(Instant now, Effects& effects) {
       effects.note("storage node " + short_id(unneeded) + " is leaving; others hold its copy");
     } else {
       MUSTER_PROBE("a store is one too many");
-      effects.note("storage node " + short_id(unneeded) +
-                   " is no longer needed; it may compute again");
+      effects.note("storage node " + short_id(unneeded) + " is no longer needed");
     }
     remove(unneeded, next);
     write(std::move(next), effects);

@@ -19,6 +19,16 @@ namespace {
 constexpr size_t kIdDigits = 16;
 const Error kAway{Code::kTryLater, "the server's database is not responding; try again"};
 
+const Error kOnlyWorkersAreTrusted{Code::kInvalidArgument,
+                                   "only a token for the worker role can be trusted"};
+
+pb::Envelope token_changed(const pb::Envelope& call, const pb::TokenRow& row) {
+  pb::Envelope reply = to_client(call.from().machine());
+  *reply.mutable_revoke_token_reply()->mutable_row() = row;
+  reply.mutable_revoke_token_reply()->mutable_row()->clear_machines();
+  return reply;
+}
+
 bool has_machine(const pb::TokenRow& row, const std::string& machine) {
   const auto& machines = row.machines();
   return std::find(machines.begin(), machines.end(), machine) != machines.end();
@@ -66,6 +76,7 @@ Status check_new(const pb::CreateToken& asked) {
   if (to_word(asked.role()).empty()) {
     return fail(Code::kInvalidArgument, "this server does not know the token's role");
   }
+  if (asked.trusted() && asked.role() != pb::POOL_ROLE_WORKER) return fail(kOnlyWorkersAreTrusted);
   if (asked.uses() > kMostTokenUses) {
     return fail(
         Code::kInvalidArgument,
@@ -196,6 +207,7 @@ void Tokens::create(int64_t now_ms, const pb::Envelope& call, Effects& effects) 
   const bool acts_for = !asked.acting_for().empty();
   row.set_created_by(acts_for ? asked.acting_for() : call.holder().owner());
   row.set_label(asked.label());
+  row.set_trusted(asked.trusted());
   pb::Envelope reply = to_client(call.from().machine());
   *reply.mutable_create_token_reply()->mutable_row() = row;
   write({row.id(), std::move(reply), refuse(kAway)}, effects, *dropped);
@@ -223,33 +235,47 @@ std::string Tokens::unused(int64_t now_ms) const {
   return oldest == nullptr ? "" : oldest->id();
 }
 
+Result<pb::TokenRow*> Tokens::find_by_prefix(const std::string& prefix) {
+  const auto first = prefix.empty() ? rows_.end() : rows_.lower_bound(prefix);
+  if (first == rows_.end() || !first->first.starts_with(prefix)) {
+    return fail(Code::kNotFound,
+                "there is no such token; give all 16 digits for one that is not listed");
+  }
+  if (const auto next = std::next(first); next != rows_.end() && next->first.starts_with(prefix)) {
+    return fail(Code::kInvalidArgument, "this prefix matches several tokens; give more characters");
+  }
+  return &first->second;
+}
+
+void Tokens::trust(const pb::Envelope& call, Effects& effects) {
+  const auto found = find_by_prefix(call.trust_token().id());
+  if (!found) return effects.send.push_back({failed(call, found.error())});
+  pb::TokenRow& row = **found;
+  if (row.role() != pb::POOL_ROLE_WORKER)
+    return effects.send.push_back({failed(call, kOnlyWorkersAreTrusted)});
+  row.set_trusted(call.trust_token().trusted());
+  const Error unsaved{
+      Code::kTryLater,
+      "the database is not responding; the change lasts only until the server stops, so repeat it"};
+  write({row.id(), token_changed(call, row), failed(call, unsaved)}, effects);
+}
+
+bool Tokens::is_trusted(const std::string& id) const {
+  const auto found = rows_.find(id);
+  return found != rows_.end() && found->second.trusted();
+}
+
 void Tokens::revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects) {
   const std::string& named = call.revoke_token().id();
-  const auto refuse = [&](const Error& error) {
-    pb::Envelope reply = to_client(call.from().machine());
-    *reply.mutable_revoke_token_reply()->mutable_failure() = to_failure(error);
-    return reply;
-  };
   const std::string dropped = add_unknown(now_ms, named);
-  const auto first = named.empty() ? rows_.end() : rows_.lower_bound(named);
-  if (first == rows_.end() || !first->first.starts_with(named)) {
-    const Error none{Code::kNotFound,
-                     "there is no such token; give all 16 digits for one that is not listed"};
-    return effects.send.push_back({refuse(none)});
-  }
-  if (const auto next = std::next(first); next != rows_.end() && next->first.starts_with(named)) {
-    return effects.send.push_back({refuse(
-        {Code::kInvalidArgument, "this prefix matches several tokens; give more characters"})});
-  }
-  pb::TokenRow& row = first->second;
+  const auto found = find_by_prefix(named);
+  if (!found) return effects.send.push_back({failed(call, found.error())});
+  pb::TokenRow& row = **found;
   if (row.revoked_at_ms() == 0) row.set_revoked_at_ms(now_ms);
-  pb::Envelope reply = to_client(call.from().machine());
-  *reply.mutable_revoke_token_reply()->mutable_row() = row;
-  reply.mutable_revoke_token_reply()->mutable_row()->clear_machines();
-  write({row.id(), std::move(reply),
-         refuse({Code::kTryLater,
-                 "the database is not responding; the token is revoked only until the "
-                 "server stops, so revoke it again"}),
+  write({row.id(), token_changed(call, row),
+         failed(call, {Code::kTryLater,
+                       "the database is not responding; the token is revoked only until the "
+                       "server stops, so revoke it again"}),
          true},
         effects, dropped);
 }

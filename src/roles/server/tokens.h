@@ -51,6 +51,7 @@ class Tokens {
   void turn_away(int64_t now_ms, const pb::Envelope& call, const Error& why, Effects& effects);
   void create(int64_t now_ms, const pb::Envelope& call, Effects& effects);
   void revoke(int64_t now_ms, const pb::Envelope& call, Effects& effects);
+  void trust(const pb::Envelope& call, Effects& effects);
   [[nodiscard]] pb::TokenList list(int64_t now_ms, const pb::ListTokens& call) const;
 
   // ---- A row was written, or not.
@@ -66,6 +67,7 @@ class Tokens {
 
   // kPermission: by this token nobody is in any more.
   [[nodiscard]] Status may_be_here(const pb::Holder& holder) const;
+  [[nodiscard]] bool is_trusted(const std::string& id) const;
   // Looks at all of it (checked).
   void check() const;
 
@@ -82,6 +84,7 @@ class Tokens {
     pb::TokenRow* used = nullptr;
   };
   Result<Entry> find_entry(int64_t now_ms, const pb::Join& join);
+  Result<pb::TokenRow*> find_by_prefix(const std::string& prefix);
   [[nodiscard]] std::string unused(int64_t now_ms) const;
   // For one more row. The id of the one that went for it; empty: none had to. kFailed.
   Result<std::string> make_room(int64_t now_ms);

@@ -46,13 +46,29 @@ Effects Worker::step(Instant now, const Event& event) {
       event);
   score_next(effects);
   put_answers(now, effects);
+  prefetch(effects);
   return effects;
+}
+
+// It waits for the current model, whose download it would slow down.
+void Worker::prefetch(Effects& effects) {
+  if (!next_model_ || loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
+  const std::string key = load_key(*next_model_);
+  if (std::exchange(prefetched_, key) != key && key != loaded_commit_) {
+    effects.run.push_back(PrefetchModel{*next_model_});
+  }
+  next_model_.reset();
+}
+
+void Worker::sign_answers() {
+  for (auto& [id, lease] : leases_) lease.answers.flush(lease.batch_key, keys_, outbox_);
 }
 
 // A message and a disk sync for each answer would cost more than a small model's item. The end of
 // the engine's work is never delayed.
 void Worker::put_answers(Instant now, Effects& effects) {
   if (!in_engine_.empty() && now < put_due_) return effects.wake_by(put_due_);
+  sign_answers();
   const size_t before = effects.send.size();
   outbox_.send_due(now, effects);
   if (effects.send.size() > before && !in_engine_.empty()) put_due_ = now + kPutEvery;
@@ -111,6 +127,8 @@ void Worker::on_coordinator(const pb::Envelope& envelope, Effects& effects) {
 void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
   if (!intake_.take(state)) return;
   outbox_.set_view(state.view());
+  next_model_ = state.has_next_model() ? std::optional(state.next_model()) : std::nullopt;
+  sign_answers();
   auto is_live = [&](const pb::JobKey& key) {
     return std::any_of(state.live().begin(), state.live().end(), [&](const pb::LiveJob& live) {
       return live.job() == key.job() && live.run() == key.run();
@@ -264,7 +282,7 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   const LeaseId id = to_lease_id(grant.lease());
   if (!is_mine(grant.key()) || leases_.contains(id) || leases_.size() >= kMaxLeases) return;
   if (grant.items().empty() || static_cast<size_t>(grant.items_size()) > kMostLeaseItems) return;
-  Lease lease{grant.key(), grant.terms(), {}, {}};
+  Lease lease{grant.key(), grant.terms(), {}, {}, grant.batch_key(), {}};
   for (const pb::ItemRequests& item : grant.items()) {
     lease.items.emplace(next_item_id_++, item).first->second.set_digest(digest_of(item));
   }
@@ -284,6 +302,7 @@ void Worker::on_withdraw(const pb::Withdraw& withdraw, Effects& effects) {
 }
 
 void Worker::drop_lease(const LeaseId& id, Effects& effects) {
+  sign_answers();
   const auto lease = leases_.extract(id);
   std::erase(queued_, id);
   if (std::erase(in_engine_, id) == 0 || lease.mapped().items.empty()) return;
@@ -293,6 +312,7 @@ void Worker::drop_lease(const LeaseId& id, Effects& effects) {
 }
 
 void Worker::drop_leases(Effects& effects) {
+  sign_answers();
   recall_leases(effects);
   leases_.clear();
   queued_.clear();
@@ -317,7 +337,7 @@ void Worker::recall_leases(Effects& effects) {
 
 void Worker::score_next(Effects& effects) {
   if (loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
-  if (outbox_.size() >= kMaxWaitingAnswers) return;
+  if (waiting_answers_.size() >= kMaxWaitingAnswers) return;
   while (!queued_.empty() && in_engine_.size() < kMaxLeasesInEngine) {
     in_engine_.push_back(queued_.front());
     queued_.pop_front();
@@ -362,7 +382,7 @@ void Worker::on_scored(Instant now, const ItemScored& scored, Effects& effects) 
   report_progress(now, id, effects);
 }
 
-void Worker::store_answer(const LeaseId& id, const Lease& lease, const pb::ItemRequests& item,
+void Worker::store_answer(const LeaseId& id, Lease& lease, const pb::ItemRequests& item,
                           const Scores& scores) {
   pb::Record record;
   record.set_job(lease.key.job());
@@ -377,7 +397,7 @@ void Worker::store_answer(const LeaseId& id, const Lease& lease, const pb::ItemR
   answer->set_tolerance(scores.tolerance);
   answer->mutable_responses()->Add(scores.responses.begin(), scores.responses.end());
   waiting_answers_[next_answer_] = {lease.key, id, item.item()};
-  outbox_.add(sign_record(record, keys_), next_answer_++);
+  lease.answers.add(std::move(record), next_answer_++);
 }
 
 void Worker::fail_lease(const LeaseId& id, const pb::ItemRequests& item, const Error& error,

@@ -9,6 +9,7 @@
 #include "roles/outbox.h"
 #include "roles/pool_state_intake.h"
 #include "roles/role.h"
+#include "roles/unsigned_records.h"
 #include "wire/keys.h"
 #include "wire/lease_id.h"
 
@@ -17,8 +18,8 @@ namespace muster::roles::worker {
 // Listens to the coordinator that the server names and loads the model that the server names. What
 // it signs for it has hashed itself, and shows the terms that asked for it.
 //
-// Computes what it is lent for: has the model ready, hands whole leases to the engine, signs
-// each answer as it arrives and puts it into the storage view.
+// Computes what it is lent for: has the model ready, hands whole leases to the engine, and
+// puts the answers into the storage view in signed batches.
 //
 // States:
 //   idle        lent to no job.
@@ -53,6 +54,8 @@ class Worker final : public Role {
     // Still to be scored, by the id that the engine knows them by; at most kMostLeaseItems.
     std::map<uint64_t, pb::ItemRequests> items;
     std::set<uint32_t> unacknowledged;  // Items whose answers are in the outbox.
+    std::string batch_key;
+    UnsignedRecords answers;  // Since the last Put.
   };
 
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
@@ -70,7 +73,7 @@ class Worker final : public Role {
   void on_unloaded(const ModelLoaded& unloaded, Effects& effects);
   void on_scoring(Instant now, const Scoring& scoring, Effects& effects);
   void on_scored(Instant now, const ItemScored& scored, Effects& effects);
-  void store_answer(const LeaseId& id, const Lease& lease, const pb::ItemRequests& item,
+  void store_answer(const LeaseId& id, Lease& lease, const pb::ItemRequests& item,
                     const Scores& scores);
   void fail_lease(const LeaseId& id, const pb::ItemRequests& item, const Error& error,
                   Effects& effects);
@@ -81,6 +84,8 @@ class Worker final : public Role {
   void recall_leases(Effects& effects);
   void unload_if_shared(Effects& effects);
   void score_next(Effects& effects);
+  void sign_answers();
+  void prefetch(Effects& effects);
   void put_answers(Instant now, Effects& effects);
   [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
@@ -110,6 +115,9 @@ class Worker final : public Role {
   std::string note_;  // On the model that is loaded; empty: none.
   std::optional<Error> load_error_;
   std::string loading_commit_;  // Asked for last and not answered; empty: none.
+
+  std::optional<pb::ModelPin> next_model_;  // Until it is prefetched.
+  std::string prefetched_;                  // The load_key() of the last such model.
 
   std::map<LeaseId, Lease> leases_;  // kMaxLeases.
   // A lease with items left to score is in exactly one of these two lists, oldest first.
