@@ -2323,6 +2323,39 @@ export interface components {
              */
             accepted_at_ms: number;
         };
+        /** @description When each machine worked on a finished run. */
+        Timeline: {
+            /**
+             * Format: int64
+             * @description The length of one time slot in milliseconds.
+             */
+            slot_ms: number;
+            /**
+             * Format: int64
+             * @description The number of machines that answered, including those that `rows` omits.
+             */
+            machines: number;
+            /** @description A sentence on what limited the run's speed. It may be empty. */
+            limit: string;
+            /** @description The machines, those with the most answers first. */
+            rows: components["schemas"]["MachineWork"][];
+        };
+        /** @description One machine's row in a timeline. */
+        MachineWork: {
+            machine: components["schemas"]["MachineId"];
+            /**
+             * Format: int64
+             * @description The number of answers.
+             */
+            answers: number;
+            /**
+             * Format: int64
+             * @description The number of leases that failed or expired.
+             */
+            failures: number;
+            /** @description For each time slot from the start of the run, the percentage of it in which the machine held a lease. All rows have the same length. */
+            busy: number[];
+        };
         /** @description A run with its details. */
         JobDetail: components["schemas"]["Job"] & {
             /** @description One entry for each of `tasks`, in the same order. */
@@ -2367,6 +2400,8 @@ export interface components {
             is_readable?: boolean;
             /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
             settings?: string;
+            /** @description Absent until the run is done, and for runs of earlier releases. */
+            timeline?: components["schemas"]["Timeline"];
             /**
              * Format: int64
              * @description The num_fewshot with which a request that has default_fewshot builds the same prompts, or null if it needs none.

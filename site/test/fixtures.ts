@@ -255,6 +255,14 @@ export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] 
   };
 }
 
+function timeline_of(fixture: JobFixture): Schemas['Timeline'] {
+  const rows = Array.from({ length: 12 }, (_, i) => ({
+    machine: hex(100 + i, 16), answers: 60 - 5 * i, failures: i === 3 ? 2 : 0,
+    busy: Array.from({ length: 100 }, (_, slot) => (slot < 10 + 4 * i || slot > 99 - 2 * i ? 0 : (slot + 5 * i) % 17 === 0 ? 40 : 100)),
+  }));
+  return { slot_ms: Math.round((fixture.ended! - fixture.accepted) / 100), machines: rows.length, limit: 'Loading the model took a third of the time.', rows };
+}
+
 export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['JobDetail'] {
   const job = job_of(fixture, scenario);
   const is_over = !['running', 'waiting'].includes(fixture.state);
@@ -265,6 +273,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
     report: fixture.tasks[0] !== kUnscored ? null : { source: 'lm-eval 0.4.13', at_ms: fixture.ended!, metrics: [
       { task: 'tinyMMLU', metric: 'acc_norm', filter: 'none', value: 0.99, stderr: null, higher_is_better: true },
       { task: kHostile.markup, metric: 'ter', filter: 'take_first', value: 81.25, stderr: 2.5, higher_is_better: false }] },
+    ...(fixture === kJobs[5] ? { timeline: timeline_of(fixture) } : {}),
     command: is_upload(fixture) ? '' : `muster run --llm_name ${job.model.name} --tasks ${job.selection!.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
     runs: Array.from({ length: fixture.run }, (_, i) => ({ run: fixture.run - i, state: i === 0 ? fixture.state : 'cancelled', accepted_at_ms: fixture.accepted - i * kHour })),
     reasons: fixture.state === 'done' && fixture.by === null ? 0 : 4, can_cancel: !is_over && (scenario.user === 'operator' || job.mine),

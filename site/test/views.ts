@@ -33,6 +33,7 @@ export const kViews: View[] = [
   { name: 'job-failed', url: run(4) },
   { name: 'job-cancelled', url: run(6) },
   { name: 'job-done', url: run(5) },
+  { name: 'job-timeline', url: run(5), does: async (page) => page.getByRole('button', { name: 'Show 12 machines' }).click() },
   { name: 'job-perplexity', url: run(9) },
   { name: 'job-own-file', url: run(kOwnFile), pool: 'user=lender' },
   { name: 'job-own-file-private', url: run(kOwnFile) },

@@ -15,6 +15,7 @@
   import Shape from '../parts/Shape.svelte';
   import Shown from '../parts/Shown.svelte';
   import SweepLink from '../parts/SweepLink.svelte';
+  import Timeline from '../parts/Timeline.svelte';
   import When from '../parts/When.svelte';
   import { with_options } from '../lib/model_options.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -157,6 +158,7 @@
     </section>
 
     {#if data.report}<Reported report={data.report} by={data.by} />{/if}
+    {#if data.timeline}<Timeline timeline={data.timeline} />{/if}
 
     {#snippet more()}
       <div class="columns">

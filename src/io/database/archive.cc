@@ -90,6 +90,13 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   return where;
 }
 
+std::vector<pb::JobRow> without_timelines(std::vector<pb::JobRow> rows) {
+  for (pb::JobRow& row : rows) {
+    if (row.has_result()) row.mutable_result()->clear_timeline();
+  }
+  return rows;
+}
+
 }  // namespace
 
 Result<pb::PoolRow> Archive::pool() {
@@ -103,11 +110,13 @@ Result<std::vector<pb::JobRow>> Archive::runs(const Filter& filter,
                                               const std::optional<Place>& before, size_t most) {
   const Where where = where_of(filter, before);
   return read<pb::JobRow>(
-      {"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC", where.values(), most});
+             {"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC", where.values(), most})
+      .map(without_timelines);
 }
 
 Result<std::vector<pb::JobRow>> Archive::runs_of(const std::string& job) {
-  return read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns});
+  return read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns})
+      .map(without_timelines);
 }
 
 Result<std::optional<pb::JobRow>> Archive::run(const std::string& job,
@@ -172,7 +181,8 @@ Result<std::vector<Archive::Count>> Archive::count_runs() {
 Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t most) {
   const std::string where = "state = 'done' AND " + visible_to({}) + " AND " +
                             comes_before("ended_ms, job, run", after, ">");
-  return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most});
+  return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most})
+      .map(without_timelines);
 }
 
 Result<std::vector<pb::Reason>> Archive::reasons(const std::string& job, uint32_t run,

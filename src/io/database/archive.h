@@ -20,6 +20,7 @@ namespace muster::io {
 //
 // A call that takes a viewer finds only the jobs that this viewer may see; by default those are the
 // public ones. Calls about the parts of one run do not check, so find the run first.
+// Lists of runs omit the timelines; run() includes it.
 //
 // Errors are SharedConnection's; kDisk, too: a row cannot be read. Thread-safe.
 class Archive {

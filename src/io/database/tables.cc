@@ -172,6 +172,7 @@ Result<roles::FoundJobs> ServerTables::all_jobs(const std::string& visible) {
   size_t bytes = 0;
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
       {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}}, [&](pb::JobRow row) {
+        if (row.has_result()) row.mutable_result()->clear_timeline();
         bytes += row.ByteSizeLong();
         if (bytes > roles::kMostFound) return false;
         found.rows.push_back(std::move(row));

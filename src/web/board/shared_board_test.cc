@@ -23,6 +23,7 @@ class SharedBoardTest : public io::DatabaseTest {
     pb::Metric& metric = *task.add_metrics();
     metric.set_name("acc");
     metric.set_value(0.5);
+    row.mutable_result()->mutable_timeline()->set_machines(2);
     io::write_row(open_connection(address())->session(), row);
   }
 };
@@ -43,6 +44,17 @@ TEST_P(SharedBoardTest, WhoKeepsItHoldsUpNobodyAndSeesNothingNew) {
   save("c");
   ASSERT_TRUE(board.refresh(archive));
   EXPECT_EQ(models(), 3u);
+}
+
+TEST_P(SharedBoardTest, HoldsNoTimelines) {
+  ASSERT_TRUE(io::bring_up_to_date(*open_connection(address())));
+  io::Archive archive(address());
+  SharedBoard board;
+  ASSERT_TRUE(board.refresh(archive));
+  save("a");
+  ASSERT_TRUE(board.refresh(archive));
+  EXPECT_FALSE(board.take_news().at(0).result().has_timeline());
+  EXPECT_TRUE(archive.run("a", 1)->value().result().has_timeline());
 }
 
 INSTANTIATE_TEST_SUITE_P(Databases, SharedBoardTest, testing::Values(io::Kind::kSqlite),

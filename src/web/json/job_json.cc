@@ -155,6 +155,22 @@ Json groups_json(const pb::JobRow& row) {
   return groups;
 }
 
+Json timeline_json(const pb::Timeline& timeline) {
+  Json rows = Json::array();
+  for (const pb::MachineWork& work : timeline.rows()) {
+    Json busy = Json::array();
+    for (const unsigned char percent : work.busy()) busy.push_back(std::min<int>(percent, 100));
+    rows.push_back({{"machine", work.machine()},
+                    {"answers", work.answers()},
+                    {"failures", work.failures()},
+                    {"busy", std::move(busy)}});
+  }
+  return {{"slot_ms", timeline.slot_ms()},
+          {"machines", timeline.machines()},
+          {"limit", timeline.limit()},
+          {"rows", std::move(rows)}};
+}
+
 // 10 and not 10.0.
 std::string limit_text(double limit) {
   char text[32];
@@ -295,6 +311,7 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["coordinator"] = row.coordinator().empty() ? Json(nullptr) : Json(row.coordinator());
   json["machines_at_work"] = job.machines;
   json["seconds"] = row.has_result() ? Json(wire::seconds_taken(row)) : Json(nullptr);
+  if (row.result().has_timeline()) json["timeline"] = timeline_json(row.result().timeline());
   json["command"] = command_of(row);
   json["runs"] = Json::array();
   for (const pb::JobRow& run : runs) {

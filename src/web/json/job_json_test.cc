@@ -58,5 +58,23 @@ TEST(JobJsonTest, TaskHasToleranceOnlyIfMeasured) {
   EXPECT_EQ(task().at("tolerance"), 0.25);
 }
 
+TEST(JobJsonTest, OnlyTheDetailHasTheTimeline) {
+  JobNow job;
+  EXPECT_FALSE(job_detail_json(job, {}, {}, 0, "").contains("timeline"));
+  pb::Timeline& timeline = *job.row.mutable_result()->mutable_timeline();
+  timeline.set_slot_ms(250);
+  timeline.set_machines(70);
+  timeline.set_limit("Loading.");
+  pb::MachineWork& work = *timeline.add_rows();
+  work.set_machine("m");
+  work.set_answers(9);
+  work.set_failures(1);
+  work.set_busy(std::string{'\0', '\x32', '\xff'});
+  EXPECT_EQ(job_detail_json(job, {}, {}, 0, "").at("timeline"), Json::parse(R"({
+      "slot_ms": 250, "machines": 70, "limit": "Loading.",
+      "rows": [{"machine": "m", "answers": 9, "failures": 1, "busy": [0, 50, 100]}]})"));
+  EXPECT_FALSE(job_json(job).contains("timeline"));
+}
+
 }  // namespace
 }  // namespace muster::web
