@@ -334,7 +334,7 @@ export interface paths {
         };
         /**
          * Get the leaderboard
-         * @description Each row is the latest completed full run of a (model, commit, dtype). Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
+         * @description Each row is the strongest full run of a (model, commit, dtype): the one with the most votes, and of those the latest. Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
          */
         get: operations["getLeaderboard"];
         put?: never;
@@ -2150,7 +2150,7 @@ export interface components {
             items_below: number;
             /** @description The numeric classes of the answers that supplied the values. */
             classes: string[];
-            /** @description The rank among the latest full runs of all models with the same task, filter, metric and shots. Null if this run is not one of them. */
+            /** @description The rank among the strongest full runs of all models with the same task, filter, metric and shots. Null if this run is not one of them. */
             rank: components["schemas"]["Rank"] | null;
             /** @description A remark on the score. May be empty. */
             note: string;
@@ -2849,7 +2849,7 @@ export interface components {
              */
             runs: number;
         };
-        /** @description The score of the latest full run in one column. */
+        /** @description The score of the strongest full run in one column. */
         ModelScore: {
             column: components["schemas"]["Column"];
             cell: components["schemas"]["Cell"];
@@ -4326,7 +4326,7 @@ export interface components {
         filter: string;
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
-        /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+        /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
         show: "full" | "all";
         /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
         pin: string;
@@ -5839,7 +5839,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -5967,7 +5967,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -6012,7 +6012,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];

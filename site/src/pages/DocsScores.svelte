@@ -32,7 +32,7 @@
     <li>Sampled text follows the same distribution as lm-eval’s, but it is not the same text.</li>
   </ul>
   <h2 id="ranked">What is ranked</h2>
-  <p>The leaderboard has each model’s latest full run of a built-in task or group. It leaves out private runs, uploaded jobs, models with options such as an adapter, and scores that another seed or other generation settings changed. Metrics that the lm-eval plugin reports appear only on their job’s page, marked as not checked.</p>
+  <p>The leaderboard has each model’s full run of a built-in task or group with the most votes, and of those the latest. It leaves out private runs, uploaded jobs, models with options such as an adapter, and scores that another seed or other generation settings changed. Metrics that the lm-eval plugin reports appear only on their job’s page, marked as not checked.</p>
   <h2>How an answer is settled</h2>
   <p>By default, each item goes to two machines, which have different owners if possible. The item is settled when their answers agree. Otherwise a third machine decides, and the outvoted machine gets a strike. The symbol <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false }} /></span> means that two machines agreed, and <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 1, same_bits: true, trusted_alone: false }} /></span> means that a third machine was outvoted.</p>
   <h2>Comparing two models</h2>

@@ -19,8 +19,11 @@ namespace {
 // A coordinator says how many items there were; of more a double has not all digits.
 constexpr int64_t kMostCounted = int64_t{1} << 53;
 
-bool is_newer(const Cell& cell, const Cell& than) {
-  return std::tie(cell.ended_ms, cell.job, cell.run) > std::tie(than.ended_ms, than.job, than.run);
+// Orders runs by their items, then by their votes, and only then by time.
+auto strength_of(const Cell& cell) {
+  const int64_t items_above_least = cell.items_below > 0 ? cell.items - cell.items_below : 0;
+  return std::tuple(cell.items, cell.votes, items_above_least, cell.ended_ms,
+                    std::string_view(cell.job), cell.run);
 }
 
 Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric& metric) {
@@ -119,7 +122,7 @@ void Board::put(Row& row, const ColumnKey& column, Cell cell) {
   if (is_partial && row.full.contains(column)) return;
   auto& cells = is_partial ? row.partial : row.full;
   const auto [at, is_new] = cells.try_emplace(column, cell);
-  if (!is_new && !is_newer(cell, at->second)) return;
+  if (!is_new && strength_of(cell) <= strength_of(at->second)) return;
   at->second = std::move(cell);
   ++revision_;
   if (is_partial) return;

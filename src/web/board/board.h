@@ -74,8 +74,8 @@ struct Cell {
 [[nodiscard]] std::string why_not_default(const pb::JobRequest& request,
                                           const pb::TaskResult& task);
 
-// The scores of all models: of each the newest full run, and the newest part where there is no full
-// one. Ranks are over a whole column, whatever is shown of it. Every change has a revision.
+// The scores of all models: of each the run with the most items, then the most votes, then the
+// newest. Ranks are over a whole column, whatever is shown of it. Every change has a revision.
 //
 // A column's ranks cost O(n log n) once after each change of it. Of one thread at a time.
 class Board {

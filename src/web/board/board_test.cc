@@ -291,5 +291,31 @@ TEST(BoardTest, WhereLowerIsBetterTheLowestIntervalRanksFirst) {
   EXPECT_EQ(row_above(board, kAcc, *none.row).value_or(none).row->model, low);
 }
 
+TEST(BoardTest, AWeakerRunNeverDisplacesAStrongerOne) {
+  struct Strength {
+    int64_t items;
+    uint32_t votes;
+    int64_t items_below;
+  };
+  const std::vector<Strength> rising = {{5, 2, 0},   {25, 2, 0},  {100, 1, 0}, {100, 1, 40},
+                                        {100, 1, 3}, {100, 2, 0}, {100, 3, 0}};
+  const auto run = [&](size_t i) {
+    pb::JobRow row =
+        row_of({.model = "m", .items = rising[i].items, .ended_ms = 100 - static_cast<int64_t>(i)});
+    row.mutable_result()->mutable_tasks(0)->set_least_votes(rising[i].votes);
+    row.mutable_result()->mutable_tasks(0)->set_items_below(rising[i].items_below);
+    return row;
+  };
+  for (size_t a = 0; a < rising.size(); ++a) {
+    for (size_t b = 0; b < rising.size(); ++b) {
+      Board board;
+      board.add(run(a));
+      board.add(run(b));
+      const auto rows = rows_of(board, {.columns = {kAcc}, .with_partial = true});
+      EXPECT_EQ(rows.at(0).cells.at(0)->job, run(std::max(a, b)).job()) << a << " " << b;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace muster::web
