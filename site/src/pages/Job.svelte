@@ -79,6 +79,7 @@
     return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.name}` : `${kJobWords[data.state]}: ${data.model.name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored') ?? false);
+  const below = $derived(detail.data?.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0) ?? 0);
   const kMaxDisputed = 5;  // Tasks that the status line names.
   const disputed = $derived(detail.data?.task_details.filter((task) => (task.counts.disagreed ?? 0) > 0) ?? []);
 
@@ -120,7 +121,7 @@
         {#if data.private}<strong>private: only its owner and operators see it</strong>{/if}
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
-        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>
+        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
         {#if data.settings}<code>{data.settings}</code>{/if}
       </p>

@@ -13,7 +13,7 @@
 {/snippet}
 
 <table class="table">
-  <thead><tr><th>Item</th><th>Question</th><th class="narrow">Correct</th><th class="narrow">A chose</th><th class="narrow">B chose</th><th class="right margins"><Definition term="margin" text="Margin A / B" /></th></tr></thead>
+  <thead><tr><th>Item</th><th>Question</th><th class="narrow correct">Correct</th><th class="narrow">A chose</th><th class="narrow">B chose</th><th class="right margins"><Definition term="margin" text="Margin A / B" /></th></tr></thead>
   <tbody>
     {#each items as item (item.number)}
       <tr>
@@ -35,5 +35,5 @@
   .margins { width: 9.5rem }
   .text { display: block }
   .said { display: inline-flex; gap: 0.4rem; align-items: center; min-height: 1.5rem; min-width: 1.5rem; max-width: 100% }
-  @media (max-width: 639px) { .margins { display: none } .narrow { width: 3.25rem } th:first-child { width: 2.5rem } .text { white-space: normal; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2 } }
+  @media (max-width: 639px) { .margins { display: none } .table .narrow { width: 3.25rem; white-space: normal; overflow-wrap: normal } .table .correct { width: 4rem } th:first-child { width: 2.75rem } .text { white-space: normal; display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2 } }
 </style>

@@ -1,7 +1,9 @@
 #include "web/json/citation.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <set>
 
 #include "base/digest.h"
 #include "web/board/board.h"
@@ -76,9 +78,18 @@ std::string tasks_of(const pb::JobRow& run, const std::vector<pb::TaskMarks>& ma
 }
 
 std::string votes_of(const pb::JobRow& run) {
-  if (run.request().adaptive()) return "trusted machines answer alone";
-  const uint32_t votes = run.request().redundancy();
-  return std::to_string(votes) + (votes == 1 ? " vote" : " votes") + " per item";
+  const auto& tasks = run.result().tasks();
+  uint32_t least = tasks.empty() ? 0 : tasks[0].least_votes();
+  int64_t items = 0, below = 0;
+  for (const pb::TaskResult& task : tasks) {
+    least = std::min(least, task.least_votes());
+    items += task.items();
+    below += task.items_below();
+  }
+  std::string votes = std::to_string(least) + (least == 1 ? " vote" : " votes") + " per item";
+  if (below == 0 || below == items) return votes;
+  return "at least " + votes + " (" + std::to_string(tasks[0].wanted_votes()) + " on " +
+         std::to_string(items - below) + " of " + std::to_string(items) + " items)";
 }
 
 std::string model_of(const pb::JobRow& run) {
@@ -90,7 +101,11 @@ std::string model_of(const pb::JobRow& run) {
 
 std::string classes_of(const pb::JobRow& run) {
   std::string text;
-  for (const std::string& name : run.numeric_classes()) text += (text.empty() ? "" : ", ") + name;
+  std::set<std::string> classes;
+  for (const pb::TaskResult& task : run.result().tasks()) {
+    classes.insert(task.numeric_classes().begin(), task.numeric_classes().end());
+  }
+  for (const std::string& name : classes) text += (text.empty() ? "" : ", ") + name;
   return text.empty() ? "" : ", numeric class " + text;
 }
 

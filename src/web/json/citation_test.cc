@@ -1,0 +1,31 @@
+#include "web/json/citation.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace muster::web {
+namespace {
+
+using testing::HasSubstr;
+
+std::string cited(const pb::JobRow& run) { return citation_json(run, {}, "").at("text"); }
+
+TEST(CitationTest, ReportsTheVotesAndClassesThatTheItemsHad) {
+  pb::JobRow run;
+  run.mutable_request()->set_redundancy(2);
+  run.add_numeric_classes("planned");
+  pb::TaskResult& task = *run.mutable_result()->add_tasks();
+  task.add_numeric_classes("used");
+  task.set_items(10);
+  task.set_wanted_votes(2);
+  task.set_least_votes(2);
+  EXPECT_THAT(cited(run), HasSubstr(", 2 votes per item, numeric class used,"));
+  task.set_least_votes(1);
+  task.set_items_below(10);
+  EXPECT_THAT(cited(run), HasSubstr(", 1 vote per item,"));
+  task.set_items_below(3);
+  EXPECT_THAT(cited(run), HasSubstr(", at least 1 vote per item (2 on 7 of 10 items),"));
+}
+
+}  // namespace
+}  // namespace muster::web
