@@ -117,6 +117,8 @@ const std::vector<Bound> kBounds = {
     binary("ItemResult.request_digest"),
     list("ItemResult.values", kMetrics),
     {"ReusedFrom.numeric_class", kClass},
+    names("ReusedFrom.voters", kStores),
+    binary("ModelPin.path_digest"),
     name("ItemVote.owner"),
     list("ItemResult.responses", kTasks),
     list("ItemResult.votes", kStores),
