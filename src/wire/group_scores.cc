@@ -5,6 +5,7 @@
 #include <string>
 
 #include "wire/checker_note.h"
+#include "wire/revoked_votes.h"
 
 namespace muster::wire {
 namespace {
@@ -28,6 +29,7 @@ void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group
   }
   group.set_least_votes(std::min(group.least_votes(), task.least_votes()));
   group.set_items_below(group.items_below() + task.items_below());
+  group.set_items_revoked(group.items_revoked() + task.items_revoked());
   for (const std::string& name : task.numeric_classes()) {
     const auto& known = group.numeric_classes();
     if (std::find(known.begin(), known.end(), name) == known.end()) group.add_numeric_classes(name);
@@ -53,6 +55,7 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
     }
     const bool generates = score.output_type() == "generate_until";
     score.set_note(generates ? result.note() : without_checker_note(result.note()));
+    prepend_revoked_votes_note(score);
   }
   return scores;
 }

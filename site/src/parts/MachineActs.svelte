@@ -77,7 +77,7 @@
 </span>
 
 <Confirm bind:this={drain} title="Drain {name}?" act="Drain machine" danger={() => act('drain')} {problem}><p>The machine finishes its current work, hands over its stored records and is then removed. {way_back}</p></Confirm>
-<Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. {way_back}</p></Confirm>
+<Confirm bind:this={remove} title="Remove {name}?" act="Remove machine" danger={() => act('remove')} word={short(machine.machine)} {problem}><p>The machine is disconnected immediately and its work is reassigned. {session.is_operator ? 'Its earlier votes stop counting; to keep them, drain it instead. ' : ''}{way_back}</p></Confirm>
 <Confirm bind:this={quarantine} title="Quarantine {name}?" act="Quarantine machine" danger={() => act('quarantine')} {problem}><p>The machine stays connected but receives no work until it is pardoned.</p></Confirm>
 <Confirm bind:this={pardon} title="Pardon {name}?" act="Pardon machine" danger={() => act('pardon')} {problem}><p>The machine can receive work again and its strikes are cleared. Earlier results do not change.</p></Confirm>
 <dialog bind:this={rename} aria-label="Rename {name}">

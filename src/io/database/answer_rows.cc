@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "io/database/execute_once.h"
 #include "io/database/message_text.h"
+#include "io/database/voter_rows.h"
 #include "wire/item_marks.h"
 #include "wire/reuse_scope.h"
 
@@ -33,26 +34,40 @@ pb::ItemResult reusable_part(const pb::ItemResult& result) {
   return kept;
 }
 
-using AnswersByDigest = std::map<std::string, pb::ItemResult>;
+struct StoredAnswer {
+  pb::ItemResult result;
+  bool has_revoked_vote = false;
+};
+using AnswersByDigest = std::map<std::string, StoredAnswer>;
 
 // Where both a public and a private answer exist, the later one is taken.
-AnswersByDigest read_answers(soci::session& sql, const pb::JobRow& row,
-                             const wire::ReuseScope& scope, const std::string& digest_list) {
+AnswersByDigest read_answers(soci::session& sql, const RunId& asker, const wire::ReuseScope& scope,
+                             const std::string& digest_list) {
   const std::string everyone = wire::ReuseScope::kEveryone;
   soci::rowset<soci::row> rows =
-      (sql.prepare << "SELECT request_digest, result FROM answers WHERE model_key = :model AND "
+      (sql.prepare << "SELECT request_digest, result, job, CAST(run AS TEXT) FROM answers WHERE "
+                      "model_key = :model AND "
                       "request_digest IN ("
                    << digest_list
                    << ") AND owner IN (:everyone, :submitter) AND NOT (job = :job AND run = "
-                   << row.run() << ") ORDER BY at_ms",
+                   << asker.run << ") ORDER BY at_ms",
        soci::use(scope.model), soci::use(everyone), soci::use(scope.submitter),
-       soci::use(row.job()));
+       soci::use(asker.job));
+  std::map<std::pair<std::string, uint32_t>, std::set<std::string>> revoked_by_run;
   AnswersByDigest answers;
   for (const soci::row& stored : rows) {
     pb::ItemResult result;
-    if (from_text(stored.get<std::string>(1), result)) {
-      answers[stored.get<std::string>(0)] = std::move(result);
+    if (!from_text(stored.get<std::string>(1), result)) continue;
+    const auto job = stored.get<std::string>(2);
+    const auto run = static_cast<uint32_t>(std::stoul(stored.get<std::string>(3)));
+    if (!revoked_by_run.contains({job, run})) {
+      revoked_by_run[{job, run}] = revoked_voters(sql, job, run);
     }
+    const std::set<std::string>& revoked = revoked_by_run[{job, run}];
+    const bool has_revoked_vote =
+        std::any_of(result.votes().begin(), result.votes().end(),
+                    [&](const pb::ItemVote& vote) { return revoked.contains(vote.machine()); });
+    answers[stored.get<std::string>(0)] = {std::move(result), has_revoked_vote};
   }
   return answers;
 }
@@ -93,6 +108,28 @@ void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::I
                    "result = excluded.result");
 }
 
+void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
+  if (save.reuse.model.empty()) return;
+  std::vector<pb::ItemResult*> unknown;
+  std::string list;
+  for (int i = 0; i < save.chunk.results_size(); ++i) {
+    pb::ItemResult& item = *save.chunk.mutable_results(i);
+    if (!item.has_reused_from()) continue;
+    auto& voters = *item.mutable_reused_from()->mutable_voters();
+    if (i < before.results_size()) voters = before.results(i).reused_from().voters();
+    if (!voters.empty()) continue;
+    unknown.push_back(&item);
+    list.append(list.empty() ? "'" : ", '").append(to_hex(item.request_digest())) += '\'';
+  }
+  if (unknown.empty()) return;
+  AnswersByDigest answers = read_answers(sql, {save.job, save.run}, save.reuse, list);
+  for (pb::ItemResult* item : unknown) {
+    for (const pb::ItemVote& vote : answers[to_hex(item->request_digest())].result.votes()) {
+      item->mutable_reused_from()->add_voters(vote.machine());
+    }
+  }
+}
+
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
                                           const pb::FindAnswers& asked) {
   const wire::ReuseScope scope = wire::reuse_scope(row);
@@ -106,14 +143,14 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
       MUSTER_TRY(const Digest digest, Digest::from_bytes(digests[i]));
       list.append(i == begin ? "'" : ", '").append(digest.hex()) += '\'';
     }
-    const AnswersByDigest answers = read_answers(sql, row, scope, list);
+    const AnswersByDigest answers = read_answers(sql, {row.job(), row.run()}, scope, list);
     for (int i = begin; i < end; ++i) {
       if (bytes > kMostAnswerReplyBytes) return reply;
       reply.set_looked_up(static_cast<uint32_t>(i) + 1);
       const auto answer = answers.find(to_hex(digests[i]));
-      if (answer == answers.end()) continue;
+      if (answer == answers.end() || answer->second.has_revoked_vote) continue;
       pb::ItemResult& found = *reply.add_found();
-      found = answer->second;
+      found = answer->second.result;
       found.set_request_digest(digests[i]);
       bytes += found.ByteSizeLong();
     }

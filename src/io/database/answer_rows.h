@@ -16,7 +16,10 @@ namespace muster::io {
 // `before` is the chunk as it was stored until now; items whose votes are unchanged are skipped.
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
 
-// The answers that the run may reuse. Its own are left out, and so is a row that cannot be read.
+// Names the original voters in the chunk's reused items, so that revoking a vote reaches this run.
+void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);
+
+// The answers that the run may reuse: not its own, unreadable ones or those with a revoked vote.
 // The reply stays below the size limit of a message; `looked_up` says where to continue.
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
                                           const pb::FindAnswers& asked);

@@ -5,6 +5,7 @@
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
 #include "io/database/private_jobs.h"
+#include "io/database/voter_rows.h"
 
 namespace muster::io {
 namespace {
@@ -183,6 +184,15 @@ Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t mo
                             comes_before("ended_ms, job, run", after, ">");
   return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most})
       .map(without_timelines);
+}
+
+Result<int64_t> Archive::recount_revision() {
+  int64_t revision = 0;
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    revision = io::recount_revision(connection.session());
+    return {};
+  }));
+  return revision;
 }
 
 Result<std::vector<pb::Reason>> Archive::reasons(const std::string& job, uint32_t run,

@@ -77,6 +77,8 @@ class Archive {
   Result<std::vector<Count>> count_runs();  // Public ones.
   // Public done ones that ended behind `after`, in order of that.
   Result<std::vector<pb::JobRow>> done_runs(const Place& after, size_t most);
+  // Changes when the votes of a run that was done before are recounted (recount.h).
+  Result<int64_t> recount_revision();
   // The latest first, of those below this number.
   Result<std::vector<pb::Reason>> reasons(const std::string& job, uint32_t run, int64_t before,
                                           size_t most);

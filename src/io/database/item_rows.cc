@@ -4,6 +4,7 @@
 #include "io/database/answer_rows.h"
 #include "io/database/packed_text.h"
 #include "io/database/share_rows.h"
+#include "io/database/voter_rows.h"
 #include "roles/kept_items.h"
 #include "wire/bounds.h"
 #include "wire/item_marks.h"
@@ -60,7 +61,10 @@ pb::ItemChunk chunk_before(soci::session& sql, const roles::SaveItems& save) {
 
 void write_items(soci::session& sql, const roles::SaveItems& said) {
   const pb::ItemChunk before = chunk_before(sql, said);
-  const roles::SaveItems save{said.job, said.run, said.at_ms, roles::kept_items(before, said)};
+  roles::SaveItems save{said.job, said.run, said.at_ms, roles::kept_items(before, said),
+                        said.reuse};
+  add_reused_voters(sql, before, save);
+  write_voters(sql, save);
   write_answers(sql, said, before);
   write_marks(sql, save);
   write_shares(sql, save);

@@ -269,9 +269,24 @@ void eleventh(Connection& connection) {
   for (const char* statement : kEleventh) connection.session() << statement;
 }
 
+constexpr const char* kTwelfth[] = {
+    "CREATE TABLE distrusted_machines (machine TEXT PRIMARY KEY)",
+    "INSERT INTO distrusted_machines SELECT machine FROM machines WHERE quarantined = 1",
+    ("CREATE TABLE run_voters (job TEXT NOT NULL, run BIGINT NOT NULL, machine TEXT NOT NULL, "
+     "revoked BIGINT NOT NULL, recounted BIGINT NOT NULL, PRIMARY KEY (job, run, machine))"),
+    "INSERT INTO run_voters SELECT DISTINCT job, run, machine, 0, 0 FROM machine_shares",
+    "UPDATE run_voters SET revoked = 1 WHERE machine IN (SELECT machine FROM distrusted_machines)",
+    "CREATE INDEX run_voters_machine ON run_voters (machine, revoked)",
+    "CREATE INDEX run_voters_revoked ON run_voters (revoked, recounted)",
+};
+
+void twelfth(Connection& connection) {
+  for (const char* statement : kTwelfth) connection.session() << statement;
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,   second, third, fourth, fifth,   sixth,
-                                     seventh, eighth, ninth, tenth,  eleventh};
+constexpr Migration kMigrations[] = {first,   second, third, fourth, fifth,    sixth,
+                                     seventh, eighth, ninth, tenth,  eleventh, twelfth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

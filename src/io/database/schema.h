@@ -20,6 +20,8 @@ namespace muster::io {
 //   machine_shares       who answered how many of them, in rows of the same 256
 //   pages, reports       the requests of jobs, and the metrics that clients reported (page_rows.h)
 //   answers              settled answers that later jobs reuse
+//   run_voters, distrusted_machines
+//                        whose votes each run relies on, and which are revoked (voter_rows.h)
 //   machine_sightings    which machines were here: since when, until when
 //   machine_owners       whose machines were that answered anything
 //   machine_labels       what machines are called by their owners: the website's
@@ -35,7 +37,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 11;
+constexpr long long kSchema = 12;
 
 // Its tables, and by what the rows of each are told apart.
 struct Table {
@@ -57,6 +59,8 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"pages", "owner, digest"},
                              {"reports", "job, run"},
                              {"answers", "model_key, request_digest, owner"},
+                             {"run_voters", "job, run, machine"},
+                             {"distrusted_machines", "machine"},
                              {"machine_sightings", "machine"},
                              {"machine_owners", "machine"},
                              {"machine_labels", "machine"},

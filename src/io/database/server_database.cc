@@ -9,6 +9,7 @@
 #include "io/database/connection.h"
 #include "io/database/mail_rows.h"
 #include "io/database/reach.h"
+#include "io/database/recount.h"
 #include "io/database/schema.h"
 #include "io/database/tables.h"
 
@@ -20,6 +21,13 @@ constexpr std::chrono::seconds kLookEvery{2};
 constexpr std::chrono::minutes kPatienceAtStart{2};
 constexpr std::chrono::seconds kAskFor{3};
 constexpr std::chrono::milliseconds kAskEvery{50};
+constexpr std::chrono::milliseconds kRecountSlice{200};
+
+bool may_need_recount(const roles::Change& change) {
+  if (const auto* job = std::get_if<roles::SaveJob>(&change)) return job->row.has_result();
+  const auto* machine = std::get_if<roles::SaveMachine>(&change);
+  return machine != nullptr && (machine->row.quarantined() || machine->row.removed_at_ms() != 0);
+}
 
 }  // namespace
 
@@ -68,6 +76,7 @@ Status ServerDatabase::begin(std::chrono::milliseconds clock) {
 
 Status ServerDatabase::read() {
   reached_ = Clock::now();
+  is_recount_due_ = next_run_to_recount(connection_->session()).has_value();
   MUSTER_TRY(state_, tables_->load(clock_.counted().count() - roles::server::Limits::kDayMs));
   return {};
 }
@@ -97,6 +106,7 @@ void ServerDatabase::work_through(std::deque<Work> work) {
         std::span(commits).subspan(from, std::min(kMostTogether, commits.size() - from)));
     look_if_due();
   }
+  recount();
   for (const ToFind& one : searches) {
     searches_.fetch_sub(1);
     inbox_.post(one.owner, roles::JobsFound{one.find.call, search(one.find)});
@@ -159,6 +169,7 @@ void ServerDatabase::apply(std::span<const ToCommit> batch) {
   for (const ToCommit& one : batch) {
     for (const roles::Change& change : one.commit.changes) {
       tables_->apply(change, jobs);
+      is_recount_due_ |= may_need_recount(change);
       connection_->got_on();
       reached_ = Clock::now();
     }
@@ -198,6 +209,28 @@ Result<roles::FoundJobs> ServerDatabase::search(const roles::FindJobs& find) {
   } catch (const std::exception& error) {
     if (connection_->is_lost(error)) reach_->lose(error);
     return fail(Code::kTryLater, reason_of(error));
+  }
+}
+
+// A machine may have voted in thousands of runs, so they are recounted in slices between commits.
+void ServerDatabase::recount() {
+  const auto until = Clock::now() + kRecountSlice;
+  const auto recount_next = [&] {
+    const auto run = next_run_to_recount(connection_->session());
+    is_recount_due_ = run.has_value();
+    if (!run) return;
+    Transaction transaction(*connection_);
+    is_recount_due_ = tables_->fence().has_value();  // Otherwise it is the new server's task.
+    if (!is_recount_due_) return;
+    recount_run(*connection_, *run);
+    transaction.commit();
+  };
+  try {
+    while (is_recount_due_ && reach_->is_there() && Clock::now() < until) {
+      connection_->within(kPatience, recount_next);
+    }
+  } catch (const std::exception& error) {
+    if (connection_->is_lost(error)) reach_->lose(error);
   }
 }
 

@@ -98,6 +98,7 @@ class ServerDatabase final : public host::Database {
   void apply(std::span<const ToCommit> batch);
   [[nodiscard]] roles::Outcome ask_after(const std::string& transaction);
   [[nodiscard]] Result<roles::FoundJobs> search(const roles::FindJobs& find);
+  void recount();
   void look();
   void look_if_due();
 
@@ -111,6 +112,7 @@ class ServerDatabase final : public host::Database {
   Clock::time_point looked_{};
   std::atomic<Clock::time_point> reached_{};  // When it last answered that.
   std::atomic<size_t> searches_ = 0;          // That wait.
+  bool is_recount_due_ = false;               // A finished run may have revoked votes.
   bool only_reads_ = false;                   // So said the connection, which is to be renewed.
   std::unique_ptr<WorkThread<Work>> thread_;  // From open() on.
 };

@@ -11,6 +11,7 @@
 #include "io/database/private_jobs.h"
 #include "io/database/rows.h"
 #include "io/database/sighting_rows.h"
+#include "io/database/voter_rows.h"
 #include "io/machine_keys.h"
 
 namespace muster::io {
@@ -197,10 +198,17 @@ void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
   soci::session& sql = connection_.session();
   std::visit(overloaded{[&](const roles::SavePool& save) { write_row(sql, save.row); },
                         [&](const roles::SaveView& save) { write(save.view); },
-                        [&](const roles::SaveJob& save) { jobs.add(save.row); },
+                        [&](const roles::SaveJob& save) {
+                          jobs.add(save.row);
+                          // A write that is repeated after an unknown outcome undoes a recount.
+                          if (save.row.has_result()) {
+                            set_recounted(sql, {save.row.job(), save.row.run()}, false);
+                          }
+                        },
                         [&](const roles::SaveMachine& save) {
                           write_row(sql, save.row);
                           write_owner(sql, save.row);
+                          write_trust(sql, save.row);
                         },
                         [&](const roles::SaveSighting& save) { write_row(sql, save.row); },
                         [&](const roles::DropSighting& drop) { drop_sighting(drop.machine); },

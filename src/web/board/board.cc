@@ -53,6 +53,9 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
   if (run.request().is_private()) return "The run is private.";
+  if (task.items_revoked() > 0 && task.least_votes() == 0) {
+    return "Some answers came only from machines that were later quarantined or removed.";
+  }
   return why_not_default(run.request(), task);
 }
 

@@ -87,6 +87,8 @@ class Board {
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
   };
 
+  explicit Board(uint64_t revision = 0) : revision_(revision) {}
+
   // Adds a finished run's tasks and groups, except those for which why_not_ranked() gives a reason.
   // Adding a run again changes nothing.
   void add(const pb::JobRow& row);

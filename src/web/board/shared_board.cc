@@ -14,7 +14,27 @@ Board& SharedBoard::changeable() {
   return *board_;
 }
 
+// The board keeps only each model's strongest run, so it cannot tell which one comes next.
+Status SharedBoard::rebuild(io::Archive& archive) {
+  auto board = std::make_shared<Board>(revision() + 1);
+  io::Archive::Place place;
+  for (size_t count = kPiece; count == kPiece;) {
+    MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece));
+    count = rows.size();
+    for (const pb::JobRow& row : rows) {
+      place = {row.ended_at_ms(), row.job(), row.run()};
+      board->add(row);
+    }
+  }
+  const std::lock_guard lock(mutex_);
+  board_.swap(board);
+  return {};
+}
+
 Status SharedBoard::refresh(io::Archive& archive) {
+  MUSTER_TRY(const int64_t recounts, archive.recount_revision());
+  if (recounts != recounts_.value_or(recounts)) MUSTER_TRY_STATUS(rebuild(archive));
+  recounts_ = recounts;
   io::Archive::Place place{.ms = std::max<int64_t>(0, latest_ms_ - kOverlapMs)};
   for (size_t count = kPiece; count == kPiece;) {
     MUSTER_TRY(const auto rows, archive.done_runs(place, kPiece));

@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +46,8 @@ class SharedBoard {
   Board& changeable();
   // The columns that have changed: else the first who looks at one waits for that.
   void rank();
+  // Reads all runs again, after some have lost votes.
+  Status rebuild(io::Archive& archive);
 
   mutable std::mutex mutex_;  // Guards what follows.
   std::shared_ptr<Board> board_ = std::make_shared<Board>();
@@ -52,6 +55,7 @@ class SharedBoard {
   bool is_read_ = false;
 
   // Of the thread that refreshes.
+  std::optional<int64_t> recounts_;
   int64_t latest_ms_ = 0;
   std::map<std::pair<std::string, uint32_t>, int64_t>
       recent_;  // Runs that were read, by their end.
