@@ -13,6 +13,7 @@
 #include "roles/server/listings.h"
 #include "roles/server/machine_calls.h"
 #include "roles/server/permissions.h"
+#include "roles/server/stored_result.h"
 #include "roles/server/suitability.h"
 #include "roles/server/weights_access.h"
 #include "wire/envelope.h"
@@ -247,7 +248,7 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
   const pb::JobRow* before = row_of(*found, *id);
   const bool repeated = before != nullptr && began(*before, submit);
   const bool attach =
-      before != nullptr && before->state() == pb::JOB_STATE_DONE && !submit.request().force();
+      before != nullptr && !submit.request().force() && is_result_sufficient(pool_, *before);
   if (repeated || attach) {
     return effects.send.push_back({submit_reply(client, *before, !repeated)});
   }

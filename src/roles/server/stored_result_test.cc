@@ -1,0 +1,33 @@
+#include "roles/server/stored_result.h"
+
+#include <gtest/gtest.h>
+
+#include "roles/server/pool_for_test.h"
+
+namespace muster::roles::server {
+namespace {
+
+TEST(StoredResultTest, MissingVotesAreComputedOnceThePoolCan) {
+  PoolForTest pool;
+  pb::JobRow run;
+  run.set_state(pb::JOB_STATE_DONE);
+  const auto is_sufficient = [&] { return is_result_sufficient(pool.situation(), run); };
+  pb::TaskResult& task = *run.mutable_result()->add_tasks();
+  task.set_items_below(3);
+  EXPECT_FALSE(is_sufficient()) << "no vote is left";
+  task.set_least_votes(1);
+  pool.join("coordinator", pb::ROLE_FLAG_COORDINATOR);
+  pool.join("first");
+  pool.join("faulty");
+  pool.quarantine("faulty");
+  EXPECT_TRUE(is_sufficient());
+  pool.join("second");
+  EXPECT_FALSE(is_sufficient());
+  run.mutable_request()->set_adaptive(true);
+  EXPECT_TRUE(is_sufficient());
+  task.set_items_revoked(1);
+  EXPECT_FALSE(is_sufficient());
+}
+
+}  // namespace
+}  // namespace muster::roles::server
