@@ -19,7 +19,7 @@ std::string directory_label(std::string_view path) {
   while (!path.empty()) {
     const std::string_view component = path.substr(0, path.find('/'));
     path.remove_prefix(std::min(path.size(), component.size() + 1));
-    if (component == ".." || component == "~") {
+    if (component == ".." || component == "..." || component == "~") {
       components.clear();
       is_shortened = true;
     } else if (!component.empty() && component != ".") {
@@ -62,6 +62,15 @@ std::string weights_suffix(const pb::ModelOptions& options) {
 std::string public_model_name(const pb::ModelPin& model) {
   // The pool has looked up `name` on the Hub, whereas nothing checks `typed_name`.
   return model.path().empty() ? model.name() : directory_label(model.typed_name(), model.name());
+}
+
+std::string folder_label(const std::string& name, const std::string& digest) {
+  return "./" + name + " (folder " + digest.substr(0, kShownCommitDigits) + ")";
+}
+
+std::string shared_hub_name(const pb::ModelPin& model, const std::string& path) {
+  constexpr std::string_view kPrefix = "/hub/";
+  return model.has_shared() && path.starts_with(kPrefix) ? path.substr(kPrefix.size()) : "";
 }
 
 std::string model_label(const pb::ModelPin& model) {

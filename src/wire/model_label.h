@@ -21,4 +21,12 @@ std::string model_label(const pb::ModelPin& model);
 // The name alone: "EleutherAI/pythia-14m" or "./exp-a/checkpoint-500".
 std::string public_model_name(const pb::ModelPin& model);
 
+// A directory as anonymous visitors see it: "./checkpoint-500 (folder 3fa9c2d1)". The digest of its
+// files tells it from others of that name without revealing where it is.
+std::string folder_label(const std::string& name, const std::string& digest);
+
+// The Hub repository that --share_weights sent as the directory `path`, which is that of the model,
+// its tokenizer or its adapter. Empty for any other path.
+std::string shared_hub_name(const pb::ModelPin& model, const std::string& path);
+
 }  // namespace muster::wire

@@ -5,6 +5,7 @@
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
 #include "io/database/private_jobs.h"
+#include "io/database/reason_paths.h"
 #include "io/database/voter_rows.h"
 
 namespace muster::io {
@@ -209,8 +210,14 @@ Result<std::vector<pb::Reason>> Archive::reasons_about(const std::string& machin
   where.add(visible_to(viewer));
   where.add("machine = :machine", {machine});
   if (before) where.add(comes_before("at_ms, job, number", *before, "<"), {before->job});
-  return read<pb::Reason>(
-      {"reasons", where.text(), "at_ms DESC, job DESC, number DESC", where.values(), most});
+  MUSTER_TRY(auto reasons,
+             read<pb::Reason>({"reasons", where.text(), "at_ms DESC, job DESC, number DESC",
+                               where.values(), most}));
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    hide_reason_paths(connection.session(), viewer, reasons);
+    return {};
+  }));
+  return reasons;
 }
 
 Result<std::vector<pb::TaskMarks>> Archive::marks(const std::string& job, uint32_t run) {

@@ -9,6 +9,7 @@
 #include "io/database/mail_rows.h"
 #include "io/database/message_text.h"
 #include "io/database/private_jobs.h"
+#include "io/database/reason_paths.h"
 #include "io/database/rows.h"
 #include "io/database/sighting_rows.h"
 #include "io/database/voter_rows.h"
@@ -123,6 +124,7 @@ Result<roles::FoundJobs> ServerTables::find(const roles::FindJobs& find) {
                                "at_ms DESC, job, number",
                                {find.machine},
                                roles::kMostReasons}));
+  hide_reason_paths(connection_.session(), find.viewer, found.reasons_of_machine);
   std::reverse(found.reasons_of_machine.begin(), found.reasons_of_machine.end());
   return found;
 }

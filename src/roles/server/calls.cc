@@ -17,6 +17,7 @@
 #include "roles/server/suitability.h"
 #include "roles/server/weights_access.h"
 #include "wire/envelope.h"
+#include "wire/hidden_paths.h"
 #include "wire/model_needs.h"
 #include "wire/most_asked.h"
 #include "wire/task_options.h"
@@ -300,6 +301,8 @@ void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs
   if (call.has_why()) {
     *reply.mutable_why_reply() =
         explain(pool_, parts_.reasons, call.why().what(), found, viewer_of_call(call));
+    hide_paths(parts_.jobs, found.value_or(FoundJobs()), viewer_of_call(call),
+               *reply.mutable_why_reply());
     return effects.send.push_back({std::move(reply)});
   }
   if (!found) {
@@ -325,20 +328,20 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
     return effects.send.push_back({failed(call, full)});
   }
   if (job != nullptr && job->row.run() > 0) {
-    parts_.watchers.add(id, client, call.holder().token());
-    *update.mutable_job_update()->mutable_row() = job->row;
+    parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call));
+    *update.mutable_job_update()->mutable_row() = wire::row_for(viewer_of_call(call), job->row);
     return effects.send.push_back({std::move(update)});
   }
   if (found == nullptr && !id.empty()) return search(now, call, {.named = id}, effects);
   const pb::JobRow* row = found == nullptr ? nullptr : row_of(*found, id);
-  if (row == nullptr && job != nullptr) {
-    return parts_.watchers.add(id, client, call.holder().token());  // It begins.
+  if (row == nullptr && job != nullptr) {  // It begins.
+    return parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call));
   }
   if (row == nullptr) {
     return effects.send.push_back(
         {failed(call, {Code::kNotFound, "there is no job named '" + id + "'"})});
   }
-  *update.mutable_job_update()->mutable_row() = *row;
+  *update.mutable_job_update()->mutable_row() = wire::row_for(viewer_of_call(call), *row);
   effects.send.push_back({std::move(update)});
 }
 
@@ -404,7 +407,8 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
     return refuse(may.error().code, may.error().message);
   }
   pb::Envelope reply = to_client(call.from().machine());
-  *reply.mutable_items_reply()->mutable_row() = found->rows.front();
+  *reply.mutable_items_reply()->mutable_row() =
+      wire::row_for(viewer_of_call(call), found->rows.front());
   for (const pb::TaskMarks& marks : found->marks) *reply.mutable_items_reply()->add_tasks() = marks;
   if (!found->chunk.task().empty()) *reply.mutable_items_reply()->mutable_chunk() = found->chunk;
   if (reply.ByteSizeLong() > kMostFound) {

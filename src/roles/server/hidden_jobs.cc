@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/hidden_paths.h"
+
 namespace muster::roles::server {
 namespace {
 
@@ -46,6 +48,20 @@ void hide_jobs(const JobTable& jobs, const wire::JobViewer& viewer, pb::WhyReply
   erase_messages(*reply.mutable_reasons(), [&](const pb::Reason& reason) {
     return is_hidden_job(jobs, viewer, reason.job());
   });
+}
+
+void hide_paths(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer,
+                pb::WhyReply& reply) {
+  const auto hide = [&](const pb::JobRow& row) {
+    if (wire::may_see_paths(viewer, row)) return;
+    reply.set_now(wire::without_paths(reply.now(), row.model()));
+    for (pb::Reason& reason : *reply.mutable_reasons()) {
+      if (reason.job() == row.job())
+        reason.set_text(wire::without_paths(reason.text(), row.model()));
+    }
+  };
+  for (const std::string& id : jobs.live()) hide(jobs.at(id).row);
+  std::ranges::for_each(found.rows, hide);
 }
 
 }  // namespace muster::roles::server

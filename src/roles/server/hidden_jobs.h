@@ -16,5 +16,8 @@ namespace muster::roles::server {
 void hide_jobs(const JobTable& jobs, const wire::JobViewer& viewer, pb::Machine& machine);
 // The same for the explanation of a machine.
 void hide_jobs(const JobTable& jobs, const wire::JobViewer& viewer, pb::WhyReply& reply);
+// Removes the paths of other users' models, for the jobs that are running or were found.
+void hide_paths(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer,
+                pb::WhyReply& reply);
 
 }  // namespace muster::roles::server

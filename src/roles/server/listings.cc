@@ -8,6 +8,7 @@
 #include "roles/server/explain.h"
 #include "roles/server/hidden_jobs.h"
 #include "roles/server/leaving.h"
+#include "wire/hidden_paths.h"
 #include "wire/role_flag.h"
 #include "wire/run_key.h"
 
@@ -100,7 +101,7 @@ void list_jobs(const Situation& pool, const wire::JobViewer& viewer, pb::PoolSta
   uint32_t left_out = 0;
   Room half(kMostFound / 2);  // Of many jobs: there are machines, too.
   for (const std::string& id : pool.jobs.live()) {
-    const pb::JobRow& row = pool.jobs.at(id).row;
+    const pb::JobRow row = wire::row_for(viewer, pool.jobs.at(id).row);
     if (!wire::may_see(viewer, row)) continue;
     half.take(row) ? void(*status.add_jobs() = row) : void(++left_out);
   }
@@ -184,8 +185,9 @@ pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::J
   pb::JobList list;
   Room room;
   for (const pb::JobRow* row : rows) {
-    if (!room.take(*row)) break;
-    *list.add_rows() = *row;
+    pb::JobRow shown = wire::row_for(viewer, *row);
+    if (!room.take(shown)) break;
+    *list.add_rows() = std::move(shown);
   }
   const uint64_t in_all = std::max<uint64_t>(found.in_all, rows.size());
   list.set_left_out(static_cast<uint32_t>(in_all) - static_cast<uint32_t>(list.rows_size()));

@@ -16,8 +16,9 @@ class Watchers {
 
   [[nodiscard]] bool has_room() const { return size() < kMost; }
   // `token`: the id of the one that let him in.
-  void add(const std::string& job, const std::string& client, const std::string& token = "") {
-    by_job_[job].emplace(client, token);
+  void add(const std::string& job, const std::string& client, const std::string& token = "",
+           const wire::JobViewer& viewer = {}) {
+    by_job_[job].emplace(client, Watcher{token, viewer});
   }
   // The call has ended: it watches nothing any more.
   void hang_up(const std::string& client);
@@ -32,8 +33,12 @@ class Watchers {
   [[nodiscard]] size_t size() const;
 
  private:
-  // Clients, and their tokens; kMost in all.
-  std::map<std::string, std::map<std::string, std::string>> by_job_;
+  struct Watcher {
+    std::string token;
+    wire::JobViewer viewer;
+  };
+  // By job and client; kMost in all.
+  std::map<std::string, std::map<std::string, Watcher>> by_job_;
 };
 
 }  // namespace muster::roles::server

@@ -6,6 +6,7 @@
 #include "web/accounts/accounts.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
+#include "wire/hidden_paths.h"
 #include "wire/job_state.h"
 #include "wire/task_options.h"
 
@@ -33,16 +34,6 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
   if (row) return as_now(sources, std::move(*row));
   const std::string which = number ? "run " + std::to_string(*number) + " of job '" : "job '";
   return problem(ProblemKind::kNotFound, "This pool has no " + which + job + "'.");
-}
-
-// Replaces the path of a local adapter or tokenizer with its last component.
-void hide_option_paths(pb::ModelOptions& options) {
-  if (!options.adapter().path().empty()) {
-    options.mutable_adapter()->set_path(options.adapter().name());
-  }
-  if (!options.tokenizer().path().empty()) {
-    options.mutable_tokenizer()->set_path(options.tokenizer().name());
-  }
 }
 
 }  // namespace
@@ -120,14 +111,7 @@ void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
-  if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
-  if (run.model().has_options()) hide_option_paths(*run.mutable_model()->mutable_options());
-  if (run.request().has_options()) hide_option_paths(*run.mutable_request()->mutable_options());
-  if (run.model().path().empty()) return;
-  run.mutable_request()->clear_typed_name();
-  run.mutable_model()->clear_typed_name();
-  run.mutable_request()->set_model(run.model().name());
-  run.mutable_model()->set_path(run.model().name());  // It stays one in a directory.
+  if (viewer_of(caller, run) == Viewer::kPublic) wire::hide_paths(run);
 }
 
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,

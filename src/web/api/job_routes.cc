@@ -11,6 +11,7 @@
 #include "web/json/job_json.h"
 #include "web/json/reason_json.h"
 #include "web/json/score_json.h"
+#include "wire/hidden_paths.h"
 #include "wire/job_state.h"
 #include "wire/model_label.h"
 #include "wire/task_options.h"
@@ -24,8 +25,9 @@ constexpr size_t kMostReasons = 1000;
 // Whose it is, for whoever is signed in.
 void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json& job) {
   const std::string& owner = row.researcher();
-  if (!row.model().path().empty() && viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
-    job["model"]["label"] = wire::public_model_name(row.model());
+  if (viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
+    job["reason"] = row.reason();
+    if (!row.model().path().empty()) job["model"]["label"] = wire::public_model_name(row.model());
   }
   if (!caller || owner.empty()) return;
   job["mine"] = io::is_same_name(owner, caller->person.name);
@@ -217,10 +219,14 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), before, size + 1));
   Json page{{"items", Json::array()}, {"next", nullptr}};
-  for (const pb::Reason& reason : reasons) {
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  for (pb::Reason reason : reasons) {
     if (page["items"].size() == size) {
       page["next"] = cursors.make(list, page["items"].back()["number"]);
       break;
+    }
+    if (!wire::may_see_paths(viewer, job.row)) {
+      reason.set_text(wire::without_paths(reason.text(), job.row.model()));
     }
     page["items"].push_back(reason_json(reason));
   }

@@ -9,6 +9,7 @@
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
 #include "wire/group_scores.h"
+#include "wire/hidden_paths.h"
 #include "wire/item_marks.h"
 #include "wire/job_state.h"
 #include "wire/seconds_taken.h"
@@ -270,7 +271,7 @@ Json job_json(const JobNow& job) {
   Json json{{"job", row.job()},
             {"run", row.run()},
             {"state", job_state(row)},
-            {"reason", row.reason()},
+            {"reason", wire::without_paths(row.reason(), row.model())},
             {"model", model_json(row.model())},
             {"tasks", request.tasks()},
             {"selection", wire::selection_of(request)},
@@ -363,7 +364,7 @@ Json job_event(const JobNow& job) {
   return {{"job", row.job()},
           {"run", row.run()},
           {"state", job_state(row)},
-          {"reason", row.reason()},
+          {"reason", wire::without_paths(row.reason(), row.model())},
           {"settled", row.settled_items()},
           {"total", total_of(row)},
           {"items_per_s", items_per_s(job)},
