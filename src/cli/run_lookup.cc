@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/digest.h"
 #include "base/file.h"
 #include "base/hex.h"
 #include "eval/model_name.h"
@@ -42,13 +43,19 @@ bool has_path_ending(const pb::JobRow& row, std::string text) {
   return row.model().path() == text || row.model().path().ends_with("/" + text);
 }
 
+// The server sends another user's path only as a digest.
+std::string path_digest_of(const pb::ModelPin& model) {
+  return model.path_digest().empty() ? std::string(sha256(model.path()).view())
+                                     : model.path_digest();
+}
+
 JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
   std::error_code error;
   const Path directory = std::filesystem::canonical(expanded(text), error);
   const bool is_here = !error && std::filesystem::is_directory(directory, error);
   JobRows rows;
   for (const pb::JobRow& row : jobs.rows()) {
-    const bool fits = is_here ? row.model().path() == directory.string()
+    const bool fits = is_here ? path_digest_of(row.model()) == sha256(directory.string()).view()
                               : is_hub_model(row, text) || has_path_ending(row, text);
     if (fits) rows.push_back(row);
   }
@@ -60,18 +67,18 @@ template <typename Predicate>
 void prefer_rows(JobRows& rows, const Predicate& preferred) {
   std::set<std::string> paths;
   for (const pb::JobRow& row : rows) {
-    if (preferred(row)) paths.insert(row.model().path());
+    if (preferred(row)) paths.insert(path_digest_of(row.model()));
   }
   std::erase_if(rows, [&](const pb::JobRow& row) {
-    return !preferred(row) && paths.contains(row.model().path());
+    return !preferred(row) && paths.contains(path_digest_of(row.model()));
   });
 }
 
 // A folder that was overwritten, or a branch that moved, is still the same model.
 std::string model_identity(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
-  return model.path() + "\n" + model.name() + "\n" + results::typed_names(row).revision + "\n" +
-         model.dtype() + "\n" + model.options().SerializeAsString();
+  return path_digest_of(model) + "\n" + model.name() + "\n" + results::typed_names(row).revision +
+         "\n" + model.dtype() + "\n" + model.options().SerializeAsString();
 }
 
 Status check_one_model(const JobRows& rows, const std::string& text) {
