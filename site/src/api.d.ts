@@ -1475,7 +1475,8 @@ export interface components {
              */
             dtype: string;
             /**
-             * @description The end of a directory's path as it was typed. Present only in a job, and only for its owner and operators.
+             * @description The name to show for a directory, because `name` can equal that of a Hub model. In a job, its owner and operators get the end of the path as it was typed.
+             * @example ./checkpoint-500 (folder 3fa9c2d1)
              * @example ./run-a/checkpoint-500
              */
             label?: string;
@@ -1503,6 +1504,8 @@ export interface components {
             run: components["schemas"]["RunNumber"];
             /** @description The model's name. */
             model: string;
+            /** @description The name to show if the model is a directory. */
+            label?: string;
             /** @description The task names. */
             tasks: components["schemas"]["TaskName"][];
             /** @description The tasks as the user named them: a requested group replaces its tasks. */

@@ -39,13 +39,13 @@
   const swap = () => go(with_query({ a: b, b: a, only: only === 'only_a' ? 'only_b' : only === 'only_b' ? 'only_a' : (only ?? null) }));
 </script>
 
-<svelte:head><title>{data ? `${data.a.model.name} and ${data.b.model.name}` : 'Compare'} · muster</title></svelte:head>
+<svelte:head><title>{data ? `${data.a.model.label ?? data.a.model.name} and ${data.b.model.label ?? data.b.model.name}` : 'Compare'} · muster</title></svelte:head>
 
 <h1>Compare</h1>
 <div class="pickers no-print">
-  <RunPicker side="a" chosen={a} name={data?.a.model.name ?? null} other={a === null ? b : null} />
+  <RunPicker side="a" chosen={a} name={data?.a.model.label ?? data?.a.model.name ?? null} other={a === null ? b : null} />
   <button class="small" onclick={swap} disabled={a === null && b === null}>Swap</button>
-  <RunPicker side="b" chosen={b} name={data?.b.model.name ?? null} other={a} />
+  <RunPicker side="b" chosen={b} name={data?.b.model.label ?? data?.b.model.name ?? null} other={a} />
 </div>
 {#if a === null || b === null}
   {@const [missing, there] = a === null ? ['A', 'B'] : ['B', 'A']}

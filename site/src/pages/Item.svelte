@@ -32,7 +32,7 @@
   const raw = $derived(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true`);
 </script>
 
-<svelte:head><title>{task} item {number} · {item.data?.model.name ?? 'muster'}</title></svelte:head>
+<svelte:head><title>{task} item {number} · {item.data?.model.label ?? item.data?.model.name ?? 'muster'}</title></svelte:head>
 
 <nav class="row apart no-print" aria-label="Items">
   <span class="row">

@@ -76,7 +76,7 @@
   const title = $derived.by(() => {
     const data = detail.data;
     if (!data) return `job ${short(job)} · muster`;
-    return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.name}` : `${kJobWords[data.state]}: ${data.model.name} · muster`;
+    return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.label ?? data.model.name}` : `${kJobWords[data.state]}: ${data.model.label ?? data.model.name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored') ?? false);
   const below = $derived(detail.data?.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0) ?? 0);
@@ -221,7 +221,7 @@
     {#if data.task_details.length > 0 && data.total !== null && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
-      <p><bdi>{data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
+      <p><bdi>{data.model.label ?? data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
       <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers remain viewable, but the run gets no score. A new run starts from the beginning.`}</p>
     </Confirm>
   {/snippet}

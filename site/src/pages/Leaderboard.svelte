@@ -155,7 +155,7 @@
                   <span class="about second">
                     <span class="mono">@{row.model.commit.slice(0, 4)}</span><span>{row.model.dtype}</span>
                     {#if cell}<span>{#if cell.items_below > 0}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}&only=below`}">{cell.votes} of {cell.votes_wanted} votes</a>{:else}{counted(cell.votes_wanted, 'vote')}{/if}</span>{/if}
-                    {#if cell && !row.versus && first.is_tested !== false && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.name}</span></a>{/if}
+                    {#if cell && !row.versus && first.is_tested !== false && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.label ?? row.model.name}</span></a>{/if}
                   </span>
                 </td>
                 <td class="right value strong">{#if cell}<a href={run_path(cell.job, cell.run)} title={cell.note}>{score(cell.value)}</a>{:else}{kNone}{/if}</td>

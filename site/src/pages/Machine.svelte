@@ -47,7 +47,7 @@
         <h1 class="row"><Shape of={data.state} size={18} /> Machine <span class="id">{short(machine)}</span>{#if data.label}<span class="second label" dir="auto">{data.label}</span>{/if}</h1>
         {#if may_act}<MachineActs machine={data} taken={(changed) => detail.change(() => changed)} />{/if}
       </div>
-      <p class="big">{capital(machine_state(data.state))}{data.leaving ? ', leaving' : data.paused ? ', paused' : ''}{#if data.job}: evaluating <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.model}</bdi></a> on {task_names(data.job)}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>
+      <p class="big">{capital(machine_state(data.state))}{data.leaving ? ', leaving' : data.paused ? ', paused' : ''}{#if data.job}: evaluating <a href={run_path(data.job.job, data.job.run)}><bdi>{data.job.label ?? data.job.model}</bdi></a> on {task_names(data.job)}{:else}: {without_job(data)}{/if}{#if data.state === 'quarantined' && data.charges.length === 0}{' '}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}</p>
       <p class="facts second small-text">
         <Ident id={machine} what="machine" />
         {#if data.since_ms !== null}<span>{machine_state(data.state)} since <When ms={data.since_ms} how="local" /></span>{/if}

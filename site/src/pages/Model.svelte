@@ -40,7 +40,7 @@
   const axis = $derived(axis_of(shares.flatMap((one) => [...ends(one.cell), ...(one.column.chance === null ? [] : [one.column.chance])])));
 </script>
 
-<svelte:head><title>{detail.data?.model.name ?? asked} · muster</title></svelte:head>
+<svelte:head><title>{detail.data?.model.label ?? detail.data?.model.name ?? asked} · muster</title></svelte:head>
 
 <Shown of={detail} what="This model" bars={6}>
   {#snippet missing(problem)}
@@ -50,7 +50,7 @@
   {#snippet children(data)}
     <header class="stack tight">
       <div class="row apart">
-        <div class="row named"><h1 dir="auto">{data.model.name}</h1><Copy text={data.model.name} what="the model’s name" /></div>
+        <div class="row named"><h1 dir="auto">{data.model.label ?? data.model.name}</h1><Copy text={data.model.name} what="the model’s name" /></div>
         <span class="row no-print">
           {#if data.hub_url}<a class="button" href={data.hub_url} rel="noopener">View on Hugging Face</a>{/if}
           {#if !data.model.is_directory}<a class="button" href="/submit?model={encodeURIComponent(data.model.name + (commit === '' ? '' : '@' + data.model.commit))}">Run again</a>{/if}
@@ -92,7 +92,7 @@
                 <td class="right wide">{count(one.cell.n)}</td>
                 <td class="wide">{one.cell.votes} of {one.cell.votes_wanted}</td>
                 <td><a href={board_path(one.column)}>{rank(one.rank)}</a></td>
-                <td class="wide">{#if one.neighbour && one.column.is_tested !== false}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}">compare<span class="visually-hidden"> with {one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
+                <td class="wide">{#if one.neighbour && one.column.is_tested !== false}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}">compare<span class="visually-hidden"> with {one.neighbour.model.label ?? one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
               </tr>
             {/each}
           </tbody>

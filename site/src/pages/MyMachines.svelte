@@ -56,7 +56,7 @@
                 <MachineActs {machine} small taken={(changed) => mine.change((data) => with_machine_event(data, changed))} />
               </div>
               <p>
-                {capital(machine_state(machine.state))}{machine.leaving ? ', leaving' : machine.paused ? ', paused' : ''}{#if machine.job}: evaluating <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.model}</bdi></a> on {task_names(machine.job)}{:else}: {without_job(machine)}{/if}{#if machine.items_per_s}, {rate(machine.items_per_s)} items/s{/if}
+                {capital(machine_state(machine.state))}{machine.leaving ? ', leaving' : machine.paused ? ', paused' : ''}{#if machine.job}: evaluating <a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.label ?? machine.job.model}</bdi></a> on {task_names(machine.job)}{:else}: {without_job(machine)}{/if}{#if machine.items_per_s}, {rate(machine.items_per_s)} items/s{/if}
                 {#if machine.state === 'quarantined'}{#if machine.strikes > 0}<a href="/machines/{machine.machine}">View outvoted answers</a>{' · '}{/if}<a href="/docs/lending#quarantine">How to leave quarantine</a>{/if}
               </p>
               {#if machine.class}<p class="caption"><Definition term="class" /> {machine.class}</p>{/if}

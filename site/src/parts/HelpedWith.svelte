@@ -11,7 +11,7 @@
 {#if shares.length === 0}<p class="second">No jobs yet.</p>{/if}
 <ul class="plain-list">
   {#each shares as share (`${share.machine}.${share.job.job}.${share.job.run}`)}
-    <li><a class="cut" href={run_path(share.job.job, share.job.run)} dir="auto" title={share.job.model}>{share.job.model}</a><span class="second small-text">{task_names(share.job)}</span><span class="small-text">{counted(share.items, 'item')}{#if share.last_ms !== null}<span class="second">, <When ms={share.last_ms} /></span>{/if}{#if of_many}<span class="second">, by{' '}</span><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a>{/if}</span></li>
+    <li><a class="cut" href={run_path(share.job.job, share.job.run)} dir="auto" title={share.job.label ?? share.job.model}>{share.job.label ?? share.job.model}</a><span class="second small-text">{task_names(share.job)}</span><span class="small-text">{counted(share.items, 'item')}{#if share.last_ms !== null}<span class="second">, <When ms={share.last_ms} /></span>{/if}{#if of_many}<span class="second">, by{' '}</span><a class="mono" href="/machines/{share.machine}">{short(share.machine)}</a>{/if}</span></li>
   {/each}
 </ul>
 

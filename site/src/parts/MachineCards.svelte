@@ -6,7 +6,7 @@
   import Shape from './Shape.svelte';
   let { machines }: { machines: Schemas['Machine'][] } = $props();
 
-  const does = (machine: Schemas['Machine']) => (machine.job && machine.state === 'computing' ? `evaluating ${machine.job.model}` : without_job(machine));
+  const does = (machine: Schemas['Machine']) => (machine.job && machine.state === 'computing' ? `evaluating ${machine.job.label ?? machine.job.model}` : without_job(machine));
 </script>
 
 <ul class="plain-list">

@@ -21,7 +21,7 @@
       <tr>
         <td><a class="mono" href="/machines/{machine.machine}" data-row>{short(machine.machine)}</a>{#if machine.label}{' '}<span class="second" dir="auto">{machine.label}</span>{/if}</td>
         <td><StateWord of={machine.state} word={machine_state(machine.state) + (machine.leaving ? ', leaving' : machine.paused ? ', paused' : '')} /></td>
-        <td class="what"><span class="sentence second">{#if machine.job}<a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.model}</bdi></a> {task_names(machine.job)}{:else}{without_job(machine)}{/if}</span></td>
+        <td class="what"><span class="sentence second">{#if machine.job}<a href={run_path(machine.job.job, machine.job.run)}><bdi>{machine.job.label ?? machine.job.model}</bdi></a> {task_names(machine.job)}{:else}{without_job(machine)}{/if}</span></td>
         <td class="right">{machine.items_day === undefined ? kNone : count(machine.items_day)}</td>
         <td class="right wide">{count(machine.agreed)}</td>
         <td class="right wide">{machine.strikes}</td>

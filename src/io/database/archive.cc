@@ -58,6 +58,7 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   add_states(filter.states, where);
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
+  if (filter.hub_only) where.add("LENGTH(commit_sha) <> 64");
   if (!filter.researcher.empty()) {
     where.add("researcher = :researcher", {key_of(filter.researcher)});
   }
@@ -157,8 +158,11 @@ Result<std::vector<Archive::Model>> Archive::models(const std::string& text,
   }));
   std::vector<Model> models;
   for (size_t i = 0; i < names.size(); ++i) {
-    MUSTER_TRY(auto latest,
-               this->runs({.model = names[i], .commit = directories[i], .viewer = viewer}, {}, 1));
+    MUSTER_TRY(auto latest, this->runs({.model = names[i],
+                                        .commit = directories[i],
+                                        .viewer = viewer,
+                                        .hub_only = directories[i].empty()},
+                                       {}, 1));
     if (latest.empty()) continue;
     models.push_back({{names[i], directories[i]}, runs[i], std::move(latest.front())});
   }

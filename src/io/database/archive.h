@@ -46,6 +46,7 @@ class Archive {
     std::string machine;              // That answered some item of it.
     std::optional<Place> shares;      // Another run than this, that was asked some of the same.
     wire::JobViewer viewer;
+    bool hub_only = false;  // Excludes directories, whose names anyone can choose.
   };
 
   Result<pb::PoolRow> pool();

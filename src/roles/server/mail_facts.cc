@@ -8,6 +8,7 @@
 #include "wire/group_scores.h"
 #include "wire/job_state.h"
 #include "wire/metric_traits.h"
+#include "wire/model_label.h"
 #include "wire/result_table.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
@@ -34,7 +35,7 @@ std::string person(const std::string& name) { return "person:" + name; }
 Json data_of(const pb::JobRow& row) {
   Json data{{"job", row.job()},
             {"run", row.run()},
-            {"model", row.model().name()},
+            {"model", wire::public_model_name(row.model())},
             {"tasks", wire::selection_of(row.request())}};
   if (wire::is_upload(row.request())) data["uploaded"] = true;
   return data;

@@ -65,7 +65,7 @@ Answer list_models(const ApiSources& sources, const Request& request) {
 io::Archive::Filter filter_of(const Captured& captured) {
   const std::string &organisation = captured.at("organisation"), &name = captured.at("name");
   if (organisation == "dir") return {.commit = name};
-  return {.model = organisation == "-" ? name : organisation + "/" + name};
+  return {.model = organisation == "-" ? name : organisation + "/" + name, .hub_only = true};
 }
 
 size_t common_beginning(std::string_view a, std::string_view b) {
@@ -132,6 +132,7 @@ Json board_scores_json(Board& board, const Board::Row& row) {
 std::map<ColumnKey, std::vector<BoardRow>> commits_of(const Board& board,
                                                       const pb::ModelPin& model) {
   std::map<ColumnKey, std::vector<BoardRow>> commits;
+  if (!model.path().empty()) return commits;
   for (auto at = board.rows().lower_bound({model.name(), "", ""});
        at != board.rows().end() && at->first.name == model.name(); ++at) {
     if (at->second.is_directory || at->first.dtype != model.dtype()) continue;
@@ -203,6 +204,10 @@ tl::expected<std::vector<pb::JobRow>, Problem> find_model_runs(const ApiSources&
   io::Archive::Filter filter = filter_of(captured);
   MUSTER_ANSWER(filter.viewer, job_viewer(sources, request));
   MUSTER_ANSWER(auto rows, sources.archive.runs(filter, {}, kMostModelRuns));
+  if (rows.empty() && filter.hub_only) {  // A directory of that name gets its own message below.
+    filter.hub_only = false;
+    MUSTER_ANSWER(rows, sources.archive.runs(filter, {}, 1));
+  }
   const std::string asked = "'" + filter.model + filter.commit + "'";
   if (rows.empty()) {
     Problem unknown{.kind = ProblemKind::kNotFound,

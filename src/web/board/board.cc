@@ -9,6 +9,7 @@
 #include "web/board/catalog.h"
 #include "wire/group_scores.h"
 #include "wire/metric_traits.h"
+#include "wire/model_label.h"
 #include "wire/model_needs.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
@@ -86,6 +87,10 @@ std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const p
   }
   return ScoreInterval{eval::normal_interval(score, value.stderr(), eval::kCoverage95.z),
                        eval::normal_interval(score, value.stderr(), eval::kCoverage50.z), false};
+}
+
+std::string Board::Row::label() const {
+  return is_directory ? wire::folder_label(model.name, model.commit) : model.name;
 }
 
 void Board::add(const pb::JobRow& job) {

@@ -85,6 +85,9 @@ class Board {
     uint64_t parameters = 0;
     bool is_directory = false;
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
+
+    // The name to show. That of a directory cannot pass for a Hub model's.
+    [[nodiscard]] std::string label() const;
   };
 
   explicit Board(uint64_t revision = 0) : revision_(revision) {}

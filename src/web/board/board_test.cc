@@ -317,5 +317,15 @@ TEST(BoardTest, AWeakerRunNeverDisplacesAStrongerOne) {
   }
 }
 
+TEST(BoardTest, AFolderIsExportedAsAFolder) {
+  Board board;
+  pb::JobRow run = row_of({.model = "gpt2", .commit = std::string(64, 'a')});
+  run.mutable_model()->set_path("/models/gpt2");
+  board.add(run);
+  const BoardRow row = rows_of(board, {.columns = {kAcc}}).at(0);
+  EXPECT_THAT(csv_row(row), StartsWith(",,./gpt2 (folder aaaaaaaa),"));
+  EXPECT_EQ(model_json(*row.row).at("label"), "./gpt2 (folder aaaaaaaa)");
+}
+
 }  // namespace
 }  // namespace muster::web

@@ -47,7 +47,7 @@ std::vector<BoardRow> rows_of(const Board& board, const BoardQuery& query) {
   const std::string text = lower(query.text);
   std::vector<BoardRow> rows;
   for (const auto& [model, row] : board.rows()) {
-    if (!text.empty() && lower(model.name).find(text) == std::string::npos) continue;
+    if (!text.empty() && lower(row.label()).find(text) == std::string::npos) continue;
     BoardRow shown{.row = &row};
     for (const ColumnKey& column : query.columns) {
       shown.cells.push_back(find_cell(row, column, query.with_partial));

@@ -51,6 +51,7 @@ void add_model(const Board::Row& row, JsonText& text) {
   text.name("parameters");
   row.parameters > 0 ? text.add(static_cast<int64_t>(row.parameters)) : text.add(nullptr);
   text.add("is_directory", row.is_directory);
+  if (row.is_directory) text.add("label", row.label());
   text.close('}');
 }
 
@@ -200,7 +201,8 @@ std::string csv_row(const BoardRow& row) {
   std::string text = ",";
   if (row.rank) text = std::to_string(row.rank->best) + "," + std::to_string(row.rank->worst);
   const ModelKey& model = row.row->model;
-  for (const std::string* name : {&model.name, &model.commit, &model.dtype}) {
+  const std::string label = row.row->label();
+  for (const std::string* name : {&label, &model.commit, &model.dtype}) {
     text += "," + csv_cell(*name);
   }
   text += "," + (row.row->parameters > 0 ? std::to_string(row.row->parameters) : "");

@@ -95,8 +95,9 @@ std::string votes_of(const pb::JobRow& run) {
 std::string model_of(const pb::JobRow& run) {
   const pb::ModelPin& model = run.model();
   const std::string options = describe_options(model.options());
-  return model.name().substr(0, kLongestName) + " (commit " + model.commit() + ", " +
-         model.dtype() + (options.empty() ? "" : ", " + options) + ")";
+  const std::string name = model.name().substr(0, kLongestName);
+  return (model.path().empty() ? name + " (commit " : "./" + name + " (folder with digest ") +
+         model.commit() + ", " + model.dtype() + (options.empty() ? "" : ", " + options) + ")";
 }
 
 std::string classes_of(const pb::JobRow& run) {

@@ -27,5 +27,13 @@ TEST(CitationTest, ReportsTheVotesAndClassesThatTheItemsHad) {
   EXPECT_THAT(cited(run), HasSubstr(", at least 1 vote per item (2 on 7 of 10 items),"));
 }
 
+TEST(CitationTest, AFolderIsNotCitedAsAHubModel) {
+  pb::JobRow run;
+  run.mutable_model()->set_name("gpt2");
+  run.mutable_model()->set_commit("abcd");
+  run.mutable_model()->set_path("/models/gpt2");
+  EXPECT_THAT(cited(run), testing::StartsWith("./gpt2 (folder with digest abcd,"));
+}
+
 }  // namespace
 }  // namespace muster::web

@@ -12,6 +12,7 @@
 #include "wire/hidden_paths.h"
 #include "wire/item_marks.h"
 #include "wire/job_state.h"
+#include "wire/model_label.h"
 #include "wire/seconds_taken.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
@@ -244,6 +245,7 @@ Json model_json(const pb::ModelPin& model) {
             {"dtype", model.dtype()},
             {"parameters", model.parameters() > 0 ? Json(model.parameters()) : Json(nullptr)},
             {"is_directory", !model.path().empty()}};
+  if (!model.path().empty()) json["label"] = wire::folder_label(model.name(), model.commit());
   if (!model.revision().empty()) json["revision"] = model.revision();
   if (const std::string options = describe_options(model.options()); !options.empty()) {
     json["options"] = options;
@@ -252,12 +254,15 @@ Json model_json(const pb::ModelPin& model) {
 }
 
 Json job_ref_json(const pb::JobRow& row) {
-  return {{"job", row.job()},
-          {"run", row.run()},
-          {"model", row.model().name()},
-          {"tasks", row.request().tasks()},
-          {"selection", wire::selection_of(row.request())},
-          {"uploaded", wire::is_upload(row.request())}};
+  const pb::ModelPin& model = row.model();
+  Json json{{"job", row.job()},
+            {"run", row.run()},
+            {"model", model.name()},
+            {"tasks", row.request().tasks()},
+            {"selection", wire::selection_of(row.request())},
+            {"uploaded", wire::is_upload(row.request())}};
+  if (!model.path().empty()) json["label"] = wire::folder_label(model.name(), model.commit());
+  return json;
 }
 
 std::string job_state(const pb::JobRow& row) {
