@@ -2403,6 +2403,8 @@ export interface components {
             is_readable?: boolean;
             /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
             settings?: string;
+            /** @description True if `command` hides paths or lenders' names from the caller, and so does not submit the same job. */
+            command_is_redacted?: boolean;
             /** @description Absent until the run is done, and for runs of earlier releases. */
             timeline?: components["schemas"]["Timeline"];
             /**

@@ -202,6 +202,7 @@
             {:else}
               <h2>Equivalent command</h2>
               <Command command={data.command} />
+              {#if data.command_is_redacted}<p class="second small-text">Only the job’s owner and operators see where the model’s files are. Replace the paths with those of your own copy.</p>{/if}
             {/if}
             {#if !session.lacks('items')}<JobFiles detail={data} />{/if}
           </section>

@@ -111,7 +111,12 @@ void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
-  if (viewer_of(caller, run) == Viewer::kPublic) wire::hide_paths(run);
+  if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
+  wire::hide_paths(run);
+  if (run.model().shared().owners().empty()) return;
+  // The names of lenders are not public either.
+  run.mutable_model()->mutable_shared()->clear_owners();
+  run.mutable_model()->mutable_shared()->add_owners("OWNERS");
 }
 
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,

@@ -239,12 +239,14 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
                                        const std::optional<Caller>& caller) {
   const std::string event = sources.events.last();
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
+  const std::string whole_command = command_of(job.row);
   hide_path(caller, job.row);
   MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), INT64_MAX, kMostReasons));
   MUSTER_ANSWER(const auto items, task_items(sources.archive, job.row));
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
+  if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
   if (wire::is_upload(job.row.request())) {
     json["is_readable"] = viewer_of(caller, job.row) == Viewer::kOwnerOrOperator;

@@ -20,7 +20,7 @@
 namespace muster::web {
 namespace {
 
-constexpr uint32_t kVotesUnlessAsked = 2;
+constexpr uint32_t kVotesUnlessAsked = 2, kQuorumWaitMsUnlessAsked = 30'000;
 // Before so much is settled nobody can say how long the rest takes.
 constexpr int64_t kShareToJudgeBy = 20;
 
@@ -196,19 +196,31 @@ std::string shell_word(const std::string& word) {
 // The flags of `muster run` that select the run's model, dtype and options.
 std::string model_flags(const pb::JobRow& row) {
   const pb::ModelPin& pin = row.model();
-  const bool is_directory = !pin.path().empty();  // Its full path works from any folder.
-  const std::string& model = is_directory ? pin.path() : row.request().model();
-  const std::string options = options_as_arguments(pin.options());
+  const std::string shared = wire::shared_hub_name(pin, pin.path());
+  const bool is_directory = !pin.path().empty() && shared.empty();
+  std::string model = is_directory ? pin.path() : row.request().model();
+  if (!shared.empty()) model = pin.revision().empty() ? shared : shared + "@" + pin.revision();
+  const std::string options = options_as_arguments(pin);
   std::string dtype = row.request().options().dtype();
   if (dtype.empty() && pin.dtype() != "float32") dtype = pin.dtype();
   if (options.empty() && dtype.empty()) return "--llm_name " + shell_word(model);
 
   const size_t at = is_directory ? std::string::npos : model.find('@');
-  std::string arguments = "pretrained=" + model.substr(0, at);
+  std::string arguments = "pretrained=" + argument_value(model.substr(0, at));
   if (at != std::string::npos) arguments += ",revision=" + model.substr(at + 1);
   if (!dtype.empty()) arguments += ",dtype=" + dtype;
   if (!options.empty()) arguments += "," + options;
   return "--model hf --model_args " + shell_word(arguments);
+}
+
+// The flags of `muster run` for sharing weights, each after a space.
+std::string share_flags(const pb::ModelPin& model) {
+  if (!model.has_shared()) return "";
+  std::string owners;
+  for (const std::string& owner : model.shared().owners()) {
+    owners += (owners.empty() ? "" : ",") + owner;
+  }
+  return " --share_weights" + (owners.empty() ? "" : " --share_with " + shell_word(owners));
 }
 
 // The --num_fewshot with which `muster run` builds the same prompts. A request without
@@ -356,7 +368,10 @@ std::string command_of(const pb::JobRow& row) {
   if (const auto shots = shots_to_repeat(request)) {
     command += " --num_fewshot " + std::to_string(*shots);
   }
-  command += setting_flags(request);
+  command += setting_flags(request) + share_flags(row.model());
+  if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
+    command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);
+  }
   if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
   return request.redundancy() == 0 || request.redundancy() == kVotesUnlessAsked

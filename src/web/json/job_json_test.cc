@@ -76,5 +76,19 @@ TEST(JobJsonTest, OnlyTheDetailHasTheTimeline) {
   EXPECT_FALSE(job_json(job).contains("timeline"));
 }
 
+TEST(JobJsonTest, CommandRepeatsSharingAndTheQuorumWait) {
+  pb::JobRow row = run_with_adapter();
+  row.mutable_request()->set_quorum_wait_ms(1500);
+  pb::ModelPin& model = *row.mutable_model();
+  model.set_path("/hub/org/gated");
+  model.mutable_options()->mutable_adapter()->set_path("/runs/lr=1,r=8");
+  model.mutable_shared()->add_owners("lab");
+  model.mutable_shared()->add_owners("other lab");
+  EXPECT_EQ(command_of(row),
+            "muster run --model hf --model_args 'pretrained=org/gated,revision=step1000,"
+            "dtype=bfloat16,peft=\"/runs/lr=1,r=8\",max_length=512' --tasks tinyMMLU "
+            "--share_weights --share_with 'lab,other lab' --quorum_wait 1.5");
+}
+
 }  // namespace
 }  // namespace muster::web

@@ -1,5 +1,7 @@
 #include "web/json/model_options.h"
 
+#include "wire/model_label.h"
+
 namespace muster::web {
 namespace {
 
@@ -9,16 +11,18 @@ std::string part_as_pinned(const pb::ModelPart& part) {
   return part.name() + "@" + part.commit().substr(0, kCommitDigits);
 }
 
-std::string part_as_requested(const pb::ModelPart& part) {
-  if (!part.path().empty()) return part.path();
-  return part.revision().empty() ? part.name() : part.name() + "@" + part.revision();
+std::string part_as_requested(const pb::ModelPin& model, const pb::ModelPart& part) {
+  const std::string name =
+      part.path().empty() ? part.name() : wire::shared_hub_name(model, part.path());
+  if (name.empty()) return part.path();
+  return part.revision().empty() ? name : name + "@" + part.revision();
 }
 
-std::string join_options(const pb::ModelOptions& options,
-                         std::string (*part_text)(const pb::ModelPart&)) {
+template <typename PartText>
+std::string join_options(const pb::ModelOptions& options, const PartText& part_text) {
   std::string text;
   const auto add = [&](const char* key, const std::string& value) {
-    text.append(text.empty() ? "" : ",").append(key).append("=").append(value);
+    text.append(text.empty() ? "" : ",").append(key).append("=").append(argument_value(value));
   };
   if (options.has_adapter()) add("peft", part_text(options.adapter()));
   if (options.has_tokenizer()) add("tokenizer", part_text(options.tokenizer()));
@@ -38,8 +42,13 @@ std::string describe_options(const pb::ModelOptions& options) {
   return join_options(options, part_as_pinned);
 }
 
-std::string options_as_arguments(const pb::ModelOptions& options) {
-  return join_options(options, part_as_requested);
+std::string options_as_arguments(const pb::ModelPin& model) {
+  return join_options(model.options(),
+                      [&](const pb::ModelPart& part) { return part_as_requested(model, part); });
+}
+
+std::string argument_value(const std::string& text) {
+  return text.find(',') == std::string::npos ? text : '"' + text + '"';
 }
 
 }  // namespace muster::web

@@ -14,6 +14,9 @@ std::string describe_options(const pb::ModelOptions& options);
 
 // For a command that repeats the run. An adapter or a tokenizer appears as it was requested: its
 // path, or NAME[@REVISION].
-std::string options_as_arguments(const pb::ModelOptions& options);
+std::string options_as_arguments(const pb::ModelPin& model);
+
+// A value of --model_args, in quotes if it contains a comma.
+std::string argument_value(const std::string& text);
 
 }  // namespace muster::web
