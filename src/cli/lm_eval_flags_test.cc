@@ -221,11 +221,26 @@ TEST(LmEvalFlags, ThePluginCommandAsksForTheSameRun) {
   const Parsed parsed = parse({"run", "--llm_name", "lab/m@step1", "-a", "dtype=half,token=secret",
                                "-t", "drop,arc_*", "-L", "5", "-b", "8", "--apply_chat_template",
                                "--system_instruction", "Don't guess", "-o", "out"});
-  EXPECT_EQ(plugin_command(parsed.flags, parsed.run, {.ip = "pool", .port = 30001}),
-            "lm_eval --model muster --model_args "
-            "pretrained=lab/m,revision=step1,dtype=half,server=pool:30001 --tasks 'drop,arc_*' "
-            R"(--limit 5 --apply_chat_template --system_instruction 'Don'\''t guess' )"
-            "--output_path out");
+  EXPECT_EQ(
+      plugin_command(
+          {.run = parsed.run, .lm_eval = parsed.flags, .server = {.ip = "pool", .port = 30001}}),
+      "lm_eval --model muster --model_args "
+      "pretrained=lab/m,revision=step1,dtype=half,server=pool:30001 --tasks 'drop,arc_*' "
+      R"(--limit 5 --apply_chat_template --system_instruction 'Don'\''t guess' )"
+      "--output_path out");
+}
+
+TEST(LmEvalFlags, ThePluginCommandKeepsASweepAndItsSharing) {
+  const Parsed parsed = parse({"run", "--llm_name", "lab/m", "-t", "drop"});
+  RunFlags flags{.run = parsed.run, .lm_eval = parsed.flags};
+  flags.revisions = {"step1", "step2"};
+  flags.share_weights = true;
+  flags.share.owners = {"a", "b"};
+  flags.run.quorum_wait_seconds = 5;
+  EXPECT_EQ(plugin_command(flags),
+            "for model in pretrained=lab/m@step1 pretrained=lab/m@step2; do lm_eval --model muster "
+            R"(--model_args "$model"',quorum_wait=5,share_weights=True,share_with="a,b"' )"
+            "--tasks drop; done");
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ Error leave_to_plugin(const Error& error, const RunFlags& options) {
                             ". lm-eval cannot read a benchmark file, so remove the flag "
                             "and put the text into the file's prompt"};
   }
-  return with_plugin_advice(error, plugin_command(options.lm_eval, options.run, options.server));
+  return with_plugin_advice(error, plugin_command(options));
 }
 
 // Resolves lm-eval's flags and prints the notes on them.
