@@ -1,6 +1,7 @@
 #include "base/printable.h"
 
 #include <cstdint>
+#include <cstdio>
 
 namespace muster {
 namespace {
@@ -73,6 +74,22 @@ std::string printable(std::string_view text, size_t most_bytes) {
     if (out.size() + piece.size() > most_bytes) return out.append(kEllipsis);
     out += piece;
     text.remove_prefix(character.bytes == 0 ? 1 : character.bytes);
+  }
+  return out;
+}
+
+std::string printable_json(std::string_view json) {
+  std::string out;
+  while (!json.empty()) {
+    const Character character = first_of(json);
+    if (character.code >= 0x7F && (acts(character.code) || is_white(character.code))) {
+      char escape[16];
+      std::snprintf(escape, sizeof escape, "\\u%04x", static_cast<unsigned>(character.code));
+      out += escape;
+    } else {
+      out += shown(character, json);
+    }
+    json.remove_prefix(character.bytes == 0 ? 1 : character.bytes);
   }
   return out;
 }

@@ -16,4 +16,7 @@ bool is_utf8(std::string_view bytes);
 // `most_bytes` is cut between characters and ends with an ellipsis.
 std::string printable(std::string_view text, size_t most_bytes = 400);
 
+// A line of JSON with the same value, in which those characters are escaped instead of replaced.
+std::string printable_json(std::string_view json);
+
 }  // namespace muster

@@ -65,7 +65,7 @@ void print_task_requests(const eval::TaskData& task) {
   }
   for (const eval::Item& item : task.items) {
     for (const eval::Request& request : item.requests) {
-      std::printf("%s\n", request_line(request).dump().c_str());
+      std::printf("%s\n", printable_json(request_line(request).dump()).c_str());
     }
     if (std::ferror(stdout) != 0) return;  // run_program() reports it.
   }

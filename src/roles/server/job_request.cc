@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "base/printable.h"
 #include "eval/model_name.h"
 #include "eval/task.h"
 #include "eval/task_group.h"
@@ -25,8 +26,7 @@ constexpr double kMostLimit = 1e9;
 Status refuse(const std::string& why) { return fail(Code::kInvalidArgument, why); }
 
 bool is_text(const std::string& text, size_t most) {
-  return text.size() <= most && std::none_of(text.begin(), text.end(),
-                                             [](unsigned char c) { return c < 0x20 || c == 0x7f; });
+  return text.size() <= most && printable(text, most) == text;
 }
 
 Status check_upload(const pb::JobRequest& request) {
@@ -198,7 +198,9 @@ Status check_pin(const pb::ModelPin& pin) {
   if (!is_text(pin.name(), 300))
     return refuse("a model's name must have at most 300 printable bytes");
   const bool is_path = pin.path().empty() || pin.path().front() == '/';
-  if (!is_path || !is_text(pin.path(), 4096)) return refuse("a model's path must be absolute");
+  if (!is_path || !is_text(pin.path(), 4096)) {
+    return refuse("a model's path must be absolute and printable");
+  }
   if (!wire::is_dtype(pin.dtype())) return refuse("dtype must be float32, bfloat16 or float16");
   if (!pin.revision().empty() && !eval::is_revision(pin.revision())) {
     return refuse("the model's revision is not a valid branch or tag name");

@@ -53,6 +53,7 @@ TEST(JobRequest, WhatNoCommandSendsIsRefused) {
   constexpr double kNaN = std::numeric_limits<double>::quiet_NaN();
   const Case cases[] = {
       {"no task", [](auto& r) { r.clear_tasks(); }},
+      {"a C1 control in the name", [](auto& r) { r.set_model("a\u009bz"); }},
       {"an unknown task", [](auto& r) { r.add_tasks("nonsense"); }},
       {"a task twice", [](auto& r) { r.add_tasks("tinyMMLU"); }},
       {"20,000 tasks",
