@@ -414,7 +414,7 @@ export function jobs_in(scenario: Scenario): JobFixture[] {
   return scenario.jobs === 'none' ? [] : scenario.machines === 0 ? kJobs.filter((job) => job.state !== 'running') : kJobs;
 }
 const kMostNamed = 7_000;  // The pool's server has room for so many.
-export const kSilence: Schemas['SilenceEvent'] = { since_ms: kNow - 4 * kMinute, why: "no muster server answers at 127.0.0.1:30000; check --ip and --port, or start 'muster server'" };
+export const kSilence: Schemas['SilenceEvent'] = { since_ms: kNow - 4 * kMinute, why: "no muster server answers at 127.0.0.1:30000; check --ip and --port, or start a pool with 'muster up'" };
 export function pool_of(scenario: Scenario): Schemas['Pool'] {
   const machines = machines_in(scenario), jobs = jobs_in(scenario);
   const n = (state: string) => jobs.filter((job) => job.state === state).length;

@@ -1,5 +1,7 @@
 #include "cli/command.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -18,10 +20,11 @@ namespace {
 Status all_printed() {
   std::cout.flush();
   const bool printed = std::fflush(stdout) == 0 && std::ferror(stdout) == 0 && std::cout.good();
-  return printed
-             ? Status()
-             : fail(Code::kDisk,
-                    "the output could not be written; check the disk or the pipe that receives it");
+  if (printed) return {};
+  // A reader such as `head` closes its pipe on purpose, so only the exit code reports that.
+  struct stat output {};
+  const bool is_pipe = ::fstat(fileno(stdout), &output) == 0 && S_ISFIFO(output.st_mode);
+  return fail(Code::kDisk, is_pipe ? "" : "the output could not be written; check the disk");
 }
 
 // The exit code, and on stderr why.

@@ -188,9 +188,10 @@ Result<std::vector<std::string>> check_other_flags(const LmEvalFlags& flags) {
 Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
                                                    client::RunOptions& run) {
   if (flags.model != "hf" && flags.model != "huggingface" && flags.model != "hf-auto") {
-    return fail(Code::kUnsupported, "--model " + flags.model +
-                                        " is not supported: use --model hf, and name the model "
-                                        "with --model_args pretrained=ORG/NAME");
+    return fail(Code::kUnsupported,
+                "--model " + flags.model +
+                    " is not supported: use --model hf, and name the model "
+                    "with --llm_name ORG/NAME or --model_args pretrained=ORG/NAME");
   }
   MUSTER_TRY(ModelArgs args, parse_model_args(flags.model_args));
   if (!flags.llm_name.empty() && !(args.pretrained.empty() && args.revision.empty())) {

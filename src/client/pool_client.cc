@@ -273,7 +273,7 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
     return fail(line_->nobody("no muster server answers at " + line_->address +
                               (line_->access.insecure ? " without TLS; remove --insecure, "
                                                       : "; check --ip and --port, ") +
-                              "or start 'muster server'"));
+                              "or start a pool with 'muster up'"));
   }
   grpc::ClientContext context;
   context.set_deadline(now + kCallWait);

@@ -28,7 +28,8 @@ class WeightsUpload {
       ports_.say("the server has these weights already");
       return {};
     }
-    if (done() > 0) ports_.say("resuming the upload at " + position());
+    // Complete files, such as a tokenizer, may be there from another model's upload.
+    if (progress_[next_file()].received() > 0) ports_.say("resuming the upload at " + position());
     while (next_file() < files_.size()) {
       const Status stepped = Clock::now() >= renew_at_ ? reserve() : send_chunk(next_file());
       if (!stepped) MUSTER_TRY_STATUS(recover(stepped.error()));

@@ -130,7 +130,7 @@ Status Asking::judge(const ProxyAnswer& answer) const {
                   "operator to use port 443, which most proxies allow");
   }
   return no(Code::kUnavailable, "cannot connect to " + server_ + said +
-                                    "; check --ip and --port, or start 'muster server'");
+                                    "; check --ip and --port, or start a pool with 'muster up'");
 }
 
 }  // namespace

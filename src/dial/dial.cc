@@ -67,7 +67,7 @@ Error told(Error why, const Route& route) {
   why.message = route.proxy ? route.proxy->shown() + " does not answer (" + why.message +
                                   "); check the proxy, or pass --proxy none to connect directly"
                             : "no muster server answers at " + route.address + " (" + why.message +
-                                  "); check --ip and --port, or start 'muster server'";
+                                  "); check --ip and --port, or start a pool with 'muster up'";
   return why;
 }
 

@@ -122,8 +122,11 @@ Result<const Task*> find_task(std::string_view name) {
   const std::string_view start = name.substr(0, 64);
   const auto nearest = std::ranges::min_element(
       tasks(), {}, [&](const Task& task) { return edit_distance(task.name, start); });
-  return fail(Code::kUnsupported, "unknown task '" + std::string(name) +
-                                      "'; the closest built-in task is " + nearest->name);
+  const bool is_close =
+      edit_distance(nearest->name, start) <= start.size() / 3 || nearest->name.starts_with(start);
+  return fail(Code::kUnsupported,
+              "unknown task '" + std::string(name) + "'" +
+                  (is_close ? "; the closest built-in task is " + nearest->name : ""));
 }
 
 const std::string& main_metric_of(std::string_view name) {

@@ -65,6 +65,7 @@ TEST(Tasks, BundledOnesHaveTheirHundredItemsInOrder) {
 TEST(Tasks, AnUnknownNameIsToldTheNearest) {
   EXPECT_EQ(find_task("tinymlu").error().message,
             "unknown task 'tinymlu'; the closest built-in task is tinyMMLU");
+  EXPECT_EQ(find_task("ifeval").error().message, "unknown task 'ifeval'");
   EXPECT_EQ(find_task("drop").error().code, Code::kUnsupported);
 }
 

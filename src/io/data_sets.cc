@@ -26,9 +26,11 @@ Status check_split_names(const eval::Split& split) {
   return fail(Code::kUnsupported, split_title(split) + ": not a valid name of a data set");
 }
 
-Error split_unavailable(const eval::Split& split, const Error& cause) {
+Error split_unavailable(const DataSettings& settings, const eval::Split& split,
+                        const Error& cause) {
   if (cause.code == Code::kInterrupted) return cause;
-  return host::data_unavailable_error(split_title(split), cause.message);
+  return host::data_unavailable_error(split_title(split), cause.message,
+                                      !settings.data_dir.empty());
 }
 
 Error not_cached_error() {
@@ -98,15 +100,15 @@ Status DataSets::check(std::span<const eval::Split> splits) const {
   for (const eval::Split& split : splits) {
     MUSTER_TRY(const auto paths, local_files(split));
     if (!paths.empty() || cached(split)) continue;
-    if (offline_) return fail(split_unavailable(split, not_cached_error()));
+    if (offline_) return fail(split_unavailable(settings_, split, not_cached_error()));
     Json& tree = trees[{split.repository, split.revision}];
     if (tree.is_null()) {
       auto listing = list_at_once(split);
-      if (!listing) return fail(split_unavailable(split, listing.error()));
+      if (!listing) return fail(split_unavailable(settings_, split, listing.error()));
       tree = *std::move(listing);
     }
     const auto files = split_files_in_tree(tree, split);
-    if (!files) return fail(split_unavailable(split, files.error()));
+    if (!files) return fail(split_unavailable(settings_, split, files.error()));
   }
   return {};
 }
@@ -132,7 +134,7 @@ Result<eval::Rows> DataSets::read_hub(const eval::Split& split) {
   const auto snapshot = obtain(split);
   if (!snapshot) {
     const Error& error = snapshot.error();
-    return fail(error.code == Code::kTryLater ? split_unavailable(split, error) : error);
+    return fail(error.code == Code::kTryLater ? split_unavailable(settings_, split, error) : error);
   }
   std::vector<std::string> paths;
   for (const HubFile& file : snapshot->files) paths.push_back(file.path);

@@ -59,7 +59,7 @@ class Files(PoolTest):
         os.close(reading)
         done = subprocess.run([MUSTER, "requests", "tinyMMLU"], stdout=writing, stderr=subprocess.PIPE, text=True)
         os.close(writing)
-        self.assertEqual((done.returncode, "could not be written" in done.stderr), (74, True))
+        self.assertEqual((done.returncode, done.stderr), (74, ""))
 
     def score(self, output, given=None, **more):
         command = score_command(NEOX, given or self.requests, output, "--threads", "1")

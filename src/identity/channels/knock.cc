@@ -30,8 +30,9 @@ class Knock {
   template <typename Step>
   Result<int> carry_on(Step&& step, const char* what);
   [[nodiscard]] tl::unexpected<Error> nobody(const std::string& why) const {
-    return fail(Code::kUnavailable, "no muster server answers at " + address_ + " (" + why +
-                                        "); check --ip and --port, or start 'muster server'");
+    return fail(Code::kUnavailable,
+                "no muster server answers at " + address_ + " (" + why +
+                    "); check --ip and --port, or start a pool with 'muster up'");
   }
 
   const Descriptor socket_;
