@@ -181,6 +181,9 @@ class TaskEvaluator {
       return fail(Code::kFailed,
                   "the gp-IRT estimate needs all " + std::to_string(needed) + " items");
     }
+    if (!task_.irt_error.empty()) {
+      return fail(Code::kFailed, "the gp-IRT estimate needs its parameters: " + task_.irt_error);
+    }
     if (!task_.irt) {
       return fail(Code::kFailed,
                   "the gp-IRT estimate needs tinyBenchmarks.pkl, which the coordinator does not "

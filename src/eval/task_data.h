@@ -27,6 +27,7 @@ struct TaskData {
   Json config;        // The task's entry in the results file's `configs`.
   // For Aggregation::kGpIrt. Not stored in pages. Without it the estimate is left out.
   std::shared_ptr<const IrtParameters> irt;
+  std::string irt_error;  // Why `irt` could not be loaded, if that was tried.
 };
 
 }  // namespace muster::eval

@@ -122,10 +122,13 @@ Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& 
 void attach_irt(roles::FrozenTasks& tasks, eval::DataSource& source) {
   if (std::ranges::none_of(tasks, can_have_estimate)) return;
   const Result<std::string> file = source.irt_file();
-  if (!file) return;
   for (roles::FrozenTask& task : tasks) {
     if (!can_have_estimate(task)) continue;
-    task.irt = eval::read_irt_parameters(*file, task.scoring.irt_scenario).value_or(nullptr);
+    const auto parameters = file.and_then([&](const std::string& bytes) {
+      return eval::read_irt_parameters(bytes, task.scoring.irt_scenario);
+    });
+    task.irt = parameters.value_or(nullptr);
+    if (!parameters) task.irt_error = parameters.error().message;
   }
 }
 
