@@ -277,6 +277,9 @@ TEST(Irt, WithoutParametersOrAllItemsOnlyTheRawMeanIsGiven) {
                                         {.name = "acc", .aggregation = Aggregation::kGpIrt}}}};
   std::vector<std::vector<Response>> responses(100, std::vector<Response>{{-1}, {-2}});
   EXPECT_THAT(evaluate(task, responses).note, HasSubstr("needs tinyBenchmarks.pkl"));
+  task.irt_error = "its download failed";
+  EXPECT_THAT(evaluate(task, responses).note, HasSubstr("its download failed"));
+  task.irt_error.clear();
 
   task.irt = read_irt_parameters(unhexed(python("irt")["pickle"]), "mmlu").value();
   const Evaluation whole = evaluate(task, responses);

@@ -123,6 +123,7 @@ TEST(FrozenTasks, TheIrtFileIsRequestedOnlyWhereItGivesAnEstimate) {
     roles::FrozenTasks tasks = *from_bundle(request);
     attach_irt(tasks, source);
     EXPECT_EQ(tasks[0].irt, nullptr);
+    EXPECT_EQ(tasks[0].irt_error, source.requests > 0 ? "offline" : "");
     return source.requests;
   };
   pb::JobRequest request = asking_for({"tinyMMLU"});
