@@ -112,6 +112,8 @@ TEST(Sweep, FoldersShareASeriesOnlyWithSiblingsOfTheSameResearcher) {
   ASSERT_EQ(series.size(), 1u);
   EXPECT_THAT(series[0].points, ElementsAre(testing::Key(2), testing::Key(10)));
   EXPECT_EQ(series[0].points.at(10).run, &anchors.front());
+  task_in(others[3]).set_least_votes(3);
+  EXPECT_EQ(results::step_series(anchors, others)[0].points.at(10).run, &others[3]);
 }
 
 TEST(Sweep, TheSummarySeparatesScoresThatAreNotComparable) {

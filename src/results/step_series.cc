@@ -40,8 +40,11 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
       }
       const auto index = index_by_id.find(id);
       if (index == index_by_id.end()) continue;
-      all[index->second].points.try_emplace(step->number,
-                                            StepSeries::Point{&run, std::move(score)});
+      StepSeries::Point& point = all[index->second].points[step->number];
+      const bool is_stronger =
+          point.run == nullptr || (point.run->model().commit() == run.model().commit() &&
+                                   score.task.least_votes() > point.score.task.least_votes());
+      if (is_stronger) point = {&run, std::move(score)};
     }
   };
   for (const pb::JobRow& run : anchors) add(run, true);

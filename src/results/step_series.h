@@ -28,8 +28,9 @@ struct StepSeries {
 // options are equal, and they are revisions of one Hub model or sibling folders of one researcher
 // whose names differ only in the step. Uploads and unfinished runs are in no series.
 //
-// If several runs have the same step, the first counts, and `anchors` precede `others`. The series
-// are in the order of their first anchors.
+// If several runs have the same step, the first counts, and `anchors` precede `others`. A later run
+// of the same weights replaces it if it has more votes. The series are in the order of their first
+// anchors.
 std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
                                     const std::vector<pb::JobRow>& others);
 
