@@ -124,7 +124,8 @@ export function because(job: Pick<Schemas['Job'], 'state' | 'reason'>): string {
 export function same_run_sentence({ state }: Pick<Schemas['Job'], 'state'>, day: string): string {
   if (state === 'failed') return `An identical job failed on ${day}. Submitting starts a new run.`;
   if (state === 'cancelled') return `An identical job from ${day} was cancelled. Submitting starts a new run.`;
-  return `An identical job ${state === 'done' ? 'ran' : 'was submitted'} on ${day}. Submitting opens that run.`;
+  if (state === 'done') return `An identical job ran on ${day}. Submitting opens that run, unless it lacks votes.`;
+  return `An identical job was submitted on ${day}. Submitting opens that run.`;
 }
 
 const kWithoutJob: Record<Schemas['MachineState'], string> = {

@@ -36,7 +36,7 @@ test.each([
   ['cancelled', '', 'cancelled'], ['cancelled', 'cancelled', 'cancelled'],
 ] as const)('%s because of “%s”', (state, reason, text) => expect(state + words.because({ state, reason })).toBe(text));
 test.each([
-  ['done', 'An identical job ran on 2026-11-20. Submitting opens that run.'], ['running', 'An identical job was submitted on 2026-11-20. Submitting opens that run.'],
+  ['done', 'An identical job ran on 2026-11-20. Submitting opens that run, unless it lacks votes.'], ['running', 'An identical job was submitted on 2026-11-20. Submitting opens that run.'],
   ['failed', 'An identical job failed on 2026-11-20. Submitting starts a new run.'], ['cancelled', 'An identical job from 2026-11-20 was cancelled. Submitting starts a new run.'],
 ] as const)('a request that was there before, and is %s', (state, text) => expect(words.same_run_sentence({ state }, '2026-11-20')).toBe(text));
 test('a machine without a job says why, and what else it does', () => {
