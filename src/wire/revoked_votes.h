@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/printable.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
@@ -18,7 +19,9 @@ inline std::string revoked_votes_note(const pb::TaskResult& task) {
 // Puts that note before the task's other notes.
 inline void prepend_revoked_votes_note(pb::TaskResult& task) {
   if (task.items_revoked() == 0) return;
-  task.set_note(revoked_votes_note(task) + (task.note().empty() ? "" : "; ") + task.note());
+  constexpr size_t kMaxNoteBytes = 497;  // With an ellipsis, the limit of TaskResult.note.
+  const std::string others = task.note().empty() ? "" : "; " + task.note();
+  task.set_note(printable(revoked_votes_note(task) + others, kMaxNoteBytes));
 }
 
 }  // namespace muster::wire
