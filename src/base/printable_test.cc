@@ -51,5 +51,9 @@ TEST(Printable, KnowsUtf8) {
   }
 }
 
+TEST(Printable, JsonKeepsItsValue) {
+  EXPECT_EQ(printable_json("\"ü\u009b\u202e\u202c\u2028\\n\""), R"("ü\u009b\u202e\u202c\u2028\n")");
+}
+
 }  // namespace
 }  // namespace muster

@@ -103,7 +103,7 @@ TEST_F(DataSources, ACheckReportsEveryRefusalAtOnceAsUnavailableData) {
     const Error error = data.check(splits).error();
     EXPECT_EQ(error.code, Code::kTryLater) << error.message;
     EXPECT_THAT(error.message, HasSubstr("benchmark data is unavailable: a/b"));
-    EXPECT_THAT(error.message, HasSubstr("--data_dir"));
+    EXPECT_THAT(error.message, HasSubstr("add the data set to its data folder"));
     EXPECT_EQ(requests, 1);
   }
 }

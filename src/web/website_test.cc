@@ -717,6 +717,23 @@ TEST_P(WebsiteTest, DirectoriesThatAreCalledAlikeAreDifferentModels) {
   EXPECT_EQ(ask("/api/v1/models/-/checkpoint-100").status, 404) << "which of them?";
 }
 
+TEST_P(WebsiteTest, AFolderDoesNotTakeOverTheHubModelOfItsName) {
+  save_job("aa00000000000000", pb::JOB_STATE_DONE, 0.3);
+  save_job("bb00000000000000", pb::JOB_STATE_DONE, 0.9, std::string(64, 'b'));
+  change_job("aa00000000000000", [](pb::JobRow& row) { row.mutable_model()->set_name("gpt2"); });
+  change_job("bb00000000000000", [](pb::JobRow& row) {
+    row.mutable_model()->set_name("gpt2");
+    row.mutable_model()->set_path("/models/gpt2");
+  });
+  open();
+  const Json model = ask("/api/v1/models/-/gpt2").json();
+  EXPECT_EQ(model.at("runs"), 1);
+  EXPECT_EQ(model.at("scores")[0]["cell"]["value"], 0.3);
+  const Json models = ask("/api/v1/models").json()["items"];
+  EXPECT_EQ(models.at(0)["model"]["is_directory"], false);
+  EXPECT_EQ(models.at(1)["model"]["label"], "./gpt2 (folder bbbbbbbb)");
+}
+
 TEST_P(WebsiteTest, ARunThatHasJustBegunHidesNoScoresOfItsModel) {
   save_job("aa00000000000000", pb::JOB_STATE_DONE, 0.3, "0000000a");
   save_job("aa11111111111111", pb::JOB_STATE_RUNNING, 0, "0000000b");

@@ -72,7 +72,7 @@ class Website(PagesTest):
         identity = done["results"]["muster"]
         job = self.tell(f"/jobs/{identity['job']}")
         self.assertEqual((job["state"], job["settled"], job["total"]), ("done", 24, 24))
-        self.assertIn(f"--llm_name {os.path.basename(NEOX)} ", job["command"], "where it lies strangers are not told")
+        self.assertIn(f"--llm_name ./{os.path.basename(NEOX)} ", job["command"], "where it lies strangers are not told")
         results = json.loads(self.ask(f"/api/v1/jobs/{identity['job']}/runs/{identity['run']}")[1])
         said = {(task["task"], score["metric"]): (score["value"], score["stderr"])
                 for task in results["task_details"] for score in task["scores"]}

@@ -326,9 +326,9 @@ TEST_P(AccountActsTest, WhereAModelLiesStrangersAreNotTold) {
   for (const Browser& browser : {sign_in("Bob"), Browser()}) {
     const Json job = ask(browser, "GET", path).json(),
                file = ask(browser, "GET", path + "/files/results.json").json();
-    EXPECT_EQ(job["command"], command + "tiny --tasks tinyMMLU");
+    EXPECT_EQ(job["command"], command + "./tiny --tasks tinyMMLU");
     EXPECT_EQ(job["model"]["is_directory"], true);
-    EXPECT_EQ(file["config"]["model_args"], "pretrained=tiny,dtype=float32");
+    EXPECT_EQ(file["config"]["model_args"], "pretrained=./tiny,dtype=float32");
     EXPECT_THAT(job.dump() + file.dump(), Not(HasSubstr("/home/")));
   }
 }
