@@ -82,7 +82,7 @@ class Sweep(HubPoolTest, PagesTest):
 
         self.open_website()
         model = self.tell(f"/jobs/{last['job']}")["model"]
-        self.assertNotIn("label", model)
+        self.assertEqual(model["label"], f"./checkpoint-1000 (folder {model['commit'][:8]})")
         (series,) = self.tell(f"/models/dir/{model['commit']}/sweeps?job={last['job']}")["items"]
         self.assertEqual(
             [(point["step"], point["job"]) for point in series["points"]], [(500, first["job"]), (1000, last["job"])]
