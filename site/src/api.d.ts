@@ -334,7 +334,7 @@ export interface paths {
         };
         /**
          * Get the leaderboard
-         * @description Each row is the latest completed full run of a (model, commit, dtype). Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
+         * @description Each row is the strongest full run of a (model, commit, dtype): the one with the most votes, and of those the latest. Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
          */
         get: operations["getLeaderboard"];
         put?: never;
@@ -1475,7 +1475,8 @@ export interface components {
              */
             dtype: string;
             /**
-             * @description The end of a directory's path as it was typed. Present only in a job, and only for its owner and operators.
+             * @description The name to show for a directory, because `name` can equal that of a Hub model. In a job, its owner and operators get the end of the path as it was typed.
+             * @example ./checkpoint-500 (folder 3fa9c2d1)
              * @example ./run-a/checkpoint-500
              */
             label?: string;
@@ -1503,6 +1504,8 @@ export interface components {
             run: components["schemas"]["RunNumber"];
             /** @description The model's name. */
             model: string;
+            /** @description The name to show if the model is a directory. */
+            label?: string;
             /** @description The task names. */
             tasks: components["schemas"]["TaskName"][];
             /** @description The tasks as the user named them: a requested group replaces its tasks. */
@@ -2150,7 +2153,7 @@ export interface components {
             items_below: number;
             /** @description The numeric classes of the answers that supplied the values. */
             classes: string[];
-            /** @description The rank among the latest full runs of all models with the same task, filter, metric and shots. Null if this run is not one of them. */
+            /** @description The rank among the strongest full runs of all models with the same task, filter, metric and shots. Null if this run is not one of them. */
             rank: components["schemas"]["Rank"] | null;
             /** @description A remark on the score. May be empty. */
             note: string;
@@ -2323,6 +2326,39 @@ export interface components {
              */
             accepted_at_ms: number;
         };
+        /** @description When each machine worked on a finished run. */
+        Timeline: {
+            /**
+             * Format: int64
+             * @description The length of one time slot in milliseconds.
+             */
+            slot_ms: number;
+            /**
+             * Format: int64
+             * @description The number of machines that answered, including those that `rows` omits.
+             */
+            machines: number;
+            /** @description A sentence on what limited the run's speed. It may be empty. */
+            limit: string;
+            /** @description The machines, those with the most answers first. */
+            rows: components["schemas"]["MachineWork"][];
+        };
+        /** @description One machine's row in a timeline. */
+        MachineWork: {
+            machine: components["schemas"]["MachineId"];
+            /**
+             * Format: int64
+             * @description The number of answers.
+             */
+            answers: number;
+            /**
+             * Format: int64
+             * @description The number of leases that failed or expired.
+             */
+            failures: number;
+            /** @description For each time slot from the start of the run, the percentage of it in which the machine held a lease. All rows have the same length. */
+            busy: number[];
+        };
         /** @description A run with its details. */
         JobDetail: components["schemas"]["Job"] & {
             /** @description One entry for each of `tasks`, in the same order. */
@@ -2367,6 +2403,10 @@ export interface components {
             is_readable?: boolean;
             /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
             settings?: string;
+            /** @description True if `command` hides paths or lenders' names from the caller, and so does not submit the same job. */
+            command_is_redacted?: boolean;
+            /** @description Absent until the run is done, and for runs of earlier releases. */
+            timeline?: components["schemas"]["Timeline"];
             /**
              * Format: int64
              * @description The num_fewshot with which a request that has default_fewshot builds the same prompts, or null if it needs none.
@@ -2814,7 +2854,7 @@ export interface components {
              */
             runs: number;
         };
-        /** @description The score of the latest full run in one column. */
+        /** @description The score of the strongest full run in one column. */
         ModelScore: {
             column: components["schemas"]["Column"];
             cell: components["schemas"]["Cell"];
@@ -4291,7 +4331,7 @@ export interface components {
         filter: string;
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
-        /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+        /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
         show: "full" | "all";
         /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
         pin: string;
@@ -5804,7 +5844,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -5932,7 +5972,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
@@ -5977,7 +6017,7 @@ export interface operations {
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
                 q?: components["parameters"]["q"];
-                /** @description full: the latest full run of each model. all: also partial runs (--limit) of models without a full run. */
+                /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];

@@ -15,6 +15,7 @@
   import Shape from '../parts/Shape.svelte';
   import Shown from '../parts/Shown.svelte';
   import SweepLink from '../parts/SweepLink.svelte';
+  import Timeline from '../parts/Timeline.svelte';
   import When from '../parts/When.svelte';
   import { with_options } from '../lib/model_options.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -75,9 +76,10 @@
   const title = $derived.by(() => {
     const data = detail.data;
     if (!data) return `job ${short(job)} · muster`;
-    return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.name}` : `${kJobWords[data.state]}: ${data.model.name} · muster`;
+    return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.label ?? data.model.name}` : `${kJobWords[data.state]}: ${data.model.label ?? data.model.name} · muster`;
   });
   const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored') ?? false);
+  const below = $derived(detail.data?.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0) ?? 0);
   const kMaxDisputed = 5;  // Tasks that the status line names.
   const disputed = $derived(detail.data?.task_details.filter((task) => (task.counts.disagreed ?? 0) > 0) ?? []);
 
@@ -119,7 +121,7 @@
         {#if data.private}<strong>private: only its owner and operators see it</strong>{/if}
         {#if data.by}<span>by <span class="by" dir="auto" title={data.by.name}>{data.by.name}</span></span>{/if}
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
-        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}</span>
+        <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
         {#if data.settings}<code>{data.settings}</code>{/if}
       </p>
@@ -157,6 +159,7 @@
     </section>
 
     {#if data.report}<Reported report={data.report} by={data.by} />{/if}
+    {#if data.timeline}<Timeline timeline={data.timeline} />{/if}
 
     {#snippet more()}
       <div class="columns">
@@ -199,6 +202,7 @@
             {:else}
               <h2>Equivalent command</h2>
               <Command command={data.command} />
+              {#if data.command_is_redacted}<p class="second small-text">Only the job’s owner and operators see where the model’s files are. Replace the paths with those of your own copy.</p>{/if}
             {/if}
             {#if !session.lacks('items')}<JobFiles detail={data} />{/if}
           </section>
@@ -218,7 +222,7 @@
     {#if data.task_details.length > 0 && data.total !== null && !session.lacks('items')}<ItemExplorer detail={data} {is_over} children={more} />{:else}{@render more()}{/if}
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
-      <p><bdi>{data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
+      <p><bdi>{data.model.label ?? data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
       <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers remain viewable, but the run gets no score. A new run starts from the beginning.`}</p>
     </Confirm>
   {/snippet}

@@ -5,6 +5,8 @@
 #include "io/database/message_text.h"
 #include "io/database/person_keys.h"
 #include "io/database/private_jobs.h"
+#include "io/database/reason_paths.h"
+#include "io/database/voter_rows.h"
 
 namespace muster::io {
 namespace {
@@ -56,6 +58,7 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   add_states(filter.states, where);
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
+  if (filter.hub_only) where.add("LENGTH(commit_sha) <> 64");
   if (!filter.researcher.empty()) {
     where.add("researcher = :researcher", {key_of(filter.researcher)});
   }
@@ -90,6 +93,13 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   return where;
 }
 
+std::vector<pb::JobRow> without_timelines(std::vector<pb::JobRow> rows) {
+  for (pb::JobRow& row : rows) {
+    if (row.has_result()) row.mutable_result()->clear_timeline();
+  }
+  return rows;
+}
+
 }  // namespace
 
 Result<pb::PoolRow> Archive::pool() {
@@ -103,11 +113,13 @@ Result<std::vector<pb::JobRow>> Archive::runs(const Filter& filter,
                                               const std::optional<Place>& before, size_t most) {
   const Where where = where_of(filter, before);
   return read<pb::JobRow>(
-      {"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC", where.values(), most});
+             {"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC", where.values(), most})
+      .map(without_timelines);
 }
 
 Result<std::vector<pb::JobRow>> Archive::runs_of(const std::string& job) {
-  return read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns});
+  return read<pb::JobRow>({"jobs", "job = :job", "run DESC", {job}, kMostRuns})
+      .map(without_timelines);
 }
 
 Result<std::optional<pb::JobRow>> Archive::run(const std::string& job,
@@ -146,8 +158,11 @@ Result<std::vector<Archive::Model>> Archive::models(const std::string& text,
   }));
   std::vector<Model> models;
   for (size_t i = 0; i < names.size(); ++i) {
-    MUSTER_TRY(auto latest,
-               this->runs({.model = names[i], .commit = directories[i], .viewer = viewer}, {}, 1));
+    MUSTER_TRY(auto latest, this->runs({.model = names[i],
+                                        .commit = directories[i],
+                                        .viewer = viewer,
+                                        .hub_only = directories[i].empty()},
+                                       {}, 1));
     if (latest.empty()) continue;
     models.push_back({{names[i], directories[i]}, runs[i], std::move(latest.front())});
   }
@@ -172,7 +187,17 @@ Result<std::vector<Archive::Count>> Archive::count_runs() {
 Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t most) {
   const std::string where = "state = 'done' AND " + visible_to({}) + " AND " +
                             comes_before("ended_ms, job, run", after, ">");
-  return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most});
+  return read<pb::JobRow>({"jobs", where, "ended_ms, job, run", {after.job}, most})
+      .map(without_timelines);
+}
+
+Result<int64_t> Archive::recount_revision() {
+  int64_t revision = 0;
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    revision = io::recount_revision(connection.session());
+    return {};
+  }));
+  return revision;
 }
 
 Result<std::vector<pb::Reason>> Archive::reasons(const std::string& job, uint32_t run,
@@ -189,8 +214,14 @@ Result<std::vector<pb::Reason>> Archive::reasons_about(const std::string& machin
   where.add(visible_to(viewer));
   where.add("machine = :machine", {machine});
   if (before) where.add(comes_before("at_ms, job, number", *before, "<"), {before->job});
-  return read<pb::Reason>(
-      {"reasons", where.text(), "at_ms DESC, job DESC, number DESC", where.values(), most});
+  MUSTER_TRY(auto reasons,
+             read<pb::Reason>({"reasons", where.text(), "at_ms DESC, job DESC, number DESC",
+                               where.values(), most}));
+  MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
+    hide_reason_paths(connection.session(), viewer, reasons);
+    return {};
+  }));
+  return reasons;
 }
 
 Result<std::vector<pb::TaskMarks>> Archive::marks(const std::string& job, uint32_t run) {

@@ -20,6 +20,7 @@ namespace muster::io {
 //
 // A call that takes a viewer finds only the jobs that this viewer may see; by default those are the
 // public ones. Calls about the parts of one run do not check, so find the run first.
+// Lists of runs omit the timelines; run() includes it.
 //
 // Errors are SharedConnection's; kDisk, too: a row cannot be read. Thread-safe.
 class Archive {
@@ -45,6 +46,7 @@ class Archive {
     std::string machine;              // That answered some item of it.
     std::optional<Place> shares;      // Another run than this, that was asked some of the same.
     wire::JobViewer viewer;
+    bool hub_only = false;  // Excludes directories, whose names anyone can choose.
   };
 
   Result<pb::PoolRow> pool();
@@ -76,6 +78,8 @@ class Archive {
   Result<std::vector<Count>> count_runs();  // Public ones.
   // Public done ones that ended behind `after`, in order of that.
   Result<std::vector<pb::JobRow>> done_runs(const Place& after, size_t most);
+  // Changes when the votes of a run that was done before are recounted (recount.h).
+  Result<int64_t> recount_revision();
   // The latest first, of those below this number.
   Result<std::vector<pb::Reason>> reasons(const std::string& job, uint32_t run, int64_t before,
                                           size_t most);

@@ -9,8 +9,10 @@
 #include "io/database/mail_rows.h"
 #include "io/database/message_text.h"
 #include "io/database/private_jobs.h"
+#include "io/database/reason_paths.h"
 #include "io/database/rows.h"
 #include "io/database/sighting_rows.h"
+#include "io/database/voter_rows.h"
 #include "io/machine_keys.h"
 
 namespace muster::io {
@@ -122,6 +124,7 @@ Result<roles::FoundJobs> ServerTables::find(const roles::FindJobs& find) {
                                "at_ms DESC, job, number",
                                {find.machine},
                                roles::kMostReasons}));
+  hide_reason_paths(connection_.session(), find.viewer, found.reasons_of_machine);
   std::reverse(found.reasons_of_machine.begin(), found.reasons_of_machine.end());
   return found;
 }
@@ -172,6 +175,7 @@ Result<roles::FoundJobs> ServerTables::all_jobs(const std::string& visible) {
   size_t bytes = 0;
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
       {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}}, [&](pb::JobRow row) {
+        if (row.has_result()) row.mutable_result()->clear_timeline();
         bytes += row.ByteSizeLong();
         if (bytes > roles::kMostFound) return false;
         found.rows.push_back(std::move(row));
@@ -196,10 +200,17 @@ void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
   soci::session& sql = connection_.session();
   std::visit(overloaded{[&](const roles::SavePool& save) { write_row(sql, save.row); },
                         [&](const roles::SaveView& save) { write(save.view); },
-                        [&](const roles::SaveJob& save) { jobs.add(save.row); },
+                        [&](const roles::SaveJob& save) {
+                          jobs.add(save.row);
+                          // A write that is repeated after an unknown outcome undoes a recount.
+                          if (save.row.has_result()) {
+                            set_recounted(sql, {save.row.job(), save.row.run()}, false);
+                          }
+                        },
                         [&](const roles::SaveMachine& save) {
                           write_row(sql, save.row);
                           write_owner(sql, save.row);
+                          write_trust(sql, save.row);
                         },
                         [&](const roles::SaveSighting& save) { write_row(sql, save.row); },
                         [&](const roles::DropSighting& drop) { drop_sighting(drop.machine); },

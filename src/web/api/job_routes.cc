@@ -11,6 +11,7 @@
 #include "web/json/job_json.h"
 #include "web/json/reason_json.h"
 #include "web/json/score_json.h"
+#include "wire/hidden_paths.h"
 #include "wire/job_state.h"
 #include "wire/model_label.h"
 #include "wire/task_options.h"
@@ -24,8 +25,9 @@ constexpr size_t kMostReasons = 1000;
 // Whose it is, for whoever is signed in.
 void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json& job) {
   const std::string& owner = row.researcher();
-  if (!row.model().path().empty() && viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
-    job["model"]["label"] = wire::public_model_name(row.model());
+  if (viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
+    job["reason"] = row.reason();
+    if (!row.model().path().empty()) job["model"]["label"] = wire::public_model_name(row.model());
   }
   if (!caller || owner.empty()) return;
   job["mine"] = io::is_same_name(owner, caller->person.name);
@@ -217,10 +219,14 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), before, size + 1));
   Json page{{"items", Json::array()}, {"next", nullptr}};
-  for (const pb::Reason& reason : reasons) {
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
+  for (pb::Reason reason : reasons) {
     if (page["items"].size() == size) {
       page["next"] = cursors.make(list, page["items"].back()["number"]);
       break;
+    }
+    if (!wire::may_see_paths(viewer, job.row)) {
+      reason.set_text(wire::without_paths(reason.text(), job.row.model()));
     }
     page["items"].push_back(reason_json(reason));
   }
@@ -233,12 +239,14 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
                                        const std::optional<Caller>& caller) {
   const std::string event = sources.events.last();
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
+  const std::string whole_command = command_of(job.row);
   hide_path(caller, job.row);
   MUSTER_ANSWER(const auto runs, sources.archive.runs_of(job.row.job()));
   MUSTER_ANSWER(const auto reasons,
                 sources.archive.reasons(job.row.job(), job.row.run(), INT64_MAX, kMostReasons));
   MUSTER_ANSWER(const auto items, task_items(sources.archive, job.row));
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
+  if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
   if (wire::is_upload(job.row.request())) {
     json["is_readable"] = viewer_of(caller, job.row) == Viewer::kOwnerOrOperator;

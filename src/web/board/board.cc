@@ -9,6 +9,7 @@
 #include "web/board/catalog.h"
 #include "wire/group_scores.h"
 #include "wire/metric_traits.h"
+#include "wire/model_label.h"
 #include "wire/model_needs.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
@@ -19,8 +20,11 @@ namespace {
 // A coordinator says how many items there were; of more a double has not all digits.
 constexpr int64_t kMostCounted = int64_t{1} << 53;
 
-bool is_newer(const Cell& cell, const Cell& than) {
-  return std::tie(cell.ended_ms, cell.job, cell.run) > std::tie(than.ended_ms, than.job, than.run);
+// Orders runs by their items, then by their votes, and only then by time.
+auto strength_of(const Cell& cell) {
+  const int64_t items_above_least = cell.items_below > 0 ? cell.items - cell.items_below : 0;
+  return std::tuple(cell.items, cell.votes, items_above_least, cell.ended_ms,
+                    std::string_view(cell.job), cell.run);
 }
 
 Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric& metric) {
@@ -50,6 +54,9 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
   if (run.request().is_private()) return "The run is private.";
+  if (task.items_revoked() > 0 && task.least_votes() == 0) {
+    return "Some answers came only from machines that were later quarantined or removed.";
+  }
   return why_not_default(run.request(), task);
 }
 
@@ -80,6 +87,10 @@ std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const p
   }
   return ScoreInterval{eval::normal_interval(score, value.stderr(), eval::kCoverage95.z),
                        eval::normal_interval(score, value.stderr(), eval::kCoverage50.z), false};
+}
+
+std::string Board::Row::label() const {
+  return is_directory ? wire::folder_label(model.name, model.commit) : model.name;
 }
 
 void Board::add(const pb::JobRow& job) {
@@ -119,7 +130,7 @@ void Board::put(Row& row, const ColumnKey& column, Cell cell) {
   if (is_partial && row.full.contains(column)) return;
   auto& cells = is_partial ? row.partial : row.full;
   const auto [at, is_new] = cells.try_emplace(column, cell);
-  if (!is_new && !is_newer(cell, at->second)) return;
+  if (!is_new && strength_of(cell) <= strength_of(at->second)) return;
   at->second = std::move(cell);
   ++revision_;
   if (is_partial) return;

@@ -74,8 +74,8 @@ struct Cell {
 [[nodiscard]] std::string why_not_default(const pb::JobRequest& request,
                                           const pb::TaskResult& task);
 
-// The scores of all models: of each the newest full run, and the newest part where there is no full
-// one. Ranks are over a whole column, whatever is shown of it. Every change has a revision.
+// The scores of all models: of each the run with the most items, then the most votes, then the
+// newest. Ranks are over a whole column, whatever is shown of it. Every change has a revision.
 //
 // A column's ranks cost O(n log n) once after each change of it. Of one thread at a time.
 class Board {
@@ -85,7 +85,12 @@ class Board {
     uint64_t parameters = 0;
     bool is_directory = false;
     std::map<ColumnKey, Cell> full, partial;  // `partial` has what `full` has not.
+
+    // The name to show. That of a directory cannot pass for a Hub model's.
+    [[nodiscard]] std::string label() const;
   };
+
+  explicit Board(uint64_t revision = 0) : revision_(revision) {}
 
   // Adds a finished run's tasks and groups, except those for which why_not_ranked() gives a reason.
   // Adding a run again changes nothing.

@@ -291,5 +291,41 @@ TEST(BoardTest, WhereLowerIsBetterTheLowestIntervalRanksFirst) {
   EXPECT_EQ(row_above(board, kAcc, *none.row).value_or(none).row->model, low);
 }
 
+TEST(BoardTest, AWeakerRunNeverDisplacesAStrongerOne) {
+  struct Strength {
+    int64_t items;
+    uint32_t votes;
+    int64_t items_below;
+  };
+  const std::vector<Strength> rising = {{5, 2, 0},   {25, 2, 0},  {100, 1, 0}, {100, 1, 40},
+                                        {100, 1, 3}, {100, 2, 0}, {100, 3, 0}};
+  const auto run = [&](size_t i) {
+    pb::JobRow row =
+        row_of({.model = "m", .items = rising[i].items, .ended_ms = 100 - static_cast<int64_t>(i)});
+    row.mutable_result()->mutable_tasks(0)->set_least_votes(rising[i].votes);
+    row.mutable_result()->mutable_tasks(0)->set_items_below(rising[i].items_below);
+    return row;
+  };
+  for (size_t a = 0; a < rising.size(); ++a) {
+    for (size_t b = 0; b < rising.size(); ++b) {
+      Board board;
+      board.add(run(a));
+      board.add(run(b));
+      const auto rows = rows_of(board, {.columns = {kAcc}, .with_partial = true});
+      EXPECT_EQ(rows.at(0).cells.at(0)->job, run(std::max(a, b)).job()) << a << " " << b;
+    }
+  }
+}
+
+TEST(BoardTest, AFolderIsExportedAsAFolder) {
+  Board board;
+  pb::JobRow run = row_of({.model = "gpt2", .commit = std::string(64, 'a')});
+  run.mutable_model()->set_path("/models/gpt2");
+  board.add(run);
+  const BoardRow row = rows_of(board, {.columns = {kAcc}}).at(0);
+  EXPECT_THAT(csv_row(row), StartsWith(",,./gpt2 (folder aaaaaaaa),"));
+  EXPECT_EQ(model_json(*row.row).at("label"), "./gpt2 (folder aaaaaaaa)");
+}
+
 }  // namespace
 }  // namespace muster::web

@@ -9,8 +9,10 @@
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
 #include "wire/group_scores.h"
+#include "wire/hidden_paths.h"
 #include "wire/item_marks.h"
 #include "wire/job_state.h"
+#include "wire/model_label.h"
 #include "wire/seconds_taken.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
@@ -18,7 +20,7 @@
 namespace muster::web {
 namespace {
 
-constexpr uint32_t kVotesUnlessAsked = 2;
+constexpr uint32_t kVotesUnlessAsked = 2, kQuorumWaitMsUnlessAsked = 30'000;
 // Before so much is settled nobody can say how long the rest takes.
 constexpr int64_t kShareToJudgeBy = 20;
 
@@ -155,6 +157,22 @@ Json groups_json(const pb::JobRow& row) {
   return groups;
 }
 
+Json timeline_json(const pb::Timeline& timeline) {
+  Json rows = Json::array();
+  for (const pb::MachineWork& work : timeline.rows()) {
+    Json busy = Json::array();
+    for (const unsigned char percent : work.busy()) busy.push_back(std::min<int>(percent, 100));
+    rows.push_back({{"machine", work.machine()},
+                    {"answers", work.answers()},
+                    {"failures", work.failures()},
+                    {"busy", std::move(busy)}});
+  }
+  return {{"slot_ms", timeline.slot_ms()},
+          {"machines", timeline.machines()},
+          {"limit", timeline.limit()},
+          {"rows", std::move(rows)}};
+}
+
 // 10 and not 10.0.
 std::string limit_text(double limit) {
   char text[32];
@@ -178,19 +196,31 @@ std::string shell_word(const std::string& word) {
 // The flags of `muster run` that select the run's model, dtype and options.
 std::string model_flags(const pb::JobRow& row) {
   const pb::ModelPin& pin = row.model();
-  const bool is_directory = !pin.path().empty();  // Its full path works from any folder.
-  const std::string& model = is_directory ? pin.path() : row.request().model();
-  const std::string options = options_as_arguments(pin.options());
+  const std::string shared = wire::shared_hub_name(pin, pin.path());
+  const bool is_directory = !pin.path().empty() && shared.empty();
+  std::string model = is_directory ? pin.path() : row.request().model();
+  if (!shared.empty()) model = pin.revision().empty() ? shared : shared + "@" + pin.revision();
+  const std::string options = options_as_arguments(pin);
   std::string dtype = row.request().options().dtype();
   if (dtype.empty() && pin.dtype() != "float32") dtype = pin.dtype();
   if (options.empty() && dtype.empty()) return "--llm_name " + shell_word(model);
 
   const size_t at = is_directory ? std::string::npos : model.find('@');
-  std::string arguments = "pretrained=" + model.substr(0, at);
+  std::string arguments = "pretrained=" + argument_value(model.substr(0, at));
   if (at != std::string::npos) arguments += ",revision=" + model.substr(at + 1);
   if (!dtype.empty()) arguments += ",dtype=" + dtype;
   if (!options.empty()) arguments += "," + options;
   return "--model hf --model_args " + shell_word(arguments);
+}
+
+// The flags of `muster run` for sharing weights, each after a space.
+std::string share_flags(const pb::ModelPin& model) {
+  if (!model.has_shared()) return "";
+  std::string owners;
+  for (const std::string& owner : model.shared().owners()) {
+    owners += (owners.empty() ? "" : ",") + owner;
+  }
+  return " --share_weights" + (owners.empty() ? "" : " --share_with " + shell_word(owners));
 }
 
 // The --num_fewshot with which `muster run` builds the same prompts. A request without
@@ -227,6 +257,7 @@ Json model_json(const pb::ModelPin& model) {
             {"dtype", model.dtype()},
             {"parameters", model.parameters() > 0 ? Json(model.parameters()) : Json(nullptr)},
             {"is_directory", !model.path().empty()}};
+  if (!model.path().empty()) json["label"] = wire::folder_label(model.name(), model.commit());
   if (!model.revision().empty()) json["revision"] = model.revision();
   if (const std::string options = describe_options(model.options()); !options.empty()) {
     json["options"] = options;
@@ -235,12 +266,15 @@ Json model_json(const pb::ModelPin& model) {
 }
 
 Json job_ref_json(const pb::JobRow& row) {
-  return {{"job", row.job()},
-          {"run", row.run()},
-          {"model", row.model().name()},
-          {"tasks", row.request().tasks()},
-          {"selection", wire::selection_of(row.request())},
-          {"uploaded", wire::is_upload(row.request())}};
+  const pb::ModelPin& model = row.model();
+  Json json{{"job", row.job()},
+            {"run", row.run()},
+            {"model", model.name()},
+            {"tasks", row.request().tasks()},
+            {"selection", wire::selection_of(row.request())},
+            {"uploaded", wire::is_upload(row.request())}};
+  if (!model.path().empty()) json["label"] = wire::folder_label(model.name(), model.commit());
+  return json;
 }
 
 std::string job_state(const pb::JobRow& row) {
@@ -254,7 +288,7 @@ Json job_json(const JobNow& job) {
   Json json{{"job", row.job()},
             {"run", row.run()},
             {"state", job_state(row)},
-            {"reason", row.reason()},
+            {"reason", wire::without_paths(row.reason(), row.model())},
             {"model", model_json(row.model())},
             {"tasks", request.tasks()},
             {"selection", wire::selection_of(request)},
@@ -295,6 +329,7 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["coordinator"] = row.coordinator().empty() ? Json(nullptr) : Json(row.coordinator());
   json["machines_at_work"] = job.machines;
   json["seconds"] = row.has_result() ? Json(wire::seconds_taken(row)) : Json(nullptr);
+  if (row.result().has_timeline()) json["timeline"] = timeline_json(row.result().timeline());
   json["command"] = command_of(row);
   json["runs"] = Json::array();
   for (const pb::JobRow& run : runs) {
@@ -333,7 +368,10 @@ std::string command_of(const pb::JobRow& row) {
   if (const auto shots = shots_to_repeat(request)) {
     command += " --num_fewshot " + std::to_string(*shots);
   }
-  command += setting_flags(request);
+  command += setting_flags(request) + share_flags(row.model());
+  if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
+    command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);
+  }
   if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
   return request.redundancy() == 0 || request.redundancy() == kVotesUnlessAsked
@@ -346,7 +384,7 @@ Json job_event(const JobNow& job) {
   return {{"job", row.job()},
           {"run", row.run()},
           {"state", job_state(row)},
-          {"reason", row.reason()},
+          {"reason", wire::without_paths(row.reason(), row.model())},
           {"settled", row.settled_items()},
           {"total", total_of(row)},
           {"items_per_s", items_per_s(job)},

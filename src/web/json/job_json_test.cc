@@ -58,5 +58,37 @@ TEST(JobJsonTest, TaskHasToleranceOnlyIfMeasured) {
   EXPECT_EQ(task().at("tolerance"), 0.25);
 }
 
+TEST(JobJsonTest, OnlyTheDetailHasTheTimeline) {
+  JobNow job;
+  EXPECT_FALSE(job_detail_json(job, {}, {}, 0, "").contains("timeline"));
+  pb::Timeline& timeline = *job.row.mutable_result()->mutable_timeline();
+  timeline.set_slot_ms(250);
+  timeline.set_machines(70);
+  timeline.set_limit("Loading.");
+  pb::MachineWork& work = *timeline.add_rows();
+  work.set_machine("m");
+  work.set_answers(9);
+  work.set_failures(1);
+  work.set_busy(std::string{'\0', '\x32', '\xff'});
+  EXPECT_EQ(job_detail_json(job, {}, {}, 0, "").at("timeline"), Json::parse(R"({
+      "slot_ms": 250, "machines": 70, "limit": "Loading.",
+      "rows": [{"machine": "m", "answers": 9, "failures": 1, "busy": [0, 50, 100]}]})"));
+  EXPECT_FALSE(job_json(job).contains("timeline"));
+}
+
+TEST(JobJsonTest, CommandRepeatsSharingAndTheQuorumWait) {
+  pb::JobRow row = run_with_adapter();
+  row.mutable_request()->set_quorum_wait_ms(1500);
+  pb::ModelPin& model = *row.mutable_model();
+  model.set_path("/hub/org/gated");
+  model.mutable_options()->mutable_adapter()->set_path("/runs/lr=1,r=8");
+  model.mutable_shared()->add_owners("lab");
+  model.mutable_shared()->add_owners("other lab");
+  EXPECT_EQ(command_of(row),
+            "muster run --model hf --model_args 'pretrained=org/gated,revision=step1000,"
+            "dtype=bfloat16,peft=\"/runs/lr=1,r=8\",max_length=512' --tasks tinyMMLU "
+            "--share_weights --share_with 'lab,other lab' --quorum_wait 1.5");
+}
+
 }  // namespace
 }  // namespace muster::web
