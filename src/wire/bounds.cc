@@ -71,6 +71,7 @@ const std::vector<Bound> kBounds = {
     list("Draft.token_ids", kMaxGeneratedTokens),
     {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
     list("Generation.end_tokens", kMaxEndTokens),
+    list("Generation.suppressed_tokens", kMaxSuppressedTokens),
     // Jobs.
     {"JobRequest.model", kModel},
     names("JobRequest.tasks", kTasks),
@@ -87,6 +88,7 @@ const std::vector<Bound> kBounds = {
     {"ModelPin.typed_name", kPath},
     text("ModelPin.native_obstacle"),
     text("ModelPin.generation_obstacle"),
+    names("ModelPin.packages", 4),
     {"JobRequest.typed_name", kPath},
     {"ModelPart.name", kModel},
     {"ModelPart.path", kPath},
@@ -160,6 +162,7 @@ const std::vector<Bound> kBounds = {
     name("Hello.instance"),
     name("Hardware.cpu"),
     names("Abilities.engines", 8),
+    {"Abilities.packages", 24, 16},
     {"Hello.storage_address", kClass},
     list("PoolState.live", kRuns),
     name("PoolState.coordinator"),

@@ -13,6 +13,7 @@ inline constexpr uint32_t kMaxGeneratedTokens = 4096;
 inline constexpr size_t kMaxGeneratedBytes = 48u << 10;
 inline constexpr uint32_t kTokenIdLimit = 1u << 21;  // Ids below it take three bytes in a message.
 inline constexpr size_t kMaxStopStrings = 64, kMaxStopStringBytes = 1024, kMaxEndTokens = 256;
+inline constexpr size_t kMaxSuppressedTokens = 1024;
 
 // The work of generating one token, as the number of text bytes that take as long to score.
 inline constexpr size_t kGeneratedTokenCost = 64;
