@@ -27,6 +27,8 @@ SETTINGS = [
     SAMPLES | {"temperature": 0.8, "top_k": 9, "top_p": 0.8, "repetition_penalty": 1.3, "noise_seed": 2**63 - 1},
     SAMPLES | {"until": ["a", "e", "0", "\ufffd\ufffd"], "max_gen_toks": 60},
     SAMPLES | {"end_tokens": [*range(100, 130), 2**40], "noise_seed": 1},
+    {"suppressed_tokens": [*range(200), 2**40]},
+    SAMPLES | {"suppressed_tokens": [*range(255)], "top_k": 9, "top_p": 0.8},
     {"context": ""},
     {"context": "<s>" + "It is cut from the left. " * 30},
 ]

@@ -76,7 +76,7 @@ class Program {
   }
 
   Status print_info() const {
-    const Result<Json> info = describe_model(command_.model, command_.kv_cache);
+    const Result<Json> info = describe_model(command_.model, command_.kv_cache, command_.tokenizer);
     if (info) return print_json(*info);
     Status failure = fall_back(info.error());
     // `muster run` must tell a damaged model from an unsupported one, which share an exit code.
@@ -90,16 +90,17 @@ class Program {
   Status encode() const {
     const Error any_refusal{Code::kUnsupported, ""};
     if (!fallback_engine(command_, any_refusal).empty()) {
-      const Result<Json> info = describe_model(command_.model, 0);
+      const Result<Json> info = describe_model(command_.model, 0, command_.tokenizer);
       const Path other = info ? Path() : fallback_engine(command_, info.error());
       if (!other.empty()) return become(other);
     }
-    return encode_file(command_.model, command_.texts, command_.output);
+    return encode_file(command_.tokenizer.empty() ? command_.model : command_.tokenizer,
+                       command_.texts, command_.output);
   }
 
   Status answer() const {
     const bool generates = command_.what == What::kGenerate;
-    Result<LoadedModel> model = load_model(command_.model, command_.kv_cache);
+    Result<LoadedModel> model = load_model(command_.model, command_.kv_cache, command_.tokenizer);
     if (!model) return fall_back(model.error());
     const auto config = generates ? generation_config(*model) : GenerationConfig();
     if (!config) return fall_back(config.error());

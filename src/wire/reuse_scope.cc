@@ -10,7 +10,7 @@ namespace muster::wire {
 namespace {
 
 // Raise it with any fix that changes what an engine answers, so that older answers are not reused.
-constexpr const char* kScoringEdition = "1";
+constexpr const char* kScoringEdition = "2";
 
 bool is_public_run(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();

@@ -4,7 +4,9 @@ import argparse
 import contextlib
 import dataclasses
 import gc
+import importlib.metadata
 import importlib.util
+import json
 import os
 import signal
 import sys
@@ -71,6 +73,8 @@ def _parser() -> argparse.ArgumentParser:
         if name == "serve":
             command.add_argument("--fd", type=_whole_number(0, 1 << 30), required=True)
         _add_options(command)
+    installed = commands.add_parser("installed", help="Print as JSON which of these Python packages are installed")
+    installed.add_argument("packages", nargs="+")
     return parser
 
 
@@ -86,6 +90,9 @@ def run(argv: list[str]) -> int:
 
 
 def _dispatch(arguments: argparse.Namespace) -> None:
+    if arguments.command == "installed":
+        print(json.dumps({name: any(importlib.metadata.distributions(name=name)) for name in arguments.packages}))
+        return
     for package in ("torch", "cbor2"):
         if importlib.util.find_spec(package) is None:
             raise EngineError(Code.FAILED, f"{package} is not installed; install muster's extra [transformers]")

@@ -9,7 +9,7 @@ from pathlib import Path
 from muster.engine.cores import CoreShare, set_process_name
 from muster.engine.encoding import Encoder
 from muster.engine.engine import Engine
-from muster.engine.errors import EngineError
+from muster.engine.errors import EngineError, log
 from muster.engine.json_lines import read_lines, write_lines
 from muster.engine.lease import Lease
 from muster.engine.model import devices
@@ -67,6 +67,7 @@ def _answer_file(options: Options, requests: Mapping[int, Request], source: Path
     engine = Engine(options)
     numbers = list(requests)
     results: dict[int, Result] = {}
+    cut = 0
     for begin in range(0, len(numbers), _MAX_REQUESTS_AT_ONCE):
         lease = Lease({number: [requests[number]] for number in numbers[begin : begin + _MAX_REQUESTS_AT_ONCE]})
         while not lease.is_finished:
@@ -74,7 +75,10 @@ def _answer_file(options: Options, requests: Mapping[int, Request], source: Path
                 if isinstance(answer.outcome, EngineError):
                     raise answer.outcome.within(f"{source}:{answer.item}")
                 results[answer.item] = answer.outcome[0]
+                cut += answer.is_cut
             _show_progress(len(results), len(numbers))
+    if cut:
+        log(f"note: {cut} of {len(numbers)} prompts were cut to fit the model")
     write_lines(output, (dataclasses.asdict(results[number]) for number in numbers))
 
 

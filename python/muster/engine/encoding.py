@@ -17,6 +17,7 @@ class Prompt:
     max_new_tokens: int
     decoding: Decoding | None
     drafts: tuple[Tokens, ...]
+    is_cut: bool = False  # The start of the context did not fit.
 
 
 class Encoder:
@@ -54,7 +55,8 @@ class Encoder:
                 Code.UNSUPPORTED,
                 f"the continuation has {len(continuation)} tokens, but the model's length is {max_length}",
             )
-        return Sequence((context + continuation)[-max_length - 1 : -1], continuation)
+        tokens = (context + continuation)[:-1]
+        return Sequence(tokens[-max_length:], continuation, len(tokens) > max_length)
 
     def rolling(self, request: Rolling, max_length: int) -> list[Sequence]:
         """Windows that predict each token once. The last one reaches back for a full context."""
@@ -74,7 +76,7 @@ class Encoder:
         end = self._tokenizer.eos_token_id
         stops = request.until if end is None else (*request.until, self._tokenizer.decode(end))
         stops = tuple(stop for stop in stops if stop)
-        return Prompt(tokens[-room:], stops, request.max_gen_toks, request.decoding, request.drafts)
+        return Prompt(tokens[-room:], stops, request.max_gen_toks, request.decoding, request.drafts, len(tokens) > room)
 
     def _encode(self, text: str, begin_text: str | None) -> Tokens:
         add = self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))

@@ -29,7 +29,7 @@ Output = TokenScores | Generation | PoolGeneration
 _BATCH_TOKENS = {"cpu": 384, "cuda": 2048}
 _MIN_BATCH_TOKENS = 8
 _GENERATION_BATCH_FACTOR = 8  # Generation is limited by memory bandwidth, so its batches are larger.
-_NOT_CAUSAL = "this model looks at later tokens, so its log-likelihoods are not those of a causal language model"
+_NOT_CAUSAL = "this model looks at later tokens; do not compare its log-likelihoods with a causal language model's"
 
 
 class Engine:

@@ -18,6 +18,7 @@ class Answer:
     item: int
     outcome: list[Result] | EngineError
     request: int | None = None
+    is_cut: bool = False  # A prompt lost its start to fit the model.
 
 
 class Lease:
@@ -99,7 +100,7 @@ class Lease:
             if not math.isfinite(score.loglikelihood) or not math.isfinite(score.margin):
                 return Answer(item, EngineError(Code.FAILED, NOT_FINITE), index)
             results.append(score)
-        return Answer(item, results)
+        return Answer(item, results, is_cut=any(task.is_cut for tasks in self._tasks[item] for task in tasks))
 
     def _close(self, answer: Answer) -> Answer:
         del self._items[answer.item]

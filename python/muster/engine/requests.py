@@ -31,6 +31,7 @@ class Decoding:
     repetition_penalty: float = 1.0
     end_tokens: tuple[int, ...] = ()
     noise_seed: int = 0
+    suppressed_tokens: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -143,7 +144,11 @@ def _parse_decoding(fields: Mapping[str, object]) -> Decoding:
     penalty = _number(fields, "repetition_penalty", 1)
     if not penalty:
         raise EngineError(Code.DATA_LOSS, "'repetition_penalty' must be above 0")
-    greedy = Decoding(repetition_penalty=penalty, end_tokens=_token_ids(fields.get("end_tokens", []), "end_tokens"))
+    greedy = Decoding(
+        repetition_penalty=penalty,
+        end_tokens=_token_ids(fields.get("end_tokens", []), "end_tokens"),
+        suppressed_tokens=_token_ids(fields.get("suppressed_tokens", []), "suppressed_tokens"),
+    )
     if not samples:
         return greedy
     return replace(

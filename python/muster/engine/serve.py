@@ -162,8 +162,10 @@ class _Session:
             self._send_failure(answer.item, error)
             return
         results = [_to_protocol(result) for result in answer.outcome]
+        cut_to = self._engine.description.max_length if self._engine and answer.is_cut else 0
+        fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to}
         try:
-            self._channel.send({"type": "scores", "id": answer.item, "model_digest": self._digest, "results": results})
+            self._channel.send({"type": "scores", "id": answer.item, **fields})
         except EngineError as too_large:
             self._send_failure(answer.item, too_large)
 

@@ -48,8 +48,10 @@ Result<DecoderWeights> read_weights(const DecoderSpec& spec, const Checkpoint& c
   }
   MUSTER_TRY_STATUS(reader.status());
   digested = reader.used();
-  if (!family.digests_only_used) {
-    for (const auto& [name, tensor] : checkpoint.tensors()) digested.emplace(name, &tensor);
+  for (const auto& [name, tensor] : checkpoint.tensors()) {
+    if (reader.used().contains(name)) continue;
+    weights.unused.push_back(name);
+    if (!family.digests_only_used) digested.emplace(name, &tensor);
   }
   return weights;
 }

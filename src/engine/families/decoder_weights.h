@@ -62,6 +62,7 @@ struct DecoderWeights {
   Matrix positions;        // Learned position embeddings: [at least max_positions, hidden].
   Scales final_norm;
   std::vector<LayerWeights> layers;
+  std::vector<std::string> unused;  // The names of the checkpoint's other tensors, sorted.
 };
 
 using TensorsByName = std::map<std::string, const TensorView*>;

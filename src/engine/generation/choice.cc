@@ -46,6 +46,10 @@ Choice::Choice(const Decoding& decoding, std::span<const float> logits, size_t p
     if (logit == 0) continue;  // 1 / penalty can be infinite.
     scores_[static_cast<size_t>(token)] = logit * (logit < 0 ? penalty : 1 / penalty);
   }
+  for (const TokenId token : decoding.suppressed_tokens) {
+    if (token >= 0 && token < std::ssize(scores_))
+      scores_[static_cast<size_t>(token)] = -kInfiniteScore;
+  }
   top_ = static_cast<TokenId>(std::max_element(scores_.begin(), scores_.end()) - scores_.begin());
   if (decoding.temperature != 0) apply_filters();
 }

@@ -15,9 +15,12 @@ struct Decoding {
   double top_p = 1;
   double repetition_penalty = 1;
   uint64_t noise_seed = 0;
+  std::vector<TokenId> suppressed_tokens;  // Unknown ids have no effect.
 
   // Whether the choice is simply the highest logit.
-  [[nodiscard]] bool takes_top() const { return temperature == 0 && repetition_penalty == 1; }
+  [[nodiscard]] bool takes_top() const {
+    return temperature == 0 && repetition_penalty == 1 && suppressed_tokens.empty();
+  }
 };
 
 // docs/internals/engine-protocol.md defines the fields.

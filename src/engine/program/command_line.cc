@@ -12,7 +12,6 @@ namespace {
 // The transformers engine parses their values itself.
 void add_transformers_flags(CLI::App& app, CommandLine& command) {
   constexpr std::pair<const char*, const char*> kFlags[] = {
-      {"--tokenizer", "Directory of a tokenizer to use instead of the model's"},
       {"--peft", "Directory of a PEFT adapter to apply"},
       {"--subfolder", "Subfolder of --model that holds the model"},
       {"--gguf_file", "GGUF file in --model that holds the model"},
@@ -83,6 +82,8 @@ CommandLine parse_command_line(int argc, char** argv) {
   }
   for (CLI::App* one : {score, generate, info, encode}) {
     one->add_option("--model", command.model, "Model directory")->required();
+    one->add_option("--tokenizer", command.tokenizer,
+                    "Directory of a tokenizer to use instead of the model's");
     add_transformers_flags(*one, command);
   }
   for (CLI::App* one : {score, generate, info, encode, serve}) {

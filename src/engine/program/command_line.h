@@ -14,7 +14,7 @@ struct CommandLine {
   enum class What { kNothing, kScore, kGenerate, kInfo, kEncode, kServe, kSelfCheck };
   What what = What::kNothing;  // kNothing: help or a usage error was printed.
   int exit_code = 0;           // For kNothing.
-  std::string model, requests, texts, output;
+  std::string model, tokenizer, requests, texts, output;
   std::string engine = "auto", dtype = "auto";
   std::string transformers_flag;  // A flag that was given and that only that engine has; or empty.
   Device device = Device::kAuto;

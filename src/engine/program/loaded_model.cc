@@ -7,8 +7,8 @@
 
 #include "base/printable.h"
 #include "engine/cores/usable_memory.h"
-#include "engine/families/stored_names.h"
 #include "engine/program/memory_plan.h"
+#include "engine/program/model_notes.h"
 
 namespace muster::engine {
 namespace {
@@ -26,7 +26,8 @@ constexpr char kToleranceProbe[] =
 
 }  // namespace
 
-Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache) {
+Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
+                               const Path& other_tokenizer) {
   const MemoryPlan plan = plan_memory(fixed_memory_bytes(directory), usable_memory(), kv_cache);
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(directory));
   if (auto fits = check_fit(plan, spec); !fits) return fail(fits.error().in(directory.string()));
@@ -34,8 +35,8 @@ Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache) {
   options.cache_bytes = plan.cache;
   options.max_cache_bytes = plan.max_cache;
   MUSTER_TRY(auto decoder, Decoder::load(directory, options));
-  MUSTER_TRY(auto tokenizer, Tokenizer::load(directory));
-  std::string note = note_on_head(spec, decoder.checkpoint());
+  MUSTER_TRY(auto tokenizer, Tokenizer::load(directory, other_tokenizer));
+  MUSTER_TRY(std::string note, model_notes(spec, decoder.checkpoint(), tokenizer));
   if (!note.empty()) {
     std::fprintf(stderr, "muster-engine: note: %s\n", printable(note, 1000).c_str());
   }

@@ -21,7 +21,9 @@ struct LoadedModel {
 
 // Maps the weights and reads the tokenizer. Refuses a model that does not fit into memory.
 // `kv_cache` bounds the KV cache in bytes; 0 chooses the default. A note is also printed on stderr.
-Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache);
+// `other_tokenizer` is as in Tokenizer::load().
+Result<LoadedModel> load_model(const Path& directory, int64_t kv_cache,
+                               const Path& other_tokenizer = {});
 
 // Covers all that answers depend on: weights, tokenizer and config.json. Reads all weights.
 Digest model_digest(LoadedModel& model);

@@ -3,17 +3,19 @@
 #include "engine/cores/core_share.h"
 #include "engine/cores/usable_memory.h"
 #include "engine/families/decoder_spec.h"
-#include "engine/families/stored_names.h"
 #include "engine/model/self_check.h"
 #include "engine/program/memory_plan.h"
+#include "engine/program/model_notes.h"
 #include "engine/weights/checkpoint.h"
 
 namespace muster::engine {
 
-Result<Json> describe_model(const Path& model, int64_t kv_cache) {
+Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& other_tokenizer) {
   MUSTER_TRY(const DecoderSpec spec, read_decoder_spec(model));
   MUSTER_TRY(const auto weights, Checkpoint::open(model));
-  MUSTER_TRY(const auto tokenizer, Tokenizer::load(model));  // What cannot be scored has no info.
+  MUSTER_TRY(const auto tokenizer, Tokenizer::load(model, other_tokenizer));
+  const auto note = model_notes(spec, weights, tokenizer);
+  if (!note) return fail(note.error().in(model.string()));
   MUSTER_TRY(const SelfCheck check, run_self_check());
   const MemoryPlan plan = plan_memory(fixed_memory_bytes(model), usable_memory(), kv_cache);
   return Json{{"engine", "native"},
@@ -33,7 +35,7 @@ Result<Json> describe_model(const Path& model, int64_t kv_cache) {
               {"numeric_class", check.numeric_class},
               {"approximate", check.numeric_class.starts_with("approximate")},
               {"memory_bytes", plan.fixed + plan.cache},
-              {"note", note_on_head(spec, weights)}};
+              {"note", *note}};
 }
 
 Json request_kinds(const Tokenizer& tokenizer) {

@@ -10,9 +10,9 @@
 namespace muster::engine {
 
 // What `muster-engine info` prints. Reads the configuration, the tokenizer and the headers of the
-// weight files. It also describes a model that is too large for this machine. `kv_cache` is as in
-// load_model().
-Result<Json> describe_model(const Path& model, int64_t kv_cache);
+// weight files. It also describes a model that is too large for this machine. The arguments are as
+// in load_model().
+Result<Json> describe_model(const Path& model, int64_t kv_cache, const Path& other_tokenizer);
 
 // The kinds of request that the engine answers with this tokenizer, as a JSON list.
 Json request_kinds(const Tokenizer& tokenizer);

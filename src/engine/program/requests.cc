@@ -46,6 +46,10 @@ Result<Decoding> parse_decoding(const Json& fields) {
   Decoding decoding;
   MUSTER_TRY(decoding.repetition_penalty, number_field(fields, "repetition_penalty", kAnyNumber));
   if (decoding.repetition_penalty == 0) return fail(invalid_field("repetition_penalty", "above 0"));
+  if (fields.contains("suppressed_tokens")) {
+    MUSTER_TRY(decoding.suppressed_tokens,
+               parse_token_ids(fields["suppressed_tokens"], "suppressed_tokens"));
+  }
   if (!fields.contains("do_sample")) return decoding;
   const auto samples = get_bool(fields, "do_sample");
   if (!samples) return fail(invalid_field("do_sample", "true or false"));

@@ -65,14 +65,20 @@ Status answer_requests(LoadedModel& model, std::vector<Item> items, const Comman
   scheduler.add(std::move(items));
   CoreShare share(command.threads);
   std::map<int64_t, std::string> lines;
+  size_t cut = 0;
   while (scheduler.has_work()) {
     model.decoder.set_threads(share.begin());
     for (const Answer& answer : scheduler.step([](int64_t) {})) {
       const auto& responses = answer.responses;
       if (!responses) return fail(at_line(responses.error(), command.requests, answer.item));
+      if (answer.is_cut) ++cut;
       lines[answer.item] = to_line(responses->front()).dump();
     }
     show_progress(lines.size(), total);
+  }
+  if (cut > 0) {
+    std::fprintf(stderr, "muster-engine: note: %zu of %zu prompts were cut to fit the model\n", cut,
+                 total);
   }
   if (command.prints_stats) {
     const Json stats = {{"requests", total}, {"computed_tokens", model.decoder.computed_tokens()}};

@@ -61,33 +61,39 @@ std::vector<Answer> Scheduler::step(const Progress& progress) {
 void Scheduler::open(const Item& item) {
   OpenItem opened{.responses = std::vector<Response>(item.requests.size())};
   for (size_t index = 0; index < item.requests.size(); ++index) {
-    const auto enqueue_one = [&](const auto& one) { return enqueue({item.id, index}, one); };
-    const Result<size_t> parts = std::visit(enqueue_one, item.requests[index]);
-    if (!parts) return close({item.id, fail(parts.error()), index});
-    opened.missing += *parts;
+    const auto enqueue_one = [&](const auto& one) {
+      return enqueue({item.id, index}, one, opened);
+    };
+    const Status queued = std::visit(enqueue_one, item.requests[index]);
+    if (!queued) return close({item.id, fail(queued.error()), index});
   }
   if (opened.missing == 0) return close({item.id, std::move(opened.responses)});
   open_.emplace(item.id, std::move(opened));
 }
 
-Result<size_t> Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request) {
+Status Scheduler::enqueue(RequestId id, const LoglikelihoodRequest& request, OpenItem& item) {
   MUSTER_TRY(Window window, encoder_.loglikelihood(request.context, request.continuation));
+  item.is_cut |= window.is_cut;
   tasks_.push_back({id, std::move(window)});
-  return 1;
+  ++item.missing;
+  return {};
 }
 
-Result<size_t> Scheduler::enqueue(RequestId id, const RollingRequest& request) {
+Status Scheduler::enqueue(RequestId id, const RollingRequest& request, OpenItem& item) {
   MUSTER_TRY(std::vector<Window> windows, encoder_.rolling(request.text));
   for (Window& window : windows) tasks_.push_back({id, std::move(window)});
-  return windows.size();
+  item.missing += windows.size();
+  return {};
 }
 
-Result<size_t> Scheduler::enqueue(RequestId id, const GenerateRequest& request) {
+Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem& item) {
   MUSTER_TRY(auto prompt, encoder_.prompt(request.context, request.max_new_tokens));
   MUSTER_TRY(auto stop_rule, StopRule::create(model_->tokenizer, request));
-  generator_.add(id, Continuation(request, std::move(prompt), std::move(stop_rule),
+  generator_.add(id, Continuation(request, std::move(prompt.tokens), std::move(stop_rule),
                                   model_->decoder.spec(), tolerance_));
-  return 1;
+  item.is_cut |= prompt.is_cut;
+  ++item.missing;
+  return {};
 }
 
 // The decoder computes a cached token again if it is an output, so windows that share an output,
@@ -136,7 +142,7 @@ void Scheduler::record(RequestId id, Result<Response> part) {
   } else {
     response = *std::move(part);
   }
-  if (--item.missing == 0) close({id.item, std::move(item.responses)});
+  if (--item.missing == 0) close({id.item, std::move(item.responses), 0, item.is_cut});
 }
 
 void Scheduler::close(Answer answer) {

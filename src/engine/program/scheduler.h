@@ -23,6 +23,7 @@ struct Answer {
   int64_t item = 0;
   Result<std::vector<Response>> responses;  // One per request.
   size_t failed_request = 0;                // The index of the request at fault, after a failure.
+  bool is_cut = false;                      // A prompt lost its start to fit the model.
 };
 
 // Answers items of all kinds, one batch at a time. An answer depends only on its own item, and a
@@ -48,16 +49,17 @@ class Scheduler {
   struct OpenItem {
     std::vector<Response> responses;
     size_t missing = 0;  // Unfinished windows and generations.
+    bool is_cut = false;
   };
   struct Task {
     RequestId id;
     Window window;
   };
   void open(const Item& item);
-  // Queues the work for a request. Returns the number of its windows or generations.
-  Result<size_t> enqueue(RequestId id, const LoglikelihoodRequest& request);
-  Result<size_t> enqueue(RequestId id, const RollingRequest& request);
-  Result<size_t> enqueue(RequestId id, const GenerateRequest& request);
+  // Queues the work for a request, and counts it in `item`.
+  Status enqueue(RequestId id, const LoglikelihoodRequest& request, OpenItem& item);
+  Status enqueue(RequestId id, const RollingRequest& request, OpenItem& item);
+  Status enqueue(RequestId id, const GenerateRequest& request, OpenItem& item);
   std::vector<Task> next_batch(const Progress& progress);
   void score_batch(const Progress& progress);
   void record(RequestId id, Result<Response> part);

@@ -53,8 +53,8 @@ Status check_load(const Json& message) {
     return fail(Code::kFailed, std::string("--device cuda needs the transformers engine; ") +
                                    kInstallTransformersEngine);
   }
-  for (const char* option : {"tokenizer", "peft", "subfolder", "gguf_file", "max_length",
-                             "add_bos_token", "prefix_token_id"}) {
+  for (const char* option :
+       {"peft", "subfolder", "gguf_file", "max_length", "add_bos_token", "prefix_token_id"}) {
     if (!message.contains(option)) continue;
     return fail(Code::kUnsupported, std::string("the native engine has no option ") + option);
   }
@@ -107,7 +107,8 @@ class Session {
     MUSTER_TRY_STATUS(check_load(message));
     MUSTER_TRY(const int64_t kv_cache, kv_cache_in(message));
     MUSTER_TRY(const SelfCheck check, run_self_check());
-    MUSTER_TRY(LoadedModel loaded, load_model(directory, kv_cache));
+    MUSTER_TRY(LoadedModel loaded,
+               load_model(directory, kv_cache, get_string(message, "tokenizer").value_or("")));
     model_ = std::make_unique<LoadedModel>(std::move(loaded));
     model_->decoder.set_threads(share_->begin());
     digest_ = model_digest(*model_).hex();
@@ -163,6 +164,7 @@ class Session {
                 {"id", answer.item},
                 {"model_digest", digest_},
                 {"results", std::move(results)},
+                {"cut_to", answer.is_cut ? model_->decoder.spec().max_positions : 0},
                 {"computed_tokens", model_->decoder.computed_tokens() - tokens_at_load_}};
   }
 

@@ -13,8 +13,11 @@ std::vector<TokenId> token_range(std::span<const TokenId> ids, size_t begin, siz
   return {part.begin(), part.end()};
 }
 
-void keep_last(std::vector<TokenId>& ids, size_t count) {
-  if (ids.size() > count) ids.erase(ids.begin(), ids.end() - static_cast<ptrdiff_t>(count));
+// Returns whether any id was dropped.
+bool keep_last(std::vector<TokenId>& ids, size_t count) {
+  if (ids.size() <= count) return false;
+  ids.erase(ids.begin(), ids.end() - static_cast<ptrdiff_t>(count));
+  return true;
 }
 
 }  // namespace
@@ -37,10 +40,10 @@ Result<Window> Encoder::loglikelihood(const std::string& context, const std::str
   }
   std::vector<TokenId> tokens = std::move(pair.context);
   tokens.insert(tokens.end(), pair.continuation.begin(), pair.continuation.end());
-  keep_last(tokens, max_positions_ + 1);
+  const bool is_cut = keep_last(tokens, max_positions_ + 1);
   MUSTER_TRY_STATUS(check_ids(tokens));
   tokens.pop_back();
-  return Window{std::move(tokens), std::move(pair.continuation)};
+  return Window{std::move(tokens), std::move(pair.continuation), is_cut};
 }
 
 Result<std::vector<Window>> Encoder::rolling(std::string_view text) {
@@ -58,7 +61,7 @@ Result<std::vector<Window>> Encoder::rolling(std::string_view text) {
   return windows;
 }
 
-Result<std::vector<TokenId>> Encoder::prompt(std::string_view context, int64_t max_new_tokens) {
+Result<Window> Encoder::prompt(std::string_view context, int64_t max_new_tokens) {
   if (static_cast<size_t>(max_new_tokens) >= max_positions_) {
     return fail(Code::kUnsupported, "max_gen_toks is " + std::to_string(max_new_tokens) +
                                         "; it must be less than " + std::to_string(max_positions_) +
@@ -69,9 +72,9 @@ Result<std::vector<TokenId>> Encoder::prompt(std::string_view context, int64_t m
     MUSTER_TRY(const TokenId prefix, prefix_token());
     ids.push_back(prefix);
   }
-  keep_last(ids, max_positions_ - static_cast<size_t>(max_new_tokens));
+  const bool is_cut = keep_last(ids, max_positions_ - static_cast<size_t>(max_new_tokens));
   MUSTER_TRY_STATUS(check_ids(ids));
-  return ids;
+  return Window{std::move(ids), {}, is_cut};
 }
 
 Result<Encoder::Pair> Encoder::encode_pair(const std::string& context,

@@ -15,6 +15,7 @@ namespace muster::engine {
 // The model's input, and the tokens that its last positions are to predict.
 struct Window {
   std::vector<TokenId> tokens, targets;
+  bool is_cut = false;  // The start of the context did not fit.
 
   [[nodiscard]] size_t first_output() const { return tokens.size() - targets.size(); }
 };
@@ -32,8 +33,8 @@ class Encoder {
   Result<Window> loglikelihood(const std::string& context, const std::string& continuation);
   // Windows that predict each token once. The last one reaches back for a full context.
   Result<std::vector<Window>> rolling(std::string_view text);
-  // The end of the context, with room for `max_new_tokens`.
-  Result<std::vector<TokenId>> prompt(std::string_view context, int64_t max_new_tokens);
+  // The end of the context, with room for `max_new_tokens`. It has no targets.
+  Result<Window> prompt(std::string_view context, int64_t max_new_tokens);
 
  private:
   struct Pair {

@@ -67,8 +67,8 @@ TEST(Encoder, FollowsTheRulesOfLmEval) {
   EXPECT_THAT(windows[1].targets, ElementsAre(d, e));
   EXPECT_TRUE(encoder.rolling("").value().empty());
 
-  EXPECT_THAT(encoder.prompt(" a b c", 1).value(), ElementsAre(b, c));
-  EXPECT_THAT(encoder.prompt("", 2).value(), ElementsAre(prefix));
+  EXPECT_THAT(encoder.prompt(" a b c", 1).value().tokens, ElementsAre(b, c));
+  EXPECT_THAT(encoder.prompt("", 2).value().tokens, ElementsAre(prefix));
   EXPECT_THAT(failure(encoder.prompt(" a", 3)), HasSubstr("must be less than 3"));
 }
 

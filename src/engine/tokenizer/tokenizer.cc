@@ -15,12 +15,18 @@ Error not_implemented(const std::string& what) {
 
 }  // namespace
 
-Result<Tokenizer> Tokenizer::load(const Path& directory) {
-  auto files = read_tokenizer_files(directory);
+Result<Tokenizer> Tokenizer::load(const Path& model, const Path& other) {
+  const Path& directory = other.empty() ? model : other;
+  if (std::error_code error;
+      is_directory(other, error) && !exists(other / model_file::kTokenizer, error)) {
+    return fail(not_implemented("a tokenizer without tokenizer.json").in(other.string()));
+  }
+  auto files = read_tokenizer_files(directory, other.empty() ? Path() : model);
   if (!files) return fail(files.error().in(directory.string()));
   auto load = [&]() -> Result<Tokenizer> {
     Tokenizer tokenizer;
     tokenizer.digest_ = files->digest;
+    tokenizer.note_ = files->note;
     MUSTER_TRY_STATUS(tokenizer.load_pipeline(files->settings));
     MUSTER_TRY_STATUS(tokenizer.load_added_tokens(std::move(files->added_tokens)));
     tokenizer.decoding_ = tokenizer.load_decoder(*files);

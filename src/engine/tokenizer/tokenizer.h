@@ -27,7 +27,11 @@ namespace muster::engine {
 class Tokenizer {
  public:
   // Reads a model directory's tokenizer.json and the files beside it (tokenizer_files.h).
-  static Result<Tokenizer> load(const Path& directory);
+  // Unless `other` is empty, the tokenizer in that directory replaces the model's.
+  static Result<Tokenizer> load(const Path& model, const Path& other = {});
+
+  // As TokenizerFiles::note.
+  [[nodiscard]] const std::string& note() const { return note_; }
 
   // The ids of `text` with the special tokens the tokenizer adds by default (a begin token, for
   // Llama's; none for GPT-2's), or without. Text that begins with the prefix token's own text
@@ -73,6 +77,7 @@ class Tokenizer {
   TokenId prefix_token_ = -1, end_token_ = -1;
   std::optional<std::string> prefix_text_;
   std::string begin_text_;
+  std::string note_;
   Digest digest_;
 };
 

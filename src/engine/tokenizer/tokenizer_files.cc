@@ -51,7 +51,7 @@ void add_pipeline_keys(Json& settings) {
 
 class Reader {
  public:
-  static Result<TokenizerFiles> read(const Path& directory) {
+  static Result<TokenizerFiles> read(const Path& directory, const Path& other_model) {
     Reader reader;
     const Path path = directory / model_file::kTokenizer;
     MUSTER_TRY(const auto text, read_file(path, kMaxBytes));
@@ -70,6 +70,9 @@ class Reader {
     }
     MUSTER_TRY(reader.map_, read_object(directory / model_file::kSpecialTokens, hasher));
     MUSTER_TRY(reader.added_, read_object(directory / model_file::kAddedTokens, hasher));
+    if (!other_model.empty()) {
+      MUSTER_TRY_STATUS(read_object(other_model / model_file::kConfig, hasher));
+    }
     MUSTER_TRY(const Json model, read_object(directory / model_file::kConfig, hasher));
     MUSTER_TRY_STATUS(reader.refuse_what_changes_all());
     MUSTER_TRY_STATUS(reader.refuse_mistral_fix(model));
@@ -79,9 +82,14 @@ class Reader {
     MUSTER_TRY_STATUS(reader.apply_names());
     MUSTER_TRY_STATUS(rebuild_pipeline(reader.class_, reader.config_, reader.names_["unk_token"],
                                        reader.settings_));
-    return TokenizerFiles{std::move(reader.settings_), std::move(reader.tokens_),
-                          reader.names_["bos_token"],  reader.names_["eos_token"],
-                          hasher.finish_sha256(),      reader.check_clean_up()};
+    std::string note = reader.note_on_mistral_regex(model);
+    return TokenizerFiles{std::move(reader.settings_),
+                          std::move(reader.tokens_),
+                          reader.names_["bos_token"],
+                          reader.names_["eos_token"],
+                          hasher.finish_sha256(),
+                          reader.check_clean_up(),
+                          std::move(note)};
   }
 
  private:
@@ -108,6 +116,18 @@ class Reader {
     const std::string type = get_string(model, "model_type").value_or("mistral");
     if (!is_set(fix) || (!type.starts_with("mistral") && type != "ministral")) return {};
     return fail(unsupported_setting(model_file::kTokenizerConfig, "fix_mistral_regex", fix));
+  }
+
+  // Before version 5, transformers converted Mistral's large vocabularies with a wrong pattern.
+  std::string note_on_mistral_regex(const Json& model) const {
+    const std::string type = get_string(model, "model_type").value_or("");
+    const bool is_affected =
+        (type.starts_with("mistral") || type == "ministral") &&
+        get_string(model, "transformers_version").value_or("4.").starts_with("4.") &&
+        get_or_null(get_or_null(settings_, "model"), "vocab").size() > 100'000;
+    if (!is_affected || config_.contains("fix_mistral_regex")) return "";
+    return "the tokenizer may split text wrongly; set fix_mistral_regex to true in "
+           "tokenizer_config.json";
   }
 
   // transformers ignores clean_up_tokenization_spaces for BPE, unless a second flag insists.
@@ -319,8 +339,8 @@ class Reader {
 
 }  // namespace
 
-Result<TokenizerFiles> read_tokenizer_files(const Path& directory) {
-  return Reader::read(directory);
+Result<TokenizerFiles> read_tokenizer_files(const Path& directory, const Path& other_model) {
+  return Reader::read(directory, other_model);
 }
 
 }  // namespace muster::engine

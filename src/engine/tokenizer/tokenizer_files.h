@@ -20,10 +20,12 @@ struct TokenizerFiles {
   std::string begin, end;  // Texts of the begin and the end token; empty: none is named.
   Digest digest;           // Of the bytes of all these files.
   Status decoding;         // kUnsupported names a setting of decode() that is not implemented.
+  std::string note;        // A defect that transformers warns about; may be empty.
 };
 
 // kNotFound without tokenizer.json; kUnsupported names the file and the key of what is not
-// implemented, since leaving it out would give other ids.
-Result<TokenizerFiles> read_tokenizer_files(const Path& directory);
+// implemented, since leaving it out would give other ids. For a separate tokenizer, the digest also
+// covers the config.json of `other_model`.
+Result<TokenizerFiles> read_tokenizer_files(const Path& directory, const Path& other_model = {});
 
 }  // namespace muster::engine

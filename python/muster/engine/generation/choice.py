@@ -46,6 +46,9 @@ class Choice:
             repeated = [token for token in seen if token < len(logits)]
             self._scores = logits.copy()
             self._scores[repeated] *= np.where(logits[repeated] < 0, penalty, 1 / penalty)
+        if suppressed := [token for token in decoding.suppressed_tokens if 0 <= token < len(logits)]:
+            self._scores = self._scores.copy()
+            self._scores[suppressed] = -math.inf
         self._leaders = self._sorted_leaders()
 
     def best(self) -> int:

@@ -30,10 +30,11 @@ class StoredTensor:
 
 @dataclass(frozen=True)
 class Checkpoint:
-    """`tensors` is empty unless `files` are safetensors."""
+    """`tensors` is empty unless `files` are safetensors. `packed_weight` names a quantized weight, if any."""
 
     files: list[Path]
     tensors: dict[str, StoredTensor] = field(default_factory=dict)
+    packed_weight: str | None = None
 
     @property
     def size_bytes(self) -> int:
@@ -116,15 +117,29 @@ def _shards(index: Path) -> list[Path]:
 
 def _open(files: list[Path], kind: str, options: Options) -> Checkpoint:
     tensors: dict[str, StoredTensor] = {}
+    types: dict[str, str] = {}
     for path in files:
         if kind.endswith(".bin"):
-            _check_pickle(path, options)
+            types |= _pickled_types(path, options)
             continue
         for name, tensor in _read_header(path).items():
             if name in tensors and read_bytes(tensors[name]) != read_bytes(tensor):
                 raise EngineError(Code.DATA_LOSS, f"{path}: its tensor {name} differs from that in another shard")
             tensors[name] = tensor
-    return Checkpoint(files, tensors)
+            types[name] = tensor.dtype if len(tensor.shape) > 1 else ""
+    return Checkpoint(files, tensors, _packed_weight(types))
+
+
+def _packed_weight(types: dict[str, str]) -> str | None:
+    """8-bit floats are the weights themselves unless they come with a scale. Integers never are.
+
+    `types` has every tensor's name. The type is that of safetensors or PyTorch for a matrix, and otherwise empty.
+    """
+    floats = ("F8", "torch.float8") if any("scale" in name for name in types) else ()
+    packed = ("I", "U", "torch.int", "torch.uint", *floats)
+    return min(
+        (name for name, kind in types.items() if name.endswith("weight") and kind.startswith(packed)), default=None
+    )
 
 
 def _read_header(path: Path) -> dict[str, StoredTensor]:
@@ -145,11 +160,13 @@ def _read_header(path: Path) -> dict[str, StoredTensor]:
     return tensors
 
 
-def _check_pickle(path: Path, options: Options) -> None:
+def _pickled_types(path: Path, options: Options) -> dict[str, str]:
     if options.safetensors_only:
         # Not UNSUPPORTED, because another machine may accept the file.
         raise EngineError(Code.FAILED, f"{path}: pickled weights are refused (--safetensors_only); convert them")
-    read_pickle(path)
+    content = read_pickle(path)
+    entries = content.items() if isinstance(content, dict) else ()
+    return {str(name): str(value.dtype) if getattr(value, "ndim", 0) > 1 else "" for name, value in entries}
 
 
 def read_pickle(path: Path) -> object:

@@ -13,8 +13,9 @@ from transformers.quantizers import AutoHfQuantizer
 
 from muster.engine.errors import Code, EngineError, as_engine_error
 from muster.engine.model.checkpoint import Checkpoint, open_adapter, open_checkpoint, read_bytes, read_json_object
+from muster.engine.model.rope_warnings import rope_warnings
 from muster.engine.model.stored_names import stored_name
-from muster.engine.model.tokenizer import NEEDS_CODE, load_tokenizer
+from muster.engine.model.tokenizer import NEEDS_CODE, load_tokenizer, tokenizer_notes
 from muster.engine.options import DTYPES, Options
 
 _MAX_FLOAT32_PARAMETERS = 1_000_000_000
@@ -58,7 +59,8 @@ def describe(options: Options) -> Description:
             raise EngineError(Code.UNSUPPORTED, f"{name} must be a path within the model's directory, not {value}")
     directory = options.model_directory
     try:
-        config = _load_config(options)
+        with rope_warnings() as warnings:
+            config = _load_config(options)
         auto_class = _auto_class(config)
         with torch.device("meta"):
             skeleton = auto_class.from_config(copy.deepcopy(config), trust_remote_code=False)
@@ -67,10 +69,18 @@ def describe(options: Options) -> Description:
     except Exception as error:
         raise as_engine_error(error, Code.UNSUPPORTED).within(f"{directory}: cannot use the configuration") from error
     checkpoint = open_checkpoint(options)
+    if checkpoint.packed_weight and _quantization(config) is None:
+        raise EngineError(
+            Code.UNSUPPORTED,
+            f"{directory}: {checkpoint.packed_weight} is quantized, but config.json has no quantization_config, "
+            "so its scales would be ignored; save the model with 16-bit weights",
+        )
     adapter = open_adapter(options.peft, options) if options.peft else None
     tokenizer = load_tokenizer(options)
     parameters = sum(parameter.numel() for parameter in skeleton.parameters())
-    notes = _head_notes(skeleton, checkpoint)
+    notes = _head_notes(skeleton, checkpoint) + tokenizer_notes(tokenizer)
+    if warnings:
+        notes.append(f"check config.json, about which transformers warns: {warnings[0]}")
     if getattr(config, "auto_map", None):
         notes.append(f"the code that came with the model is not run; transformers' own {config.model_type} is used")
     return Description(

@@ -37,3 +37,11 @@ def load_tokenizer(options: Options) -> Any:
     if tokenizer.vocab_files_names and not has_files:
         raise EngineError(Code.NOT_FOUND, f"{directory}: no tokenizer.json or other vocabulary; name a tokenizer")
     return tokenizer
+
+
+def tokenizer_notes(tokenizer: Any) -> list[str]:
+    """transformers sets this attribute to False when it warns about the pattern of a Mistral tokenizer."""
+    backend = getattr(tokenizer, "backend_tokenizer", None)
+    if getattr(backend, "fix_mistral_regex", None) is not False or "fix_mistral_regex" in tokenizer.init_kwargs:
+        return []
+    return ["the tokenizer may split text wrongly; set fix_mistral_regex to true in tokenizer_config.json"]

@@ -1,6 +1,5 @@
 """Loads a model's weights and its adapter onto a device."""
 
-import warnings
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -8,7 +7,9 @@ import torch
 
 from muster.engine.errors import Code, EngineError, as_engine_error
 from muster.engine.model import devices
+from muster.engine.model.adapter import apply_adapter
 from muster.engine.model.description import Description, head_note
+from muster.engine.model.unused_tensors import unused_in_gguf, unused_notes
 from muster.engine.options import Options
 
 _SLACK_PARAMETERS = 100_000_000
@@ -79,15 +80,18 @@ def _load(options: Options, description: Description, placement: dict[str, Any])
         # Whether a quantized model loads depends on the machine's GPU and packages.
         code = Code.FAILED if description.is_quantized else Code.UNSUPPORTED
         raise as_engine_error(error, code).within(options.model_directory) from error
-    loaded = LoadedModel(model, description.notes + _head_notes(model, description))
-    if unused := sorted(report["unexpected_keys"]):
-        loaded.log_lines.append(f"the model does not use {len(unused)} tensors of the checkpoint, such as {unused[0]}")
+    notes = unused_notes(report["unexpected_keys"])
+    if options.gguf_file:
+        unused = unused_in_gguf(description.checkpoint.files[0], model.config)
+        notes += unused_notes(unused, "evaluate the model from safetensors")
+    notes += description.notes + _head_notes(model, description)
     if options.peft:
         try:
-            loaded.model = _apply_adapter(model, str(options.peft), len(description.tokenizer))
+            model, adapter_notes = apply_adapter(model, options.peft, len(description.tokenizer))
         except Exception as error:
             raise as_engine_error(error, Code.UNSUPPORTED).within(options.peft) from error
-    return loaded
+        notes = adapter_notes + notes
+    return LoadedModel(model, notes)
 
 
 def _check_report(report: dict[str, Any]) -> None:
@@ -107,17 +111,3 @@ def _head_notes(model: Any, description: Description) -> list[str]:
         if model.get_parameter_or_buffer(head) is not model.get_parameter_or_buffer(embedding):
             return [head_note(head, embedding)]
     return []
-
-
-def _apply_adapter(model: Any, directory: str, tokenizer_size: int) -> Any:
-    from peft import PeftModel  # Takes a second to import.
-
-    torch.manual_seed(0)  # New embedding rows are random until the adapter replaces them.
-    if model.config.get_text_config().vocab_size != tokenizer_size:
-        model.resize_token_embeddings(tokenizer_size)  # As lm-eval does.
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        adapted = PeftModel.from_pretrained(model, directory, torch_device="cpu", local_files_only=True)
-    if any("missing adapter keys" in str(warning.message) for warning in caught):
-        raise EngineError(Code.DATA_LOSS, "the adapter lacks weights for this model; check that it is the right base")
-    return adapted.eval()

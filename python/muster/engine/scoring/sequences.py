@@ -22,6 +22,7 @@ class Sequence:
 
     tokens: Tokens
     targets: Tokens
+    is_cut: bool = False  # The start of the context did not fit.
 
     @property
     def first_scored(self) -> int:
