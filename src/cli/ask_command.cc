@@ -27,7 +27,7 @@ struct AskOptions {
   LmEvalFlags model;
   ServerAddress server;
   client::ShareOptions share;
-  bool json = false, share_weights = false;
+  bool json = false, share_weights = false, prefer_model_limit = false;
 };
 
 struct ReportOptions {
@@ -104,6 +104,7 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
     // Sending the weights can take longer than the server keeps pages that no job uses.
     MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));
   }
+  if (options.prefer_model_limit) request.clear_keeps_token_limit();
   MUSTER_TRY(const pb::JobRow row, submit_and_wait(pool, request, options.json));
   for (size_t task = 0; task < asked.tasks.size(); ++task) {
     MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task]));
@@ -165,6 +166,10 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
           "--device",
           [options](const std::string& name) { options->model.others["--device"] = name; },
           "With --local, where to compute: auto, cpu, cuda or cuda:N")
+      ->group("Job");
+  command
+      ->add_flag("--prefer_model_limit", options->prefer_model_limit,
+                 "Let the model's max_new_tokens replace each request's max_tokens, as in lm-eval")
       ->group("Job");
   command->footer("Example:\n  muster ask --llm_name EleutherAI/pythia-14m items.jsonl");
   commands["ask"] = [options, command] { return read_and_ask(*command, *options); };

@@ -110,9 +110,15 @@ Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>
   }
   run.gen_kwargs = kwargs.empty() ? "" : kwargs.dump();
   const Json& temperature = get_or_null(kwargs, "temperature");
-  if (needs_of_tasks(run).samples || !temperature.is_number() || temperature == 0) return {};
-  return std::vector<std::string>{
-      "--gen_kwargs: temperature has no effect without do_sample=True, as in lm-eval"};
+  std::vector<std::string> notes;
+  if (!needs_of_tasks(run).samples && temperature.is_number() && temperature != 0) {
+    notes.emplace_back(
+        "--gen_kwargs: temperature has no effect without do_sample=True, as in lm-eval");
+  }
+  if (const auto limits = eval::token_limit_keys(kwargs); limits.size() > 1) {
+    notes.push_back("--gen_kwargs: " + limits[0] + " overrides " + limits[1] + "; give only one");
+  }
+  return notes;
 }
 
 }  // namespace muster::cli

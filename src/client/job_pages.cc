@@ -3,6 +3,7 @@
 #include "client/outage.h"
 #include "wire/page_upload.h"
 #include "wire/pages.h"
+#include "wire/token_limit.h"
 
 namespace muster::client {
 
@@ -11,6 +12,7 @@ Result<pb::JobRequest> upload_tasks(PoolClient& pool, pb::JobRequest request,
   MUSTER_TRY(const wire::PackedJob job, wire::pack_pages(tasks));
   request.set_manifest(job.manifest);
   request.clear_tasks();
+  request.set_keeps_token_limit(true);
   request.clear_kinds();
   for (const eval::TaskData& task : tasks) request.add_tasks(task.task);
   for (const pb::RequestKind kind : wire::kinds_in(tasks)) request.add_kinds(kind);
@@ -38,7 +40,9 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
     MUSTER_TRY(pb::GetPageReply reply, through_outage(pool, [&] { return pool.get_page(asked); }));
     return std::move(*reply.mutable_packed());
   };
-  return wire::unpack_pages(manifest, read, only);
+  MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, read, only));
+  for (eval::TaskData& task : tasks) wire::record_token_limit(row.model(), task.config);
+  return tasks;
 }
 
 }  // namespace muster::client

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "eval/foreign_settings.h"
 
 namespace muster::eval {
 namespace {
@@ -22,12 +23,15 @@ tl::unexpected<Error> bad_setting(const std::string& key, const std::string& exp
   return fail(Code::kUnsupported, key + " must be " + expected);
 }
 
-Status check_setting_key(const std::string& key, const Json& value) {
+Status check_setting_key(const std::string& key, const Json& value, bool samples) {
   const auto is_key = [&](const char* known) { return key == known; };
   if (std::ranges::any_of(kLengthKeys, is_key) || std::ranges::any_of(kSettingKeys, is_key)) {
     return {};
   }
-  if (key == "num_beams" && value == 1) return {};
+  for (const ForeignSetting& foreign : kForeignSettings) {
+    if (key != foreign.name) continue;
+    if (!foreign.has_effect(value) || (foreign.is_for_sampling && !samples)) return {};
+  }
   return fail(Code::kUnsupported,
               "'" + key.substr(0, 64) +
                   "' is not supported; the pool applies until, max_gen_toks, do_sample, "
@@ -91,8 +95,8 @@ Status read_sampling(const Json& kwargs, Generation& generation) {
   generation.do_sample = samples;
   generation.temperature = samples ? temperature : 0;
   MUSTER_TRY(const auto top_k,
-             numeric_setting(kwargs, "top_k", {0, 1e9, true, "a whole number; 0 means no limit"}));
-  if (top_k) generation.top_k = static_cast<uint32_t>(*top_k);
+             numeric_setting(kwargs, "top_k", {-1, 1e9, true, "a whole number; 0 means no limit"}));
+  if (top_k) generation.top_k = static_cast<uint32_t>(std::max(*top_k, 0.0));
   MUSTER_TRY(generation.top_p,
              numeric_setting(kwargs, "top_p", {1e-9, 1, false, "above 0 and at most 1"}));
   return {};
@@ -107,15 +111,23 @@ Result<Json> parse_gen_kwargs(std::string_view text) {
   return bad_setting("the settings", "a JSON object of at most 2048 bytes");
 }
 
+std::vector<std::string> token_limit_keys(const Json& kwargs) {
+  std::vector<std::string> keys;
+  for (const char* key : kLengthKeys) {
+    if (!get_or_null(kwargs, key).is_null()) keys.emplace_back(key);
+  }
+  return keys;
+}
+
 Result<Generation> to_generation(const Json& kwargs) {
   if (!kwargs.is_object()) return bad_setting("the settings", "a JSON object");
-  for (const auto& entry : kwargs.items()) {
-    MUSTER_TRY_STATUS(check_setting_key(entry.key(), entry.value()));
-  }
   Generation generation;
   MUSTER_TRY(generation.until, stop_strings(get_or_null(kwargs, "until")));
   MUSTER_TRY(generation.max_tokens, token_budget(kwargs));
   MUSTER_TRY_STATUS(read_sampling(kwargs, generation));
+  for (const auto& entry : kwargs.items()) {
+    MUSTER_TRY_STATUS(check_setting_key(entry.key(), entry.value(), *generation.do_sample));
+  }
   MUSTER_TRY(generation.repetition_penalty,
              numeric_setting(kwargs, "repetition_penalty", {0.01, 100, false, "from 0.01 to 100"}));
   return generation;

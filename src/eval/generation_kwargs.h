@@ -14,6 +14,9 @@ constexpr uint32_t kDefaultGeneratedTokens = 256;  // lm-eval's max_gen_toks.
 // The JSON object of pb::JobRequest.gen_kwargs. Empty text is an empty object.
 Result<Json> parse_gen_kwargs(std::string_view text);
 
+// The names of max_gen_toks that `kwargs` sets. The first one counts.
+std::vector<std::string> token_limit_keys(const Json& kwargs);
+
 // The settings that lm-eval's `generation_kwargs` stand for. As in lm-eval, text is sampled if
 // do_sample is true, or if it is absent and the temperature is above 0. top_k, top_p and
 // repetition_penalty stay absent unless they are given. The seed is 0.

@@ -32,6 +32,9 @@ void add_generation(const Generation& generation, Hasher& hasher) {
   for (const uint32_t token : generation.end_tokens) hasher.add_field(std::to_string(token));
   hasher.add_field(std::to_string(generation.seed));
   hasher.add_field(std::to_string(generation.repeat));
+  for (const uint32_t token : generation.suppressed_tokens) {
+    hasher.add_field("suppress " + std::to_string(token));
+  }
 }
 
 }  // namespace

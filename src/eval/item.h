@@ -25,6 +25,7 @@ struct Generation {
   std::vector<uint32_t> end_tokens;
   uint64_t seed = 0;
   uint32_t repeat = 0;
+  std::vector<uint32_t> suppressed_tokens;
   bool operator==(const Generation&) const = default;
 };
 

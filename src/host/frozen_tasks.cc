@@ -33,6 +33,7 @@ void complete_generation(const eval::Generation& model, eval::Generation& asked)
   if (model.max_tokens > 0) asked.max_tokens = model.max_tokens;
   if (asked.max_tokens == 0) asked.max_tokens = eval::kDefaultGeneratedTokens;
   if (asked.end_tokens.empty()) asked.end_tokens = model.end_tokens;
+  asked.suppressed_tokens = model.suppressed_tokens;
   if (!asked.repetition_penalty) asked.repetition_penalty = model.repetition_penalty.value_or(1);
   const bool samples = asked.do_sample.value_or(asked.temperature.value_or(0) > 0);
   asked.do_sample = samples;
@@ -111,8 +112,8 @@ Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& 
     for (eval::Item& item : task.items) {
       for (eval::Request& request : item.requests) {
         if (request.kind != eval::Kind::kGenerate) continue;
-        MUSTER_TRY_STATUS(wire::check_can_generate(model));
         complete_generation(defaults, request.generation);
+        MUSTER_TRY_STATUS(wire::check_can_generate(model, *request.generation.do_sample));
       }
     }
   }

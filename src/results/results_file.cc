@@ -4,6 +4,7 @@
 #include "results/score_sections.h"
 #include "wire/seconds_taken.h"
 #include "wire/task_options.h"
+#include "wire/token_limit.h"
 
 namespace muster::results {
 namespace {
@@ -143,6 +144,7 @@ Json results_json(const pb::JobRow& row) { return results_json(row, typed_names(
 
 Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& configs) {
   Json out = score_sections(row, configs);
+  for (Json& config : out["configs"]) wire::record_token_limit(row.model(), config);
   out["config"] = run_config(row, names);
   out["git_hash"] = nullptr;
   out["date"] = static_cast<double>(row.accepted_at_ms()) / 1000.0;

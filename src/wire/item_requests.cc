@@ -39,6 +39,8 @@ pb::Generation to_message(const eval::Generation& generation) {
   if (generation.top_p) out.set_top_p(*generation.top_p);
   if (generation.repetition_penalty) out.set_repetition_penalty(*generation.repetition_penalty);
   out.mutable_end_tokens()->Add(generation.end_tokens.begin(), generation.end_tokens.end());
+  out.mutable_suppressed_tokens()->Add(generation.suppressed_tokens.begin(),
+                                       generation.suppressed_tokens.end());
   out.set_seed(generation.seed);
   out.set_repeat(generation.repeat);
   return out;
@@ -50,7 +52,9 @@ eval::Generation from_message(const pb::Generation& generation) {
       .max_tokens = generation.max_tokens(),
       .end_tokens = {generation.end_tokens().begin(), generation.end_tokens().end()},
       .seed = generation.seed(),
-      .repeat = generation.repeat()};
+      .repeat = generation.repeat(),
+      .suppressed_tokens = {generation.suppressed_tokens().begin(),
+                            generation.suppressed_tokens().end()}};
   if (generation.has_do_sample()) out.do_sample = generation.do_sample();
   if (generation.has_temperature()) out.temperature = generation.temperature();
   if (generation.has_top_k()) out.top_k = generation.top_k();

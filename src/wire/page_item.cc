@@ -51,6 +51,8 @@ Status check_page_generation(const pb::Generation& generation) {
   if (!std::isfinite(penalty) || penalty <= 0) {
     return refuse_item("repetition_penalty must be above 0");
   }
+  if (!generation.suppressed_tokens().empty())
+    return refuse_item("only a model can suppress tokens");
   MUSTER_TRY_STATUS(check_stops(generation));
   return check_at_most(static_cast<size_t>(generation.end_tokens_size()), kMaxEndTokens,
                        "the request", "end tokens");

@@ -50,8 +50,16 @@ bool has_kind(const pb::JobRequest& request, pb::RequestKind kind) {
       request, [&](const eval::Task& task) { return kind_of_output(task.scoring.output) == kind; });
 }
 
-Status check_can_generate(const pb::ModelPin& model) {
-  if (model.generation_obstacle().empty()) return {};
+Status check_can_generate(const pb::ModelPin& model, bool samples) {
+  const pb::ObstacleScope scope = model.obstacle_scope();
+  if (model.generation_obstacle().empty() || scope == pb::OBSTACLE_SCOPE_RELEASE_2) return {};
+  if (scope == pb::OBSTACLE_SCOPE_SAMPLING) {
+    if (!samples) return {};
+    return fail(
+        Code::kUnsupported,
+        "the pool cannot sample with this model: " + model.generation_obstacle() +
+            "; pass --gen_kwargs do_sample=False, or remove the setting from a copy of the model");
+  }
   return fail(Code::kUnsupported,
               "the pool cannot generate text with this model's generation_config.json: " +
                   model.generation_obstacle());

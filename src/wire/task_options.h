@@ -23,6 +23,6 @@ bool needs_pages(const pb::JobRequest& request);
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind);
 
 // kUnsupported if the pool cannot apply the model's generation_config.json.
-Status check_can_generate(const pb::ModelPin& model);
+Status check_can_generate(const pb::ModelPin& model, bool samples);
 
 }  // namespace muster::wire

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "eval/generation_kwargs.h"
 #include "eval/model_name.h"
 #include "eval/task.h"
 #include "eval/task_group.h"
@@ -13,6 +14,7 @@
 #include "wire/release_1_obstacle.h"
 #include "wire/shared_weights.h"
 #include "wire/task_options.h"
+#include "wire/token_limit.h"
 
 namespace muster::roles::server {
 namespace {
@@ -144,6 +146,11 @@ bool needs_look_up(const pb::JobRequest& request) {
 
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   pb::ModelPin pin = request.directory_pin();
+  if (pin.has_generation()) {
+    pb::Generation& defaults = *pin.mutable_generation();
+    if (wire::has_own_token_limit(request)) defaults.clear_max_tokens();
+    if (!wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) defaults.clear_suppressed_tokens();
+  }
   if (!pin.native_obstacle().empty()) return pin;
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE) ||
       wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) {
@@ -154,7 +161,10 @@ pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
 
 Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin) {
   const bool generates = wire::has_kind(request, pb::REQUEST_KIND_GENERATE);
-  return generates ? wire::check_can_generate(pin) : Status();
+  // The coordinator finds uploaded requests that sample.
+  const auto kwargs = eval::parse_gen_kwargs(request.gen_kwargs());
+  const bool samples = kwargs && get_or_null(*kwargs, "do_sample") == true;
+  return generates ? wire::check_can_generate(pin, samples) : Status();
 }
 
 Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin) {

@@ -25,6 +25,7 @@ Status check_found(const std::string& model, const pb::Pinned& found);
 bool needs_look_up(const pb::JobRequest& request);
 // The request's `directory_pin`, with kRelease1Obstacle if the job has rolling or generate
 // requests and the pin has no other obstacle.
+// It lacks the model's token limit and suppressed tokens where they do not apply.
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request);
 // kUnsupported if the job generates text and the model cannot.
 Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin);

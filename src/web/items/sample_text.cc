@@ -2,6 +2,7 @@
 
 #include "results/samples_file.h"
 #include "web/items/stored_task.h"
+#include "wire/token_limit.h"
 
 namespace muster::web {
 namespace {
@@ -20,6 +21,7 @@ Result<eval::TaskData> sampled_task(io::Archive& archive, const pb::JobRow& run,
   size_t budget = kMaxSampleBytes;
   auto data = read_stored_task(archive, run, task.name(), task.marks.size(), budget);
   if (!data && data.error().code == Code::kUnsupported) return fail(too_many_samples());
+  if (data) wire::record_token_limit(run.model(), data->config);
   return data;
 }
 
