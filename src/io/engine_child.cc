@@ -36,6 +36,11 @@ std::vector<char*> null_terminated(std::vector<std::string>& words) {
   return pointers;
 }
 
+bool is_at_end(int socket) {
+  char next = 0;
+  return ::recv(socket, &next, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
@@ -108,6 +113,10 @@ Result<std::optional<Json>> EngineChild::receive(std::chrono::milliseconds timeo
     if ((watched[0].revents & ~POLLOUT) != 0) {
       auto message = read_frame(socket_.fd);
       if (message && *message) return message;
+      if (!message && message.error().code == Code::kDataLoss && !is_at_end(socket_.fd)) {
+        return fail(Code::kFailed,
+                    "the engine sent an invalid message: " + message.error().message);
+      }
       return fail(Code::kFailed, "the engine crashed or was killed (out of memory?)");
     }
     if (watched[1].revents != 0) break;

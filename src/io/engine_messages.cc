@@ -30,6 +30,8 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
                {"end_tokens", settings.end_tokens},
                {"noise_seed", noise_seed_of(item)},
                {"drafts", Json::array()}};
+  if (!settings.suppressed_tokens.empty())
+    message["suppressed_tokens"] = settings.suppressed_tokens;
   if (settings.do_sample) message["do_sample"] = *settings.do_sample;
   if (settings.temperature) message["temperature"] = *settings.temperature;
   if (settings.top_k) message["top_k"] = *settings.top_k;
@@ -126,6 +128,10 @@ Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& i
       return fail(Code::kFailed, "the engine returned a score that is not finite");
     }
     scores.responses.push_back(std::move(*response));
+  }
+  const Json& cut_to = get_or_null(message, "cut_to");
+  if (cut_to.is_number_unsigned() && !scores.responses.empty()) {
+    scores.responses.front().set_cut_to(cut_to.get<uint32_t>());
   }
   return scores;
 }

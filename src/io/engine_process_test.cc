@@ -234,7 +234,9 @@ TEST_F(EngineProcessTest, NanIsNeverAScore) {
   hold("score");
   score_all({1, 2});
   let_all_go(wait_for("score"), "nan");
-  EXPECT_FALSE(wait<roles::ItemScored>().scores);
+  const auto scores = wait<roles::ItemScored>().scores;
+  ASSERT_FALSE(scores);
+  EXPECT_NE(scores.error().message.find("not finite"), std::string::npos) << scores.error().message;
   EXPECT_TRUE(wait<roles::ItemScored>().scores);
 }
 

@@ -6,6 +6,8 @@
 
 #include <atomic>
 
+#include <sys/stat.h>
+#include <fstream>
 #include "base/digest.h"
 #include "base/model_file.h"
 #include "dial/listener_for_test.h"
@@ -125,6 +127,25 @@ TEST_F(OfflineHub, ADirectoryThatWasWrittenAnewIsAnotherModel) {
   EXPECT_EQ(obtain(models, "x", pin->commit(), here).error().code, Code::kNotFound);
   std::filesystem::remove_all(here);
   EXPECT_TRUE(models.still_has(here, *pin)) << "the engine may have all of it";
+}
+
+TEST_F(OfflineHub, WeightsThatWereOverwrittenInPlaceAreAnotherModel) {
+  const Path here = folder / "trained", weights = here / "model.safetensors";
+  write(here / "config.json", "{}");
+  write(weights, "one");
+  const auto time = std::filesystem::last_write_time(weights);
+  const pb::ModelPin pin = host::pin_directory(here).value();
+  LocalModels models("");
+  ASSERT_TRUE(models.still_has(here, pin));
+  struct stat before {
+  }, after{};
+  ASSERT_EQ(::stat(weights.c_str(), &before), 0);
+  do {  // The file system's clock advances in ticks.
+    std::ofstream(weights) << "two";
+    std::filesystem::last_write_time(weights, time);
+    ASSERT_EQ(::stat(weights.c_str(), &after), 0);
+  } while (after.st_ctime == before.st_ctime && after.st_ctim.tv_nsec == before.st_ctim.tv_nsec);
+  EXPECT_FALSE(models.still_has(here, pin));
 }
 
 TEST_F(OfflineHub, ASnapshotWithoutWeightsIsNotHere) {
