@@ -7,10 +7,12 @@
 
 #include "base/printable.h"
 #include "base/transformers_engine.h"
+#include "client/engine_info.h"
 #include "engine/cores/gpus.h"
 #include "engine/cores/usable_cores.h"
 #include "engine/cores/usable_memory.h"
 #include "wire/model_needs.h"
+#include "wire/quantization_packages.h"
 
 namespace muster::apps {
 namespace {
@@ -54,7 +56,13 @@ Result<pb::Abilities> this_abilities(const std::string& engine, const std::strin
   // With --device cuda the native engine stays only as the one that reports what is missing.
   const bool wants_native = engine != wire::kTransformersEngine && device != "cuda";
   if (wants_native || !has_transformers) abilities.add_engines(std::string(wire::kNativeEngine));
-  if (has_transformers) abilities.add_engines(std::string(wire::kTransformersEngine));
+  abilities.set_engine_edition(wire::kEngineEdition);
+  if (has_transformers) {
+    abilities.add_engines(std::string(wire::kTransformersEngine));
+    const auto packages =
+        client::installed_packages(find_transformers_engine(), wire::quantization_packages());
+    abilities.mutable_packages()->Assign(packages.begin(), packages.end());
+  }
   if (device == "cpu" || engine == wire::kNativeEngine) return abilities;
 
   const auto gpus = engine::find_gpus();

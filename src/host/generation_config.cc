@@ -3,57 +3,19 @@
 #include <limits>
 #include <optional>
 
+#include <algorithm>
 #include "base/model_file.h"
+#include "eval/foreign_settings.h"
 #include "wire/generation_limits.h"
 
 namespace muster::host {
 namespace {
 
-// A setting that changes what transformers generates, and that the pool does not apply.
-struct ForeignSetting {
-  const char* name;
-  std::optional<double> neutral = std::nullopt;  // A value with which it has no effect.
-};
+constexpr pb::ObstacleScope kAllText = pb::OBSTACLE_SCOPE_GENERATION;
+constexpr pb::ObstacleScope kSampledText = pb::OBSTACLE_SCOPE_SAMPLING;
 
-// lm-eval overrides max_length and pad_token_id.
-constexpr ForeignSetting kForeignSettings[] = {
-    {"min_length", 0},
-    {"min_new_tokens", 0},
-    {"max_time"},
-    {"stop_strings"},
-    {"num_beams", 1},
-    {"num_return_sequences", 1},
-    {"penalty_alpha", 0},
-    {"dola_layers"},
-    {"constraints"},
-    {"force_words_ids"},
-    {"min_p", 0},
-    {"top_h"},
-    {"typical_p", 1},
-    {"epsilon_cutoff", 0},
-    {"eta_cutoff", 0},
-    {"encoder_repetition_penalty", 1},
-    {"no_repeat_ngram_size", 0},
-    {"encoder_no_repeat_ngram_size", 0},
-    {"bad_words_ids"},
-    {"forced_bos_token_id"},
-    {"force_bos_token_to_be_generated"},
-    {"forced_eos_token_id"},
-    {"exponential_decay_length_penalty"},
-    {"suppress_tokens"},
-    {"begin_suppress_tokens"},
-    {"sequence_bias"},
-    {"token_healing"},
-    {"guidance_scale", 1},
-    {"watermarking_config"},
-};
-
-bool has_effect(const ForeignSetting& setting, const Json& value) {
-  if (value.is_number()) return value.get<double>() != setting.neutral;
-  return value.is_boolean() ? value.get<bool>() : !value.empty();
-}
-
-// Reads the settings of one file. The first one that cannot be applied becomes the obstacle.
+// Reads the settings of one file. Of those that cannot be applied, the first with the widest scope
+// becomes the obstacle.
 class GenerationReader {
  public:
   GenerationReader(const char* file, const Json& config, const Json& fallback)
@@ -62,24 +24,34 @@ class GenerationReader {
   GenerationDefaults read() && {
     constexpr double kLargest = std::numeric_limits<double>::max();
     constexpr double kSmallest = std::numeric_limits<double>::min();
-    for (const ForeignSetting& foreign : kForeignSettings) {
-      if (has_effect(foreign, setting(foreign.name))) object("sets", foreign.name);
+    for (const eval::ForeignSetting& foreign : eval::kForeignSettings) {
+      if (!foreign.has_effect(setting(foreign.name))) continue;
+      object("sets", foreign.name, foreign.is_for_sampling ? kSampledText : kAllText);
     }
     pb::Generation& generation = defaults_.generation;
-    if (const auto value = number("temperature", 0, kLargest)) generation.set_temperature(*value);
-    if (const auto value = number("top_p", 0, 1)) generation.set_top_p(*value);
+    if (const auto value = number("temperature", 0, kLargest, kSampledText)) {
+      generation.set_temperature(*value);
+    }
+    if (const auto value = number("top_p", 0, 1, kSampledText)) generation.set_top_p(*value);
     if (const auto value = number("repetition_penalty", kSmallest, kLargest)) {
       generation.set_repetition_penalty(*value);
     }
-    if (const auto value = number("top_k", 0, std::numeric_limits<uint32_t>::max())) {
-      generation.set_top_k(static_cast<uint32_t>(*value));
-      if (generation.top_k() != *value) object_to_value("top_k");
+    if (const auto value = number("top_k", -1, UINT32_MAX, kSampledText)) {
+      const double count = std::max(*value, 0.0);  // vLLM writes -1 for "no limit".
+      generation.set_top_k(static_cast<uint32_t>(count));
+      if (generation.top_k() != count) object_to_value("top_k", kSampledText);
     }
-    if (const auto value = number("max_new_tokens", 1, wire::kMaxGeneratedTokens)) {
-      generation.set_max_tokens(static_cast<uint32_t>(*value));
+    if (const auto value = number("max_new_tokens", 1, kLargest)) {
+      generation.set_max_tokens(
+          static_cast<uint32_t>(std::min<double>(*value, wire::kMaxGeneratedTokens)));
     }
     read_do_sample();
-    read_end_tokens();
+    read_tokens("eos_token_id", wire::kMaxEndTokens, *generation.mutable_end_tokens());
+    read_tokens("suppress_tokens", wire::kMaxSuppressedTokens,
+                *generation.mutable_suppressed_tokens());
+    if (!generation.suppressed_tokens().empty()) {
+      object("sets", "suppress_tokens", pb::OBSTACLE_SCOPE_RELEASE_2);
+    }
     return std::move(defaults_);
   }
 
@@ -89,18 +61,22 @@ class GenerationReader {
     return value.is_null() ? get_or_null(fallback_, name) : value;
   }
 
-  void object(const char* problem, const char* name) {
-    if (!defaults_.obstacle.empty()) return;
+  void object(const char* problem, const char* name, pb::ObstacleScope scope) {
+    if (!defaults_.obstacle.empty() && defaults_.scope <= scope) return;
+    defaults_.scope = scope;
     defaults_.obstacle = std::string("its ") + file_ + " " + problem + " " + name;
   }
-  void object_to_value(const char* name) { object("has an invalid", name); }
+  void object_to_value(const char* name, pb::ObstacleScope scope = kAllText) {
+    object("has an invalid", name, scope);
+  }
 
-  std::optional<double> number(const char* name, double low, double high) {
+  std::optional<double> number(const char* name, double low, double high,
+                               pb::ObstacleScope scope = kAllText) {
     const Json& value = setting(name);
     if (value.is_number() && value.get<double>() >= low && value.get<double>() <= high) {
       return value.get<double>();
     }
-    if (!value.is_null()) object_to_value(name);
+    if (!value.is_null()) object_to_value(name, scope);
     return std::nullopt;
   }
 
@@ -110,17 +86,18 @@ class GenerationReader {
     if (!value.is_null()) object_to_value("do_sample");
   }
 
-  void read_end_tokens() {
-    const Json& value = setting("eos_token_id");
-    if (value.is_object() || value.size() > wire::kMaxEndTokens) {
-      return object_to_value("eos_token_id");
+  void read_tokens(const char* name, size_t max_count,
+                   google::protobuf::RepeatedField<uint32_t>& tokens) {
+    const Json& value = setting(name);
+    if (value.is_object() || value.size() > max_count) {
+      return object_to_value(name);
     }
     for (const Json& id : value) {  // A single number iterates as itself.
       if (!id.is_number_integer() || id.get<double>() >= wire::kTokenIdLimit) {
-        return object_to_value("eos_token_id");
+        return object_to_value(name);
       }
       // Some models write -1 for "none".
-      if (id.get<double>() >= 0) defaults_.generation.add_end_tokens(id.get<uint32_t>());
+      if (id.get<double>() >= 0) tokens.Add(id.get<uint32_t>());
     }
   }
 

@@ -14,6 +14,7 @@ inline constexpr char kGenerationConfig[] = "generation_config.json";
 struct GenerationDefaults {
   pb::Generation generation;  // Only what the file sets.
   std::string obstacle;       // Why the pool cannot generate as transformers would; may be empty.
+  pb::ObstacleScope scope = pb::OBSTACLE_SCOPE_GENERATION;
 };
 
 // Reads the content of generation_config.json.

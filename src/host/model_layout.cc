@@ -139,7 +139,7 @@ bool ModelLayout::has(std::string_view name) const {
 }
 
 ModelLayout choose_files(const FileNames& names, const FileChoice& choice) {
-  ModelLayout layout;
+  ModelLayout layout{.needs_tokenizer = choice.needs_tokenizer};
   if (choice.set == FileSet::kAdapter) {
     add_weight_files(names, kAdapterWeights, layout);
     add_if_present(names, model_file::kAdapter, layout);

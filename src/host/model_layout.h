@@ -40,6 +40,7 @@ struct ModelLayout {
   std::vector<std::string> shards;  // Candidates: only those that the index names are used.
   std::string weights;              // One of `files`: the weights, or the index of the shards.
   WeightFormat format = WeightFormat::kNone;
+  bool needs_tokenizer = true;  // As in FileChoice.
 
   [[nodiscard]] bool is_sharded() const { return weights.ends_with(".index.json"); }
   [[nodiscard]] bool has(std::string_view name) const;

@@ -9,6 +9,7 @@
 #include "eval/model_family.h"
 #include "host/parameter_count.h"
 #include "wire/model_needs.h"
+#include "wire/quantization_packages.h"
 #include "wire/release_1_obstacle.h"
 
 namespace muster::host {
@@ -50,12 +51,26 @@ std::string checkpoint_dtype_of(const Json& config) {
   return "";
 }
 
+int64_t context_length_of(const Json& config) {
+  for (const Json* part : {&get_or_null(config, "text_config"), &config}) {
+    for (const char* key : {"n_positions", "max_position_embeddings", "n_ctx"}) {
+      if (const auto length = get_int(*part, key)) return *length;
+    }
+  }
+  return 0;
+}
+
 std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {
+  std::string packages;
+  for (const std::string& package : wire::packages_for(quantization_of(config))) {
+    packages.append(" and ").append(packages.empty() ? "require " : "").append(package);
+  }
+  if (!quantization_of(config).is_null()) return "its weights are quantized" + packages;
   const std::string family = get_string(config, "model_type").value_or("");
   if (!eval::is_native_family(family)) return "its model type is " + printable(family, 50);
   if (layout.format == WeightFormat::kPickle) return "its weights are in pickle format";
-  if (!get_or_null(config, "quantization_config").is_null()) return "its weights are quantized";
-  if (!layout.has(model_file::kTokenizer)) return "it has no tokenizer.json";
+  if (layout.needs_tokenizer && !layout.has(model_file::kTokenizer))
+    return "it has no tokenizer.json";
   return eval::is_native_in_release_1(config) ? "" : wire::kRelease1Obstacle;
 }
 
@@ -132,6 +147,12 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   pin.set_has_pickle(has_pickle);
   if (generation.generation.ByteSizeLong() > 0) *pin.mutable_generation() = generation.generation;
   pin.set_generation_obstacle(generation.obstacle);
+  pin.set_obstacle_scope(generation.scope);
+  pin.mutable_packages()->Assign(packages.begin(), packages.end());
+  // A limit that leaves no room for a prompt cannot replace the task's.
+  const int64_t length = requested.max_length() > 0 ? requested.max_length() : context_length;
+  if (length > 0 && pin.generation().max_tokens() >= length)
+    pin.mutable_generation()->clear_max_tokens();
 }
 
 Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders headers) {
@@ -142,7 +163,9 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
   ModelSummary summary{.checkpoint_dtype = checkpoint_dtype_of(config),
                        .native_obstacle = native_obstacle_of(config, layout),
                        .has_pickle = layout.format == WeightFormat::kPickle,
-                       .generation = generation_of(reader, config)};
+                       .generation = generation_of(reader, config),
+                       .packages = wire::packages_for(quantization_of(config)),
+                       .context_length = context_length_of(config)};
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);
   for (const std::string& name : layout.files) summary.bytes += reader.sizes.at(name);
@@ -151,7 +174,9 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
   const std::optional<uint64_t> from_config = parameters_from_config(config);
   if (summary.has_pickle) {
     summary.parameters = weight_bytes / (summary.checkpoint_dtype.ends_with("float16") ? 2 : 4);
-  } else if (!from_config || headers == ReadHeaders::kAlways) {
+  } else if (!from_config || headers == ReadHeaders::kAlways ||
+             (summary.packages.empty() && weight_bytes < 2 * *from_config)) {
+    // Less than 2 bytes per parameter suggests quantized weights, which the headers reveal.
     MUSTER_TRY(summary.parameters, count_safetensors(reader, weights, config));
   }
   summary.parameters = from_config.value_or(summary.parameters);

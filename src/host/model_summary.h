@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include <vector>
 #include "base/result.h"
 #include "host/generation_config.h"
 #include "host/model_layout.h"
@@ -35,6 +36,8 @@ struct ModelSummary {
   std::string native_obstacle;   // As far as config.json and the file names show.
   bool has_pickle = false;
   GenerationDefaults generation;
+  std::vector<std::string> packages;  // As in pb::ModelPin.
+  int64_t context_length = 0;         // In tokens. 0: config.json does not state it.
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;

@@ -6,6 +6,7 @@
 
 #include "host/parameter_count.h"
 #include "wire/release_1_obstacle.h"
+#include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
@@ -219,7 +220,7 @@ TEST(GenerationConfig, WhatCannotBeAppliedIsAnObstacleAndNoError) {
   const std::pair<const char*, const char*> cases[] = {
       {"", "not a valid JSON object"},
       {"[1]", "not a valid JSON object"},
-      {R"({"max_new_tokens":4097})", "invalid max_new_tokens"},
+      {R"({"max_new_tokens":0})", "invalid max_new_tokens"},
       {R"({"forced_bos_token_id":0})", "sets forced_bos_token_id"},
       {R"({"bad_words_ids":[[1]]})", "sets bad_words_ids"},
       {R"({"token_healing":true})", "sets token_healing"},
@@ -232,6 +233,36 @@ TEST(GenerationConfig, WhatCannotBeAppliedIsAnObstacleAndNoError) {
   for (const auto& [text, obstacle] : cases) {
     EXPECT_THAT(pin_with({{kGenerationConfig, text}}).generation_obstacle(), HasSubstr(obstacle));
   }
+}
+
+TEST(GenerationConfig, ASettingStopsOnlyTheDecodingThatItChanges) {
+  const auto allows = [](const char* text) {
+    const pb::ModelPin pin = pin_with({{kGenerationConfig, text}});
+    return std::string(wire::check_can_generate(pin, false) ? "greedy" : "") +
+           (wire::check_can_generate(pin, true) ? " sampled" : "");
+  };
+  EXPECT_EQ(allows(R"({"min_p":0,"min_length":1,"top_k":-1,"suppress_tokens":[5]})"),
+            "greedy sampled");
+  EXPECT_EQ(allows(R"({"typical_p":0.9,"top_p":2,"suppress_tokens":[5]})"), "greedy");
+  EXPECT_EQ(allows(R"({"min_p":0.1,"no_repeat_ngram_size":2})"), "");
+}
+
+TEST(GenerationConfig, TheModelsLimitFitsThePoolAndLeavesRoomForAPrompt) {
+  Files files = {{kGenerationConfig, R"({"max_new_tokens":32768})"}};
+  EXPECT_EQ(pin_with(files).generation().max_tokens(), 4096u);
+  files["config.json"] = R"({"model_type":"gpt2","n_positions":4096})";
+  EXPECT_EQ(pin_with(files).generation().max_tokens(), 0u);
+}
+
+TEST(ModelSummary, RefusesWeightsThatNothingDequantizes) {
+  Files files = {{"config.json", R"({"model_type":"gpt2"})"},
+                 {"model.safetensors", safetensors({{"q.weight", {2, 2}}}, "F8_E4M3")}};
+  EXPECT_TRUE(summarize(files));
+  files["model.safetensors"] =
+      safetensors({{"q.weight", {2, 2}}, {"q.weight_scale", {1}}}, "F8_E4M3");
+  EXPECT_THAT(summarize(files).error().message, HasSubstr("q.weight is quantized"));
+  files["config.json"] = R"({"model_type":"gpt2","quantization_config":{"quant_method":"gptq"}})";
+  EXPECT_THAT(summarize(files).value().packages, testing::ElementsAre("gptqmodel", "optimum"));
 }
 
 }  // namespace

@@ -78,9 +78,30 @@ Result<uint64_t> parameters_in_tensor(const std::string& name, const Json& tenso
   if (is_tied || is_buffer(name, shape.size())) return 0;
   uint64_t elements = 1;
   for (const Json& size : shape) elements = capped_product(elements, size.get<uint64_t>());
-  const Json& quantization = get_or_null(config, "quantization_config");
+  const Json& quantization = quantization_of(config);
   if (!quantization.is_object()) return elements;
   return unpacked(name, get_or_null(tensor, "dtype"), elements, quantization);
+}
+
+// 8-bit floats are the weights themselves unless they come with a scale. Integers never are.
+bool is_packed_weight(const std::string& name, const Json& tensor, bool has_scales) {
+  const std::string type = get_string(tensor, "dtype").value_or("");
+  return name.ends_with("weight") && get_or_null(tensor, "shape").size() > 1 &&
+         (type.starts_with('I') || type.starts_with('U') || (has_scales && type.starts_with("F8")));
+}
+
+Status refuse_packed_weights(const Json& header) {
+  bool has_scales = false;
+  for (const auto& entry : header.items())
+    has_scales |= entry.key().find("scale") != std::string::npos;
+  for (const auto& entry : header.items()) {
+    if (!is_packed_weight(entry.key(), entry.value(), has_scales)) continue;
+    return fail(Code::kUnsupported,
+                printable(entry.key(), 100) +
+                    " is quantized, but config.json has no quantization_config, so its scales "
+                    "would be ignored; save the model with 16-bit weights");
+  }
+  return {};
 }
 
 // Reads the fields of a GGUF header. Past the end it yields zeros and is_short() becomes true.
@@ -136,6 +157,12 @@ Result<Json> parse_model_config(std::string_view text) {
   return config;
 }
 
+const Json& quantization_of(const Json& config) {
+  const Json& own = get_or_null(config, "quantization_config");
+  return own.is_null() ? get_or_null(get_or_null(config, "text_config"), "quantization_config")
+                       : own;
+}
+
 std::optional<uint64_t> parameters_from_config(const Json& config) {
   const Json& family = get_or_null(config, "model_type");
   const bool is_llama = family == "llama";
@@ -187,6 +214,7 @@ Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file
                parameters_in_tensor(name, tensor, file_bytes - header_bytes, config));
     total = capped_sum(total, count);
   }
+  if (quantization_of(config).is_null()) MUSTER_TRY_STATUS(refuse_packed_weights(*header));
   return total;
 }
 

@@ -20,6 +20,9 @@ inline constexpr uint64_t kMaxParameterCount = uint64_t{1} << 48;
 inline constexpr size_t kMaxConfigBytes = 16u << 20;
 Result<Json> parse_model_config(std::string_view text);
 
+// The quantization_config of a model or of its text model; null if there is none.
+const Json& quantization_of(const Json& config);
+
 // The exact count for a llama or gpt_neox config that states all of its sizes; otherwise nothing.
 std::optional<uint64_t> parameters_from_config(const Json& config);
 
@@ -29,6 +32,7 @@ Result<uint64_t> safetensors_header_bytes(std::string_view start, uint64_t file_
 
 // The parameters in one safetensors file, of which `start` holds at least the header. Packed
 // quantized weights count as what they unpack to. kDataLoss if the file is damaged or truncated.
+// kUnsupported if it has quantized weights and `config` does not say how to read them.
 Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file_bytes,
                                            const Json& config);
 

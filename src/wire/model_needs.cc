@@ -15,6 +15,30 @@ constexpr uint64_t kTransformersWorkingBytes = 1'000'000'000;  // Python and PyT
 // A pin comes from a client, so its sizes are capped before any arithmetic.
 constexpr uint64_t kMaxCountedSize = uint64_t{1} << 56;
 
+Status check_engine_edition(const pb::Abilities& abilities, const pb::ModelPin& model,
+                            std::string_view engine) {
+  const bool needs_edition_1 = !model.generation().suppressed_tokens().empty() ||
+                               (model.has_shared() && !model.options().gguf_file().empty()) ||
+                               (engine == kNativeEngine && model.options().has_tokenizer());
+  if (abilities.engine_edition() > 0 || !needs_edition_1) return {};
+  return fail(Code::kUnsupported, "runs an older release of muster; upgrade it");
+}
+
+Status check_packages(const pb::Abilities& abilities, const pb::ModelPin& model) {
+  if (abilities.engine_edition() == 0) return {};  // It may have them.
+  std::string missing;
+  const auto& installed = abilities.packages();
+  for (const std::string& package : model.packages()) {
+    if (std::find(installed.begin(), installed.end(), package) != installed.end()) continue;
+    missing.append(missing.empty() ? "" : " and ").append(package);
+  }
+  if (missing.empty()) return {};
+  return fail(Code::kUnsupported,
+              "lacks " + missing +
+                  ", which the quantized weights require; use pip in the transformers engine's "
+                  "environment and restart the worker, or evaluate the unquantized model");
+}
+
 }  // namespace
 
 bool is_dtype(std::string_view dtype) {
@@ -66,7 +90,6 @@ std::string transformers_reason(const pb::ModelPin& model) {
   if (options.has_prefix_token_id()) return "the job uses prefix_token_id=";
   const char* option = options.has_adapter()          ? "peft"
                        : !options.gguf_file().empty() ? "gguf_file"
-                       : options.has_tokenizer()      ? "tokenizer"
                        : !options.subfolder().empty() ? "subfolder"
                        : options.max_length() > 0     ? "max_length"
                        : options.has_add_bos_token()  ? "add_bos_token"
@@ -82,7 +105,7 @@ bool needs_release_2(const pb::ModelPin& model) {
       model.path().empty() && !model.name().empty() && model.name().find('/') == std::string::npos;
   const bool is_16_bit = !model.dtype().empty() && model.dtype() != "float32";
   return is_16_bit || is_one_word || model.parameters() > kMaxFloat32Parameters ||
-         model.has_shared() || !model.native_obstacle().empty() ||
+         model.has_shared() || has_options(model.options()) || !model.native_obstacle().empty() ||
          !transformers_reason(model).empty();
 }
 
@@ -95,13 +118,15 @@ bool needs_release_2(const pb::JobRequest& request) {
 }
 
 uint64_t memory_needed(const pb::ModelPin& model, std::string_view engine) {
+  const uint64_t files = std::min(model.bytes(), kMaxCountedSize);
   if (engine == kNativeEngine) {
     // It maps the files. Its KV cache comes on top, and only the worker knows that size.
-    const uint64_t files = std::min(model.bytes(), kMaxCountedSize);
     return files + files / 10 + kNativeWorkingBytes;
   }
   const uint64_t parameters = std::min(model.parameters(), kMaxCountedSize);
-  const uint64_t weights = (model.dtype() == "float32" ? 4 : 2) * parameters;
+  // A quantization package keeps the weights packed.
+  const uint64_t weights =
+      model.packages().empty() ? (model.dtype() == "float32" ? 4 : 2) * parameters : files;
   return weights + weights / 10 + kTransformersWorkingBytes;
 }
 
@@ -125,6 +150,8 @@ Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model, std::s
                                           kInstallTransformersEngine);
     }
   }
+  MUSTER_TRY_STATUS(check_engine_edition(abilities, model, engine));
+  MUSTER_TRY_STATUS(check_packages(abilities, model));
   if (model.has_pickle() && abilities.safetensors_only()) {
     return fail(Code::kUnsupported, "refuses weights in pickle format (--safetensors_only)");
   }

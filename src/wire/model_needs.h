@@ -14,6 +14,10 @@ namespace muster::wire {
 // The engines, as Abilities and --engine name them.
 inline constexpr std::string_view kNativeEngine = "native", kTransformersEngine = "transformers";
 
+// Abilities.engine_edition. A worker of edition 1 suppresses tokens, receives shared GGUF files,
+// lists its packages, and can give its native engine a separate tokenizer.
+inline constexpr uint32_t kEngineEdition = 1;
+
 // Up to this many parameters, a job computes in float32 unless it asks for another dtype.
 inline constexpr uint64_t kMaxFloat32Parameters = 1'000'000'000;
 

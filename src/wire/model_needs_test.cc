@@ -83,5 +83,34 @@ TEST(ModelNeeds, AWorkerMayRefusePickles) {
   EXPECT_FALSE(can_run(worker, pin));
 }
 
+TEST(ModelNeeds, QuantizedWeightsNeedTheirPackageAndTheirPackedSize) {
+  pb::Abilities worker;
+  worker.add_engines("transformers");
+  worker.set_engine_edition(kEngineEdition);
+  pb::ModelPin pin = pin_of(70 * kGigabyte, "bfloat16");
+  pin.set_bytes(40 * kGigabyte);
+  pin.add_packages("bitsandbytes");
+  EXPECT_EQ(memory_needed(pin, kTransformersEngine), 45 * kGigabyte);
+  EXPECT_TRUE(can_run(worker, pin).error().message.starts_with("lacks bitsandbytes"));
+  worker.add_packages("bitsandbytes");
+  EXPECT_TRUE(can_run(worker, pin));
+}
+
+TEST(ModelNeeds, AnOlderWorkerGetsOnlyWhatItCanApply) {
+  pb::Abilities older;
+  older.add_engines("native");
+  pb::Abilities current = older;
+  current.set_engine_edition(kEngineEdition);
+  pb::ModelPin pin = pin_of(1, "float32");
+  pin.mutable_options()->mutable_tokenizer();
+  EXPECT_TRUE(needs_release_2(pin));
+  EXPECT_FALSE(can_run(older, pin));
+  older.add_engines("transformers");
+  EXPECT_TRUE(can_run(older, pin));
+  pin.mutable_generation()->add_suppressed_tokens(3);
+  EXPECT_FALSE(can_run(older, pin));
+  EXPECT_TRUE(can_run(current, pin));
+}
+
 }  // namespace
 }  // namespace muster::wire

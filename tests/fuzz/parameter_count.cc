@@ -54,7 +54,9 @@ void run(std::string_view input) {
   const Json config = checked_config(in.text());
   const std::string_view start = in.rest();
   const auto count = host::parameters_in_safetensors(start, start.size(), config);
-  MUSTER_CHECK(count ? *count <= host::kMaxParameterCount : count.error().code == Code::kDataLoss);
+  MUSTER_CHECK(count ? *count <= host::kMaxParameterCount
+                     : count.error().code == Code::kDataLoss ||
+                           count.error().code == Code::kUnsupported);
   check_gguf(start);
   check_generation(config);
 }

@@ -248,6 +248,8 @@ def start_engine(worker):
 
 
 def main():
+    if sys.argv[1] == "installed":
+        return print("{}")
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # As muster-engine: killed with its worker.
     with open(os.path.join(os.environ["MUSTER_STAND_IN"], "starts"), "a") as starts:
         starts.write("start\n")
