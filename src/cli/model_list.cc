@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/printable.h"
 #include "client/directory_pin.h"
+#include "client/model_shorthand.h"
 #include "eval/model_name.h"
 
 namespace muster::cli {
@@ -51,8 +52,10 @@ Result<ModelNames> expand_model_pattern(const std::string& pattern) {
     if (is_utf8(path)) continue;
     return fail(Code::kInvalidArgument, "'" + path + "' is not valid UTF-8; rename it");
   }
-  const auto is_folder = [](const std::string& path) { return is_directory(status_of_word(path)); };
-  if (std::ranges::any_of(paths, is_folder)) return paths;
+  const auto is_model = [](const std::string& path) {
+    return is_directory(status_of_word(path)) || client::is_gguf_file(path);
+  };
+  if (std::ranges::any_of(paths, is_model)) return paths;
   return fail(Code::kNotFound, "no directory matches '" + pattern +
                                    "'; for checkpoints on the Hub, use --revisions A,B");
 }
@@ -72,7 +75,7 @@ Result<ModelNames> expand_model_words(const ModelNames& words) {
 // A pattern also matches logs and archives beside the checkpoints.
 void skip_plain_files(ModelList& list) {
   const auto is_file = [](const std::string& word) {
-    return is_regular_file(status_of_word(word));
+    return is_regular_file(status_of_word(word)) && !client::is_gguf_file(word);
   };
   if (std::ranges::all_of(list.models, is_file)) return;
   for (const std::string& word : list.models) {

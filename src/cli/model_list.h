@@ -15,8 +15,8 @@ struct ModelList {
 // The models that the values of --llm_name and --revisions stand for.
 //
 // A word is a model, several separated by commas, or a pattern of directories such as
-// "run/checkpoint-*". Files among several matches are skipped with a note. With `revisions`, every
-// word must be a Hub name and stands for NAME@REVISION for each of them.
+// "run/checkpoint-*". Among several matches, files other than GGUF files are skipped with a note.
+// With `revisions`, every word must be a Hub name and stands for NAME@REVISION for each of them.
 //
 // Names that differ only in their numbers are put in numerical order, at the place of the first of
 // them. Other names keep their order.

@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "client/engine_info.h"
+#include "client/model_shorthand.h"
 #include "host/engine_program.h"
 #include "host/model_directory.h"
 #include "host/parameter_count.h"
@@ -73,12 +74,20 @@ std::string without_directory(std::string message, const Path& directory) {
   return message;
 }
 
+// The native engine has no option but the tokenizer, and only the workers download one.
+bool can_ask_native_engine(pb::ModelOptions options) {
+  if (!options.tokenizer().path().empty()) options.clear_tokenizer();
+  return !wire::has_options(options);
+}
+
 // Why the native engine refuses a model of one of its families; empty if it reads it.
-Result<std::string> ask_native_engine(const std::string& typed, const Path& directory) {
-  const auto info = engine_info(host::engine_program(), directory);
+Result<std::string> ask_native_engine(const std::string& typed, const Path& directory,
+                                      const Path& tokenizer) {
+  const auto info = engine_info(host::engine_program(), directory, tokenizer);
   if (!info && info.error().code != Code::kUnsupported) return fail(info.error());
   if (!info) {
-    const std::string refusal = without_directory(info.error().message, directory);
+    std::string refusal = without_directory(info.error().message, directory);
+    if (!tokenizer.empty()) refusal = without_directory(refusal, tokenizer);
     return "the native engine refuses it (" + printable(refusal, kMaxRefusalBytes) + ")";
   }
   if (const std::string note = get_string(*info, "note").value_or(""); !note.empty()) {
@@ -92,7 +101,7 @@ Result<std::string> ask_native_engine(const std::string& typed, const Path& dire
 bool looks_like_path(const std::string& typed) {
   std::error_code error;
   return typed.starts_with('/') || typed.starts_with('.') || typed.starts_with('~') ||
-         std::filesystem::is_directory(typed, error);
+         std::filesystem::is_directory(typed, error) || is_gguf_file(typed);
 }
 
 Result<pb::ModelPin> pin_model_directory(const std::string& typed,
@@ -102,7 +111,6 @@ Result<pb::ModelPin> pin_model_directory(const std::string& typed,
   MUSTER_TRY(const auto reader, open_checked(directory, choice));
   auto summary = host::summarize_model(reader, host::ReadHeaders::kAlways);
   if (!summary) return fail(naming_folder(chosen_folder(directory, choice), summary.error()));
-  // A job with options runs on the transformers engine in any case.
   const bool may_be_native =
       summary->native_obstacle.empty() || summary->native_obstacle == wire::kRelease1Obstacle;
   std::atomic<bool> is_refused = false;
@@ -111,8 +119,8 @@ Result<pb::ModelPin> pin_model_directory(const std::string& typed,
       return is_refused ? fail(Code::kInterrupted, "the model was refused") : Status();
     });
   });
-  if (may_be_native && !wire::has_options(options)) {
-    auto refusal = ask_native_engine(typed, directory);
+  if (may_be_native && can_ask_native_engine(options)) {
+    auto refusal = ask_native_engine(typed, directory, options.tokenizer().path());
     is_refused = !refusal;
     if (!refusal) return fail(refusal.error());
     if (!refusal->empty()) summary->native_obstacle = *std::move(refusal);

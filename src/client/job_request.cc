@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/directory_pin.h"
+#include "client/model_shorthand.h"
 #include "eval/model_name.h"
 #include "eval/task.h"
 #include "eval/task_group.h"
@@ -82,7 +83,8 @@ Status set_directory_model(const RunOptions& run, pb::ModelOptions& options,
   return {};
 }
 
-Status set_model_and_options(const RunOptions& run, pb::JobRequest& request) {
+Status set_model_and_options(const RunOptions& typed, pb::JobRequest& request) {
+  MUSTER_TRY(const RunOptions run, expand_model_shorthand(typed));
   pb::ModelOptions options = run.model_options;
   options.set_subfolder(tidy_relative_path(options.subfolder()));
   options.set_gguf_file(tidy_relative_path(options.gguf_file()));

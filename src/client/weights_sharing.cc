@@ -146,10 +146,6 @@ void set_shared_pin(pb::JobRequest& request, const pb::ModelPin& pin) {
 
 Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
                                      const ShareOptions& options) {
-  if (!request.options().gguf_file().empty()) {
-    return fail(Code::kUnsupported,
-                "--share_weights shares only safetensors, so it does not work with gguf_file=");
-  }
   const std::set<std::string> owners(options.owners.begin(), options.owners.end());
   if (owners.contains("") || owners.size() > kMaxShareOwners) {
     return fail(Code::kInvalidArgument, "--share_with takes 1 to 64 names, none of them empty");

@@ -19,8 +19,8 @@ constexpr int kMaxSharedFiles = 256;
 constexpr uint64_t kMaxSharedFileBytes = uint64_t{1} << 44;  // Sums of sizes cannot overflow.
 constexpr size_t kMaxComponentBytes = 200;
 constexpr std::string_view kSafetensorsSuffix = ".safetensors";
-constexpr std::string_view kSharedSuffixes[] = {kSafetensorsSuffix, ".json",  ".txt",
-                                                ".model",           ".codes", ".tokenizer"};
+constexpr std::string_view kSharedSuffixes[] = {kSafetensorsSuffix, ".json",      ".txt", ".model",
+                                                ".codes",           ".tokenizer", ".gguf"};
 
 Status refuse_file(const pb::SharedFile& file, const std::string& why) {
   return fail(Code::kUnsupported, "cannot share " + printable(file.name(), 300) + ": " + why);
@@ -51,7 +51,7 @@ Status check_shared_file(const pb::SharedFile& file, const pb::ModelOptions& opt
   if (!has_part) return refuse_file(file, "it belongs to no part of the model");
   const auto has_suffix = [&](std::string_view suffix) { return file.name().ends_with(suffix); };
   if (std::none_of(std::begin(kSharedSuffixes), std::end(kSharedSuffixes), has_suffix)) {
-    return refuse_file(file, "only safetensors, JSON and vocabulary files are shared");
+    return refuse_file(file, "only safetensors, GGUF, JSON and vocabulary files are shared");
   }
   if (!is_hex(file.digest(), 64)) return refuse_file(file, "its digest is not 64 hex digits");
   if (file.bytes() > kMaxSharedFileBytes) return refuse_file(file, "it is larger than 16 TiB");
@@ -103,8 +103,8 @@ Status check_shared(const pb::ModelPin& pin) {
     return fail(Code::kUnsupported, "a job can share at most 256 files, and this one has " +
                                         std::to_string(shared.files_size()));
   }
-  if (pin.has_pickle() || !options.gguf_file().empty()) {
-    return fail(Code::kUnsupported, "only weights in safetensors format can be shared");
+  if (pin.has_pickle()) {
+    return fail(Code::kUnsupported, "only weights in safetensors or GGUF format can be shared");
   }
   if (std::count(shared.owners().begin(), shared.owners().end(), "") > 0) {
     return fail(Code::kUnsupported, "--share_with has an empty name");
@@ -126,6 +126,9 @@ Status check_shared_head(const pb::SharedFile& file, std::string_view head) {
   if (file.name().ends_with(kSafetensorsSuffix)) {
     if (begins_like_safetensors(head, file.bytes())) return {};
     return refuse_file(file, "it is not in safetensors format");
+  }
+  if (file.name().ends_with(".gguf") && !head.starts_with("GGUF")) {
+    return refuse_file(file, "it is not in GGUF format");
   }
   // torch.save writes a zip archive or, in its old format, a bare pickle.
   if (!head.starts_with("PK\x03\x04") && !head.starts_with('\x80')) return {};

@@ -19,7 +19,7 @@ TEST(SharedWeights, AllowsOnlySafeNamesOfKnownKinds) {
       {"model/merges.txt", ""},
       {"model/pytorch_model.bin", "only safetensors"},
       {"model/modeling_custom.py", "only safetensors"},
-      {"model/model.gguf", "only safetensors"},
+      {"model/model.gguf", ""},
       {"model/../machine.json", "a name may have only"},
       {"model/.hidden.json", "a name may have only"},
       {"model//a.json", "a name may have only"},

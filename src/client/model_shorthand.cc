@@ -1,0 +1,88 @@
+#include "client/model_shorthand.h"
+
+#include <cstdio>
+#include <set>
+
+#include "base/model_file.h"
+#include "base/printable.h"
+#include "client/directory_pin.h"
+#include "eval/model_name.h"
+#include "host/parameter_count.h"
+
+namespace muster::client {
+namespace {
+
+bool is_existing_file(const Path& path) {
+  std::error_code error;
+  return std::filesystem::is_regular_file(path, error);
+}
+
+bool has_model_weights(const Path& folder) {
+  std::set<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error)) {
+    names.insert(entry->path().filename().string());
+  }
+  return !host::choose_files(names, {}).weights.empty();
+}
+
+Status expand_gguf_file(RunOptions& run) {
+  pb::ModelOptions& options = run.model_options;
+  if (!options.gguf_file().empty() || !options.subfolder().empty()) {
+    return fail(Code::kInvalidArgument, run.model + " is a file; remove gguf_file= and subfolder=");
+  }
+  const Path file = run.model;
+  options.set_gguf_file(file.filename().string());
+  run.model = file.has_parent_path() ? file.parent_path().string() : ".";
+  return {};
+}
+
+Status expand_adapter(const Path& folder, RunOptions& run) {
+  const std::string advice = "; use --model_args pretrained=BASE,peft=ADAPTER";
+  pb::ModelOptions& options = run.model_options;
+  if (options.has_adapter())
+    return fail(Code::kUnsupported, run.model + " is an adapter itself" + advice);
+  const Path file = folder / model_file::kAdapter;
+  MUSTER_TRY(const std::string text, read_file(file, host::kMaxConfigBytes));
+  const auto config = host::parse_model_config(text);
+  if (!config) return fail(config.error().in(file.string()));
+  const std::string base = get_string(*config, "base_model_name_or_path").value_or("");
+  if (base.empty()) return fail(Code::kNotFound, file.string() + " names no base model" + advice);
+  std::error_code error;
+  if (looks_like_path(base) ? !is_directory(expanded(base), error) : !eval::is_model_name(base)) {
+    return fail(Code::kNotFound, file.string() + ": the base model " + printable(base) +
+                                     " is not on this machine" + advice);
+  }
+  // With --share_weights the base model is uploaded too, although the user did not name it.
+  std::fprintf(stderr, "muster: %s is an adapter for %s\n", printable(run.model).c_str(),
+               printable(base).c_str());
+  options.mutable_adapter()->set_name(run.model);
+  // Training may have added tokens.
+  if (!options.has_tokenizer() && (is_existing_file(folder / model_file::kTokenizer) ||
+                                   is_existing_file(folder / "tokenizer.model"))) {
+    options.mutable_tokenizer()->set_name(run.model);
+  }
+  if (run.revision.empty()) run.revision = get_string(*config, "revision").value_or("");
+  run.model = base;
+  return {};
+}
+
+}  // namespace
+
+bool is_gguf_file(const std::string& typed) {
+  return typed.ends_with(".gguf") && is_existing_file(expanded(typed));
+}
+
+Result<RunOptions> expand_model_shorthand(RunOptions run) {
+  const Path folder = expanded(run.model);
+  if (is_gguf_file(run.model)) {
+    MUSTER_TRY_STATUS(expand_gguf_file(run));
+  } else if (looks_like_path(run.model) && is_existing_file(folder / model_file::kAdapter) &&
+             !has_model_weights(folder)) {
+    MUSTER_TRY_STATUS(expand_adapter(folder, run));
+  }
+  return run;
+}
+
+}  // namespace muster::client

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "client/job_request.h"
+
+namespace muster::client {
+
+// Whether the text names an existing file that ends in ".gguf".
+bool is_gguf_file(const std::string& typed);
+
+// Rewrites a model that is a GGUF file as its directory with gguf_file=, and the directory of an
+// adapter as its base model with peft=. Other models stay as they are.
+// kInvalidArgument: the options contradict it. kNotFound: the adapter's base model is missing.
+Result<RunOptions> expand_model_shorthand(RunOptions run);
+
+}  // namespace muster::client
