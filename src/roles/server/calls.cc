@@ -107,7 +107,8 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
     case pb::Envelope::kPardon:
       return machines.on_pardon(call, effects);
     case pb::Envelope::kAskWeights:
-      return effects.send.push_back({answer_weights(pool_, parts_.limits, call)});
+      return effects.send.push_back(
+          {answer_weights(pool_, parts_.limits, call, !start_.in_grace(now))});
     case pb::Envelope::kAskPages: {
       pb::Envelope reply = to_client(client);
       reply.mutable_pages_allowed();

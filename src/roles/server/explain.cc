@@ -128,6 +128,8 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
 
 // For every job. What a machine says of its memory is believed only once it was of no use.
 bool WhyIdle::is_too_small(const Nodes::Node& node) const {
+  // Only release 1 holds all weights as float32. For later ones, can_serve() checks the memory.
+  if (node.hello.has_abilities()) return false;
   const uint64_t has = node.hello.hardware().memory_bytes();
   return has > 0 && has < least_bytes_;
 }

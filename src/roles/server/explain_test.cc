@@ -86,6 +86,23 @@ TEST(Explain, AMachineThatHasTooLittleMemoryForAllJobsIsToldSo) {
             "load the model");
 }
 
+TEST(Explain, A16BitModelIsNotCountedAsFloat32) {
+  PoolForTest pool;
+  pb::Hello hello;
+  hello.set_role_flag(pb::ROLE_FLAG_AUTO);
+  hello.mutable_hardware()->set_memory_bytes(20'000'000'000);
+  hello.mutable_abilities()->set_memory_bytes(20'000'000'000);
+  hello.mutable_abilities()->add_engines("native");
+  pool.nodes.join(PoolForTest::kStart, "m", hello);
+  pool.loans.join("m", true);
+  pool.commit("j1", [](pb::JobRow& row) {
+    row.mutable_model()->set_parameters(7'000'000'000);
+    row.mutable_model()->set_bytes(14'000'000'000);
+  });
+  pool.want("j1", 3, {"m"});
+  EXPECT_TRUE(why(pool, Reasons(pool.ids), "m").starts_with("idle; job j1 cannot use it now"));
+}
+
 TEST(Explain, WhatAMachineIsFor) {
   PoolForTest pool({"store"});
   pool.join("store");

@@ -5,8 +5,10 @@
 
 #include "roles/server/client_replies.h"
 #include "roles/server/job_request.h"
+#include "roles/server/suitability.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
+#include "wire/model_needs.h"
 #include "wire/shared_weights.h"
 #include "wire/short_id.h"
 
@@ -16,19 +18,27 @@ namespace {
 using StorageKeys = std::set<std::string>;
 
 Result<StorageKeys> authorize_upload(const Situation& pool, const Limits& limits,
-                                     const pb::Holder& holder, const pb::JobRequest& request) {
+                                     const pb::Holder& holder, const pb::JobRequest& request,
+                                     bool knows_machines) {
   if (!request.directory_pin().has_shared()) {
     return fail(Code::kInvalidArgument, "the request of an upload lists no shared files");
   }
   MUSTER_TRY_STATUS(check_request(request));
   MUSTER_TRY_STATUS(check_pin(request.directory_pin()));
+  const pb::ModelPin pin = pin_for_tasks(request);
+  MUSTER_TRY_STATUS(check_generation(request, pin));
   // Running jobs count at submit: the same command may only be attaching to one of them.
   MUSTER_TRY_STATUS(limits.may_begin(holder, request, 0));
   StorageKeys needed;
+  bool may_refuse = knows_machines;
   for (const auto& [id, job] : pool.jobs.all()) {
+    if (wire::model_key(job.row.model()) == wire::model_key(pin)) may_refuse = false;
     for (const pb::SharedFile& file : job.row.model().shared().files()) {
       needed.insert(wire::shared_file_key(job.row.researcher(), file));
     }
+  }
+  if (const std::string why = may_refuse ? why_nobody_can(pool, pin) : ""; !why.empty()) {
+    return fail(Code::kUnsupported, why);
   }
   return needed;
 }
@@ -46,11 +56,12 @@ Result<StorageKeys> authorize_download(const Situation& pool, const pb::AskWeigh
 
 }  // namespace
 
-pb::Envelope answer_weights(const Situation& pool, const Limits& limits, const pb::Envelope& call) {
+pb::Envelope answer_weights(const Situation& pool, const Limits& limits, const pb::Envelope& call,
+                            bool knows_machines) {
   const pb::AskWeights& ask = call.ask_weights();
-  const auto keys = ask.machine().empty()
-                        ? authorize_upload(pool, limits, call.holder(), ask.request())
-                        : authorize_download(pool, ask);
+  const auto keys = ask.machine().empty() ? authorize_upload(pool, limits, call.holder(),
+                                                             ask.request(), knows_machines)
+                                          : authorize_download(pool, ask);
   pb::Envelope envelope = to_client(call.from().machine());
   pb::WeightsReply& reply = *envelope.mutable_weights_reply();
   if (keys) {

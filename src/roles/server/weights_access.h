@@ -11,10 +11,12 @@ namespace muster::roles::server {
 // keys (wire::shared_file_key).
 //
 // Upload: the request must be one that its holder may submit. `needed` has the files of all running
-// jobs, which must not be evicted.
+// jobs, which must not be evicted. If the server `knows_machines`, which it does not just after a
+// restart, one of them must be able to run a new model.
 //
 // Download: the machine must be lent, now, to a job that lists the digest. `needed` has one key:
 // that of the copy which the job's own researcher uploaded.
-pb::Envelope answer_weights(const Situation& pool, const Limits& limits, const pb::Envelope& call);
+pb::Envelope answer_weights(const Situation& pool, const Limits& limits, const pb::Envelope& call,
+                            bool knows_machines);
 
 }  // namespace muster::roles::server

@@ -43,7 +43,7 @@ class WeightsAccessTest : public testing::Test {
     return call;
   }
   [[nodiscard]] pb::WeightsReply ask(const pb::Envelope& call, LimitOptions limits = {}) const {
-    return answer_weights(pool_.situation(), Limits(std::move(limits)), call).weights_reply();
+    return answer_weights(pool_.situation(), Limits(std::move(limits)), call, true).weights_reply();
   }
 
   PoolForTest pool_;
