@@ -10,8 +10,17 @@ MAX_TOKENS = 4096
 _DEFAULT_MAX_TOKENS = 256
 _SAMPLING = ("temperature", "top_k", "top_p")
 # Settings of transformers that the pool does not have, with the value at which they do nothing.
-_NEUTRAL_WHEN_SAMPLING = {"min_p": 0, "typical_p": 1, "epsilon_cutoff": 0, "eta_cutoff": 0}
-_NEUTRAL = {"num_beams": 1, "num_return_sequences": 1, "no_repeat_ngram_size": 0, "min_length": 0, "min_new_tokens": 0}
+_NEUTRAL_WHEN_SAMPLING = {"min_p": 0, "typical_p": 1, "epsilon_cutoff": 0, "eta_cutoff": 0, "top_h": None}
+_NEUTRAL = {
+    **dict.fromkeys(("num_beams", "num_return_sequences", "encoder_repetition_penalty", "guidance_scale"), 1),
+    **dict.fromkeys(("no_repeat_ngram_size", "min_length", "min_new_tokens", "penalty_alpha", "token_healing"), 0),
+}
+_LIMITS = ("max_gen_toks", "max_new_tokens", "max_tokens", "max_completion_tokens")
+
+
+def sets_token_limit(gen_kwargs: dict[str, Any]) -> bool:
+    """Whether the task or the user has set one. lm-eval has merged their settings by now."""
+    return any(gen_kwargs.get(name) is not None for name in _LIMITS)
 
 
 def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
@@ -34,6 +43,10 @@ def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
         )
     samples = bool(given.pop("do_sample")) and given.get("temperature") != 0
     settings = {"until": until, "max_tokens": max_tokens, "do_sample": samples}
+    if given.get("min_length") == 1:  # It counts the prompt, which has at least one token.
+        del given["min_length"]
+    if given.get("top_k") == -1:  # vLLM's way to write "no limit".
+        given["top_k"] = 0
     for name, value in given.items():
         if not samples and (name in _SAMPLING or name in _NEUTRAL_WHEN_SAMPLING):
             continue

@@ -72,7 +72,7 @@ def rolling_items(instances: list[Instance]) -> list[Item]:
 def generation_items(instances: list[Instance], seed: int, shorten: Shorten) -> tuple[list[Item], list[int]]:
     """Returns the items, and the index of each instance's item.
 
-    Greedy repeats of an instance share an item. Equal sampled requests get consecutive repeat numbers.
+    Greedy repeats of an instance share an item. Equal sampled requests of a task get consecutive repeat numbers.
     """
     items: list[Item] = []
     indices = []
@@ -87,7 +87,7 @@ def generation_items(instances: list[Instance], seed: int, shorten: Shorten) -> 
             context = _fitting_context(instance, instance.args[0], stop_bytes, shorten)
             request = {"kind": "generate_until", "context": context, **settings}
             if settings["do_sample"]:
-                key = json.dumps(request)
+                key = json.dumps([instance.task_name, request])
                 request |= {"seed": seed, "repeat": repeats[key]}
                 repeats[key] += 1
             items.append(_item(instance, [request]))

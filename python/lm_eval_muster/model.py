@@ -10,9 +10,10 @@ from lm_eval.api.model import LM, TemplateLM
 from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
+from lm_eval_muster.cache_record import CacheRecord
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
-from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.generation import pool_settings, sets_token_limit
 from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import Results, after_evaluation, build_report
 from lm_eval_muster.source import ModelSource
@@ -67,6 +68,7 @@ class MusterLM(LM):  # type: ignore[misc]
         self._think_end_token = int(str(think_end_token)) if is_id else think_end_token
         thinking = {} if enable_thinking is None else {"enable_thinking": enable_thinking}
         self._chat_template_args = (chat_template_args or {}) | thinking
+        self._thinks = bool(enable_thinking)
         self._job_flags = _take_flags(arguments, _JOB_FLAGS)
         self._is_local = bool(local)
         if local:
@@ -83,9 +85,19 @@ class MusterLM(LM):  # type: ignore[misc]
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
         self._jobs: list[Job] = []
         self._reported_jobs = 0
+        self._record = CacheRecord({}, self._source.identity)
         after_evaluation(_report_metrics)
 
+    def set_cache_hook(self, cache_hook: Any) -> None:
+        super().set_cache_hook(cache_hook)
+        if cache_hook.dbdict is not None:
+            self._record = CacheRecord(cache_hook.dbdict, self._source.identity)
+            self._show_notes()
+
     def loglikelihood(self, requests: list[Instance], disable_tqdm: bool = False) -> list[tuple[float, bool]]:
+        if self._thinks:
+            tasks = ", ".join(sorted({str(request.task_name) for request in requests}))
+            raise MusterError(f"enable_thinking=True works only for tasks that generate text; run {tasks} without it")
         responses = self._ask("loglikelihood", items.loglikelihood_items(requests, self._source.shorten))
         results = []
         for response, request in zip(responses, requests, strict=True):
@@ -102,15 +114,16 @@ class MusterLM(LM):  # type: ignore[misc]
         return results
 
     def generate_until(self, requests: list[Instance], disable_tqdm: bool = False) -> list[str]:
-        generations, indices = items.generation_items(requests, self._seed, self._source.shorten)
+        # The model's max_new_tokens replaces only lm-eval's default limit, and that is a setting of the whole job.
+        limited = [sets_token_limit(request.args[1]) for request in requests]
+        parts = {}
+        for has_limit in dict.fromkeys(limited):
+            own = [request for request, flag in zip(requests, limited, strict=True) if flag == has_limit]
+            parts[has_limit] = (own, *items.generation_items(own, self._seed, self._source.shorten))
         if isinstance(self._think_end_token, int):
             _ = self.tokenizer  # If it cannot be loaded, say so before the pool computes.
-        responses = list(self._ask("generate_until", generations))
-        results = []
-        for index, request in zip(indices, requests, strict=True):
-            results.append(self._answer_text(responses[index], pool_settings(request.args[1])["until"]))
-            self.cache_hook.add_partial("generate_until", request.args, results[-1])
-        return results
+        texts = {has_limit: iter(self._generate(*part, has_limit)) for has_limit, part in parts.items()}
+        return [next(texts[has_limit]) for has_limit in limited]
 
     def apply_chat_template(self, chat_history: list[dict[str, str]], add_generation_prompt: bool = True) -> str:
         if not self.tokenizer.chat_template and "chat_template" not in self._chat_template_args:
@@ -144,11 +157,12 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def get_model_info(self) -> dict[str, Any]:
         """lm-eval adds this to `config` in its results file."""
-        model = self._jobs[-1].summary["model"] if self._jobs else {}
+        model = self._jobs[-1].summary["model"] if self._jobs else self._record.model
         return {
             "model_dtype": model.get("dtype", ""),
             "model_revision": self._source.revision,
-            "model_sha": self._source.commit,
+            "model_sha": model.get("commit", self._source.commit),
+            "muster_notes": self._record.notes,
             "muster_jobs": [
                 {"job": job.id, "run": job.run, "note": job.summary.get("note", ""), "tasks": job.summary["tasks"]}
                 for job in self._jobs
@@ -167,16 +181,27 @@ class MusterLM(LM):  # type: ignore[misc]
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
 
-    def _ask(self, kind: str, all_items: list[Item]) -> Iterator[Response]:
+    def _generate(self, requests: list[Instance], asked: list[Item], indices: list[int], has_limit: bool) -> list[str]:
+        responses = list(self._ask("generate_until", asked, *([] if has_limit else ["--prefer_model_limit"])))
+        results = []
+        for index, request in zip(indices, requests, strict=True):
+            results.append(self._answer_text(responses[index], pool_settings(request.args[1])["until"]))
+            self.cache_hook.add_partial("generate_until", request.args, results[-1])
+        return results
+
+    def _show_notes(self) -> None:
+        for note in self._record.notes:
+            self._client.show_note(f"note: {note}")
+
+    def _ask(self, kind: str, all_items: list[Item], *more_flags: str) -> Iterator[Response]:
         """Yields the responses to all requests in order, one job after the other."""
         for part in items.split_into_jobs(all_items):
             flags = ["--model_args", json.dumps(self._source.pool_arguments(), default=str), *self._job_flags]
-            job = self._client.ask(part, flags, f"Running {kind} requests on the pool")
+            job = self._client.ask(part, [*flags, *more_flags], f"Running {kind} requests on the pool")
             self._source.keep_commit(job.summary["model"]["commit"])
             self._jobs.append(job)
-            for note in (job.summary.get("note"), *(task.get("note") for task in job.summary["tasks"])):
-                if note:
-                    self._client.show_note(f"note: {note}")
+            self._record.add_job(job.summary["model"], _notes_of(job))
+            self._show_notes()
             for index in range(len(part)):
                 yield from job.responses.pop(index)
 
@@ -196,6 +221,13 @@ class MusterLM(LM):  # type: ignore[misc]
     def _render(self, messages: list[dict[str, str]], add_generation_prompt: bool) -> str:
         ending = {"add_generation_prompt": add_generation_prompt, "continue_final_message": not add_generation_prompt}
         return str(self.tokenizer.apply_chat_template(messages, tokenize=False, **ending, **self._chat_template_args))
+
+
+def _notes_of(job: Job) -> list[str]:
+    """Each task's note repeats that of the job."""
+    shared = job.summary.get("note", "")
+    own = {task["task"]: task.get("note", "").replace(shared, "").strip("; ") for task in job.summary["tasks"]}
+    return ([shared] if shared else []) + [f"{task}: {note}" for task, note in own.items() if note]
 
 
 def _report_metrics(model: object, results: Results) -> None:

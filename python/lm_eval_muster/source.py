@@ -23,6 +23,9 @@ class ModelSource:
         for name in ("pretrained", "tokenizer", "peft"):
             if not isinstance(self._arguments.get(name, ""), str):
                 raise MusterError(f"{name} must be a name on the Hugging Face Hub or a directory")
+        path = Path(self._arguments["pretrained"])
+        if path.suffix == ".gguf" and os.path.isfile(path) and "gguf_file" not in self._arguments:
+            self._arguments |= {"pretrained": str(path.parent), "gguf_file": path.name}
         self._token = token
         self.name, self.revision = _split(self._arguments["pretrained"], self._arguments.get("revision") or "main")
         self.commit = ""  # From the tokenizer or the first job.
@@ -36,6 +39,12 @@ class ModelSource:
             if pinned.get(part) and not os.path.isdir(pinned[part]):
                 pinned[part] = "@".join(_split(pinned[part], self.revision))
         return pinned
+
+    @property
+    def identity(self) -> dict[str, Any]:
+        """The arguments that choose the model's files."""
+        parts = {name: self._arguments.get(name) for name in ("tokenizer", "peft", "subfolder", "gguf_file")}
+        return {"pretrained": self.name, "revision": self.revision, **parts}
 
     def keep_commit(self, commit: str) -> None:
         """Takes note of the commit that a job used. That of a directory is a digest of its files."""

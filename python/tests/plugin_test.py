@@ -116,6 +116,7 @@ def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, lla
         ({"until": ["", None], "do_sample": False, "temperature": 0.7, "top_p": 0.9, "min_p": 0.1}, {}),
         ({"do_sample": True, "temperature": 0, "repetition_penalty": 1.2}, {"repetition_penalty": 1.2}),
         ({"temperature": 0.7, "top_k": 5, "top_p": None}, {"do_sample": True, "temperature": 0.7, "top_k": 5}),
+        ({"temperature": 1, "top_k": -1, "min_length": 1}, {"do_sample": True, "temperature": 1, "top_k": 0}),
         ({"num_beams": 10}, "num_beams=10"),
         ({"temperature": 1, "min_p": 0.1}, "min_p=0.1"),
         ({"max_length": 50}, "max_length=50"),
@@ -150,6 +151,38 @@ def test_thinking_is_removed_before_the_stop_strings_apply(by_id, muster, llama)
     assert lm.generate_until([instance("Q", {"until": ["."]})]) == ["d"]
 
 
+def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):
+    first, second = ([instance("Q", {"temperature": 1.0}, task=task)] * 2 for task in "ab")
+    assert MusterLM("lab/tiny").generate_until(first + second) == ["one two0", "one two1"] * 2
+
+
+def test_the_models_limit_replaces_only_the_default(muster):
+    default, limited = instance("Q", {"until": [" "]}), instance("Q", {"max_new_tokens": 3})
+    assert MusterLM("lab/tiny").generate_until([default, limited, default]) == ["one", "one two", "one"]
+    assert ["--prefer_model_limit" in call["arguments"] for call in muster.calls] == [True, False]
+
+
+def test_thinking_is_refused_for_loglikelihoods(muster):
+    with pytest.raises(MusterError, match="run quiz without it"):
+        MusterLM("lab/tiny", enable_thinking=True, think_end_token="|").loglikelihood([instance("Q", "a")])
+
+
+def test_a_cache_remembers_the_model_and_the_notes(muster, capsys):
+    def run(model, continuation="a"):
+        lm = CachingLM(MusterLM(model), str(muster.folder / "cache.db"))
+        lm.loglikelihood([instance("Q", continuation)])
+        return lm.get_model_info(), capsys.readouterr().err
+
+    muster.plan(note="odd")
+    run("lab/tiny")
+    info, printed = run("lab/tiny")
+    assert (len(muster.calls), info["model_sha"], info["muster_notes"]) == (1, "c" * 40, ["odd"])
+    assert "note: odd" in printed
+    assert "answers of another model" in run("lab/other")[1]
+    muster.plan(commit="d" * 40)
+    assert "answers of another model" in run("lab/tiny", "b")[1]
+
+
 def test_chat_template(muster, llama):
     chat = [{"role": "system", "content": "S"}, {"role": "user", "content": "U"}]
     with pytest.raises(MusterError, match="no chat template"):
@@ -175,9 +208,7 @@ def test_local_passes_the_device_unless_it_is_the_default_of_lm_eval(muster):
 
 
 def test_arguments_and_one_commit_for_all_jobs(muster):
-    arguments = (
-        "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,private=True,server=pool:1,token=t"
-    )
+    arguments = "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,private=True,server=pool:1,token=t"
     lm = MusterLM.create_from_arg_string(arguments, {"batch_size": 1, "device": "cuda:0"})
     for _ in range(2):
         lm.loglikelihood([instance("Q", "a")])
