@@ -16,6 +16,7 @@
 #include "wire/job_state.h"
 #include "wire/model_label.h"
 #include "wire/role_flag.h"
+#include "wire/task_notes.h"
 
 namespace muster::cli {
 namespace {
@@ -191,6 +192,11 @@ Status explain(const QuestionOptions& options) {
     line += reason.text();
     if (reason.times() > 1) line += " (" + std::to_string(reason.times()) + " times)";
     std::printf("%s\n", printable(line, kMostLine).c_str());
+  }
+  // A machine has no row, and a running job has no result.
+  if (const auto job = pool.items(reply.what(), 0)) {
+    for (const std::string& line : wire::result_details(job->row().result()))
+      std::puts(line.c_str());
   }
   return {};
 }

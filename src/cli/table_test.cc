@@ -5,6 +5,7 @@
 
 #include "cli/results.h"
 #include "results/results_file.h"
+#include "wire/task_notes.h"
 
 namespace muster::cli {
 namespace {
@@ -61,14 +62,11 @@ TEST(Results, TheTableSaysWhatWasSettledOnFewerVotes) {
       results_table(finished()),
       "hf (pretrained=lab/m,revision=c0ffee,dtype=float32), limit: 10, num_fewshot: None\n"
       "| Tasks  |Version|Filter|n-shot|Metric|   |Value |   |Stderr|          votes          |"
-      "class|\n"
+      "    class    |\n"
       "|--------|------:|------|-----:|------|---|-----:|---|-----:|------------------------:|----"
-      "-|\n"
+      "---------|\n"
       "|tinyMMLU|      0|none  |     0|acc   |↑  |0.2500|±  |   N/A|1 (3 of 10 items below "
-      "2)|A, B |\n"
-      "\n"
-      "class A: first\n"
-      "class B: second\n");
+      "2)|first, second|\n");
 }
 
 TEST(Results, TheTableSaysThatNoItemWasCrossChecked) {
@@ -80,13 +78,11 @@ TEST(Results, TheTableSaysThatNoItemWasCrossChecked) {
 TEST(Results, WhatIsOddAboutTheModelStandsBelowTheTableAndInTheFile) {
   pb::JobRow row = finished();
   row.mutable_result()->set_note("machine ab reports about the model: odd\x1b");
-  EXPECT_TRUE(
-      results_table(row).ends_with("\n\nmachine ab reports about the model: odd\uFFFD\n"
-                                   "class A: first\nclass B: second\n"));
+  EXPECT_TRUE(results_table(row).ends_with("\n\nmachine ab reports about the model: odd\uFFFD\n"));
   EXPECT_EQ(results::results_json(row)["muster"]["note"], row.result().note());
 }
 
-TEST(Results, ToleranceTiesAndTheTasksNoteAreBelowTheTableAndInTheFile) {
+TEST(Results, TheToleranceIsADetailAndTheTasksNoteIsBelowTheTable) {
   pb::JobRow row = finished();
   EXPECT_TRUE(results::results_json(row)["muster"]["ties"]["tinyMMLU"].is_null());
   row.mutable_result()->set_note("odd model");
@@ -94,11 +90,10 @@ TEST(Results, ToleranceTiesAndTheTasksNoteAreBelowTheTableAndInTheFile) {
   task.set_tolerance(0.0025);
   task.set_ties(3);
   task.set_note("try float32; odd model");
-  EXPECT_TRUE(results_table(row).ends_with(
-      "\n\nodd model\n"
-      "tinyMMLU: tolerance 0.0025 x (1 + tokens) nats; 3 of 10 items have their two best choices "
-      "within it\n"
-      "tinyMMLU: try float32\nclass A: first\nclass B: second\n"));
+  EXPECT_TRUE(results_table(row).ends_with("\n\nodd model\ntinyMMLU: try float32\n"));
+  EXPECT_EQ(wire::result_details(row.result()).at(0),
+            "tinyMMLU: tolerance 0.0025 x (1 + tokens) nats; 3 of 10 items have their two best "
+            "choices within it");
   EXPECT_EQ(results::results_json(row)["muster"]["tolerance"]["tinyMMLU"], 0.0025);
   EXPECT_EQ(results::results_json(row)["muster"]["ties"]["tinyMMLU"], 3);
 }

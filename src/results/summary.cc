@@ -8,6 +8,7 @@
 
 #include "results/checkpoint_step.h"
 #include "results/csv_cell.h"
+#include "wire/task_notes.h"
 
 namespace muster::results {
 namespace {
@@ -142,10 +143,11 @@ std::vector<std::string> Summary::notes() const {
   for (const Column& column : columns_) {
     std::set<std::string> given = {""};
     for (const auto& entry : column.scores) {
-      const std::string& note = entry.second.task.note();
+      const std::string note = wire::actionable_note(entry.second.task);
       if (!given.insert(note).second) continue;
-      const auto count = std::ranges::count_if(
-          column.scores, [&](const auto& other) { return other.second.task.note() == note; });
+      const auto count = std::ranges::count_if(column.scores, [&](const auto& other) {
+        return wire::actionable_note(other.second.task) == note;
+      });
       std::string line = column.name + " of " + rows_[entry.first].model;
       if (count > 1) line += " and " + std::to_string(count - 1) + " more";
       lines.push_back(line.append(": ").append(note));

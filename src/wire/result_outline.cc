@@ -1,5 +1,6 @@
 #include "wire/result_outline.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string_view>
@@ -58,6 +59,31 @@ std::optional<int32_t> common_fewshot(const OutlineEntry& entry) {
   std::set<int32_t> shots;
   for (const pb::TaskResult* task : entry.tasks) shots.insert(task->num_fewshot());
   return shots.size() == 1 ? std::optional(*shots.begin()) : std::nullopt;
+}
+
+pb::TaskResult entry_as_task(const OutlineEntry& entry) {
+  if (entry.group == nullptr) return *entry.tasks.front();
+  pb::TaskResult sum;
+  sum.set_task(entry.group->group());
+  sum.set_alias(entry.group->alias());
+  sum.set_version(entry.group->version());
+  *sum.mutable_metrics() = entry.group->metrics();
+  for (const pb::TaskResult* task : entry.tasks) {
+    const bool is_first = task == entry.tasks.front();
+    sum.set_items(sum.items() + task->items());
+    sum.set_items_below(sum.items_below() + task->items_below());
+    sum.set_ties(sum.ties() + task->ties());
+    sum.set_cut_prompts(sum.cut_prompts() + task->cut_prompts());
+    sum.set_cut_to(std::max(sum.cut_to(), task->cut_to()));
+    sum.set_cut_texts(sum.cut_texts() + task->cut_texts());
+    sum.set_reused(sum.reused() + task->reused());
+    sum.set_tolerance(std::max(sum.tolerance(), task->tolerance()));
+    sum.set_wanted_votes(task->wanted_votes());
+    if (is_first || task->least_votes() < sum.least_votes())
+      sum.set_least_votes(task->least_votes());
+    sum.mutable_numeric_classes()->MergeFrom(task->numeric_classes());
+  }
+  return sum;
 }
 
 }  // namespace muster::wire

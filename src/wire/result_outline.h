@@ -24,4 +24,7 @@ std::vector<OutlineEntry> result_outline(const pb::JobResult& result);
 // The number of few-shot examples, if all of the entry's tasks have the same.
 std::optional<int32_t> common_fewshot(const OutlineEntry& entry);
 
+// A group in the form of a task: the counts of its tasks added up, and their largest tolerance.
+pb::TaskResult entry_as_task(const OutlineEntry& entry);
+
 }  // namespace muster::wire

@@ -11,9 +11,7 @@ namespace muster::wire {
 // our `votes` and `class`.
 struct ResultTable {
   std::vector<std::vector<std::string>> rows;  // A metric each, behind the head.
-  // The lines below the table: the workers' note on the model, each task's tolerance, reuse and
-  // note, whether a 16-bit job was computed in float32, and last the numeric class behind each
-  // letter of the last column, as in "class A: approximate-float32-avx2-...".
+  // The lines below the table; see result_notes().
   std::vector<std::string> legend;
   // lm-eval's second table, of the groups alone, with its head. Empty if no group has metrics.
   std::vector<std::vector<std::string>> group_rows;

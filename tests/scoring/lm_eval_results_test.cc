@@ -214,7 +214,9 @@ TEST(ResultTable, ShowsGroupsFiltersAliasesAndDirections) {
   EXPECT_EQ(table.group_rows.size(), 6u);
   EXPECT_EQ(table.legend.size(), 6u) << "mmlu stands for its subjects";
   EXPECT_THAT(table.legend, Contains(testing::StartsWith("mmlu: 57 of ")));
-  EXPECT_THAT(table.legend, Contains("gsm8k: 1 of 10 items were reused from earlier jobs"));
+  EXPECT_THAT(
+      table.legend,
+      Contains("gsm8k: 1 of 10 items were reused from earlier jobs; --force computes them again"));
 }
 
 TEST(ResultTable, AnUnscoredTaskShowsItsItemsAndVotes) {

@@ -39,7 +39,7 @@ class Local(PoolTest):
         runs = [self.begin_run("--local", *SHORT_JOB) for _ in range(2)]
         (code, table, notes), (other_code, other_table, _) = (run.end() for run in runs)
         self.assertEqual((code, other_code), (0, 0), notes)
-        self.assertRegex(table, r"\|tinyHellaswag\|.*\|acc .*\| +1\|A")
+        self.assertRegex(table, r"\|tinyHellaswag\|.*\|acc .*\| +1\|exact")
         self.assertEqual(table, other_table)
         self.assertIn("the result was not cross-checked", notes)
         self.assert_nothing_runs()

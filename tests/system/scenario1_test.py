@@ -28,8 +28,8 @@ class Scenario1(PoolTest):
         for task in ("tinyMMLU", "tinyHellaswag"):
             expected += ["%.4f" % value for value in scores_alone(PYTHIA, task, 2)]
         self.assertEqual([row[6] for row in rows], expected)
-        self.assertEqual([row[9:] for row in rows], [["2", "A"]] * 4)
-        self.assertTrue(lines[-1].startswith("class A: "), lines[-1])
+        self.assertEqual([row[9:] for row in rows], [["2", "exact"]] * 4)
+        self.assertNotRegex(done.stdout, "tolerance|gp-IRT")
 
         (folder,) = os.listdir(self.path("out"))
         (name,) = os.listdir(self.path("out", folder))

@@ -182,7 +182,7 @@ class TwoMachines(UpTest):
 
         run = self.begin(*first, self.program, "run", *JOB)
         self.assertEqual(run.wait(300), 0, run.lines)
-        self.assertRegex("\n".join(run.printed), r"\|tinyMMLU *\|.*\| +2\|A")
+        self.assertRegex("\n".join(run.printed), r"\|tinyMMLU *\|.*\| +2\|exact")
         self.assertNotRegex("\n".join(up.lines), TOKEN)
 
 

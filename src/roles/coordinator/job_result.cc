@@ -6,8 +6,10 @@
 #include "base/check.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/item_result.h"
+#include "roles/coordinator/judging.h"
 #include "wire/checker_note.h"
 #include "wire/run_key.h"
+#include "wire/task_notes.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -38,6 +40,46 @@ std::string note_on_ties(const pb::TaskResult& task, const std::string& dtype) {
 
 void add_note(const std::string& note, pb::TaskResult& out) {
   if (!note.empty()) out.set_note(out.note() + (out.note().empty() ? "" : "; ") + note);
+}
+
+// The value may come from an older worker, which does not report a cut.
+uint32_t prompt_cut_to(const Item& item) {
+  const auto reported = [](const Vote& vote) {
+    return vote.responses.empty() ? 0 : vote.responses.front().cut_to();
+  };
+  for (const Vote& vote : item.votes.all()) {
+    if (reported(vote) > 0 && judgement_of(item, vote).agrees) return reported(vote);
+  }
+  return reported(item.value);
+}
+
+// The last allowed token may also be the one that ends the text.
+bool is_ended_by_limit(const Item& item) {
+  if (!item.generates() || item.value.responses.empty()) return false;
+  const pb::Response& response = item.value.responses.front();
+  if (static_cast<uint32_t>(response.token_ids_size()) < item.max_tokens) return false;
+  const eval::Generation& asked = item.item->requests.front().generation;
+  const auto is_in_text = [&](const std::string& stop) {
+    return response.text().find(stop) != std::string::npos;
+  };
+  return std::ranges::count(asked.end_tokens, *response.token_ids().rbegin()) == 0 &&
+         std::ranges::none_of(asked.until, is_in_text);
+}
+
+void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskResult& out) {
+  for (const Item& item : items) {
+    if (const uint32_t length = prompt_cut_to(item)) {
+      out.set_cut_prompts(out.cut_prompts() + 1);
+      out.set_cut_to(length);
+    }
+  }
+  out.set_cut_texts(std::ranges::count_if(items, is_ended_by_limit));
+  add_note(wire::note_on_cuts(out), out);
+  const uint32_t limit = model.generation().max_tokens();
+  if (limit == 0 || std::ranges::none_of(items, &Item::generates)) return;
+  add_note("the model's max_new_tokens sets the limit to " + std::to_string(limit) +
+               " tokens; --gen_kwargs max_gen_toks=N overrides it",
+           out);
 }
 
 // The reference classes come first, in their order. Reused answers can be of others.
@@ -112,6 +154,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     added.set_uploaded(!row.request().manifest().empty());
     add_votes(own, row.request().redundancy(), added);
     add_classes(own, items.rules(), added);
+    add_cuts(own, row.model(), added);
     add_tolerance(own, task.scoring, added);
     add_note(note_on_ties(added, row.model().dtype()), added);
     const bool generates = task.scoring.output == eval::Output::kGenerate ||

@@ -199,6 +199,20 @@ TEST_F(JobResultTest, NamesTheClassesOfItsValuesInTheOrderOfTheRules) {
   EXPECT_EQ(out.tasks(1).numeric_classes(0), "A");
 }
 
+TEST_F(JobResultTest, CountsACutPromptThatOnlyTheNewerOfTwoVotersReports) {
+  freeze({2});
+  for (const uint32_t item : {0u, 1u}) {
+    const Vote older{"a", "a", sha256("a"), "A", answer(true)};
+    Vote newer{"b", "b", sha256("b"), "A", answer(item == 0)};
+    newer.responses[0].set_cut_to(64);
+    EXPECT_EQ(agree(older, newer), item == 0);
+    (void)items.vote(item, older);
+    (void)items.vote(item, newer);
+    settle(item, true);
+  }
+  EXPECT_TRUE(result().tasks(0).note().starts_with("note 1; 1 of 2 prompts were cut"));
+}
+
 TEST_F(JobResultTest, NamesTheClassesOfAllAnswersTheModelAndTheTime) {
   freeze({1});
   for (const char* its_class : {"C", "A"}) {
