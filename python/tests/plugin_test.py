@@ -208,7 +208,9 @@ def test_local_passes_the_device_unless_it_is_the_default_of_lm_eval(muster):
 
 
 def test_arguments_and_one_commit_for_all_jobs(muster):
-    arguments = "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,private=True,server=pool:1,token=t"
+    arguments = (
+        "pretrained=lab/tiny,revision=7,peft=lab/lora,dtype=float16,redundancy=3,force=True,private=True,server=pool:1,token=t"
+    )
     lm = MusterLM.create_from_arg_string(arguments, {"batch_size": 1, "device": "cuda:0"})
     for _ in range(2):
         lm.loglikelihood([instance("Q", "a")])

@@ -121,6 +121,12 @@ Result<uint64_t> count_safetensors(const ModelReader& reader, const std::vector<
   return total;
 }
 
+// From 2 to less than 16 bits per parameter. Only the headers show whether such weights can be
+// read.
+bool looks_quantized(uint64_t bytes, uint64_t parameters) {
+  return bytes >= parameters / 4 && bytes < 2 * parameters;
+}
+
 Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
   const std::string& name = reader.layout.weights;
   for (uint64_t bytes = kFirstGgufBytes; bytes <= kMaxGgufHeaderBytes; bytes *= 4) {
@@ -175,8 +181,7 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
   if (summary.has_pickle) {
     summary.parameters = weight_bytes / (summary.checkpoint_dtype.ends_with("float16") ? 2 : 4);
   } else if (!from_config || headers == ReadHeaders::kAlways ||
-             (summary.packages.empty() && weight_bytes < 2 * *from_config)) {
-    // Less than 2 bytes per parameter suggests quantized weights, which the headers reveal.
+             looks_quantized(weight_bytes, *from_config)) {
     MUSTER_TRY(summary.parameters, count_safetensors(reader, weights, config));
   }
   summary.parameters = from_config.value_or(summary.parameters);
