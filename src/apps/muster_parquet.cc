@@ -6,6 +6,7 @@
 #include <arrow/extension_type.h>
 #include <arrow/record_batch.h>
 #include <arrow/scalar.h>
+#include <arrow/util/float16.h>
 #include <arrow/util/utf8.h>
 #include <parquet/arrow/reader.h>
 #include <parquet/file_reader.h>
@@ -90,6 +91,33 @@ void require_valid_names(const arrow::FieldVector& fields) {
   }
 }
 
+// The number with the fewest digits that rounds to this float16, as NumPy prints it.
+double shortest_decimal(uint16_t bits) {
+  using arrow::util::Float16;
+  constexpr int kMaxFloatDigits = 5;
+  const double number = Float16::FromBits(bits).ToDouble();
+  for (int digits = 1; digits <= kMaxFloatDigits; ++digits) {
+    std::array<char, 32> text{};
+    const auto written = std::to_chars(text.data(), text.data() + text.size(), number,
+                                       std::chars_format::general, digits);
+    double rounded = 0;
+    std::from_chars(text.data(), written.ptr, rounded);
+    if (Float16::FromDouble(rounded).bits() == bits) return rounded;
+  }
+  return number;
+}
+
+// Arrow pads a time to its column's unit, and pandas stores a date as a timestamp at midnight.
+std::string without_time_padding(std::string text) {
+  if (const size_t point = text.find('.'); point != std::string::npos) {
+    const size_t end = std::min(text.find_first_not_of("0123456789", point + 1), text.size());
+    if (text.find_first_not_of('0', point + 1) >= end) text.erase(point, end - point);
+  }
+  constexpr std::string_view kMidnight = " 00:00:00";
+  if (text.ends_with(kMidnight)) text.resize(text.size() - kMidnight.size());
+  return text;
+}
+
 // Prints rows, and ends the program when they exceed a limit.
 class RowPrinter {
  public:
@@ -134,8 +162,10 @@ class RowPrinter {
     add_string(bytes);
   }
 
-  void add_real(double number) {
-    if (!std::isfinite(number)) return add("null");
+  template <typename Real>
+  void add_real(Real number) {
+    if (std::isnan(number)) return add("null");
+    if (std::isinf(number)) return add_string(number > 0 ? "inf" : "-inf");
     std::array<char, 32> buffer{};
     const std::string_view text(
         buffer.data(), std::to_chars(buffer.data(), buffer.data() + buffer.size(), number).ptr);
@@ -176,8 +206,15 @@ class RowPrinter {
         return add_binary(static_cast<const arrow::BinaryArray&>(array).GetView(index));
       case Type::INT64:
         return add(std::to_string(static_cast<const arrow::Int64Array&>(array).Value(index)));
+      case Type::HALF_FLOAT:
+        return add_real(
+            shortest_decimal(static_cast<const arrow::HalfFloatArray&>(array).Value(index)));
       case Type::FLOAT:
         return add_real(static_cast<const arrow::FloatArray&>(array).Value(index));
+      case Type::TIMESTAMP:
+      case Type::TIME32:
+      case Type::TIME64:
+        return add_string(without_time_padding(value_of(array.GetScalar(index))->ToString()));
       case Type::DOUBLE:
         return add_real(static_cast<const arrow::DoubleArray&>(array).Value(index));
       case Type::LIST:

@@ -9,8 +9,8 @@
 namespace muster::host {
 
 // Reads all rows of a Parquet file. Each row is an object with the columns in the file's order.
-// Lists become arrays, structs become objects, and missing values, NaN and infinities become null.
-// Dates and decimals become text, and binary values become null unless they are UTF-8.
+// Lists become arrays, structs become objects, and missing values and NaN become null.
+// Dates, decimals and infinities become text, and binary values become null unless they are UTF-8.
 //
 // The program muster-parquet, which is installed beside this one, reads the file under limits on
 // memory, time and output (host/parquet_limits.h). Messages do not name the file. Thread-safe.
