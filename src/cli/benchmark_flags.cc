@@ -18,6 +18,18 @@ CLI::Option* add_text_setting(CLI::App& command, BenchmarkFlags& flags, const st
       ->group(kBenchmarkGroup);
 }
 
+void add_columns_setting(CLI::App& command, BenchmarkFlags& flags, const std::string& key,
+                         const char* help) {
+  const auto store = [&flags, key](const std::vector<std::string>& names) {
+    flags.settings[key] = names;
+  };
+  command.add_option_function<std::vector<std::string>>("--" + key, store, help)
+      ->type_name("COLUMN")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->group(kBenchmarkGroup);
+}
+
 // A shell passes '\n' as two characters.
 std::string with_line_breaks(const std::string& text) {
   std::string result;
@@ -39,17 +51,11 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   add_text_setting(command, flags, "prompt", "TEXT",
                    "The prompt, with {column} placeholders and \\n for a line break")
       ->transform(with_line_breaks);
-  command
-      .add_option_function<std::vector<std::string>>(
-          "--choice_columns",
-          [&flags](const std::vector<std::string>& names) {
-            flags.settings["choice_columns"] = names;
-          },
-          "One column with a list of choices, or one column per choice")
-      ->type_name("COLUMN")
-      ->delimiter(',')
-      ->allow_extra_args(false)
-      ->group(kBenchmarkGroup);
+  add_columns_setting(
+      command, flags, "columns",
+      "The column names of a CSV file without a header, such as question,A,B,C,D,answer");
+  add_columns_setting(command, flags, "choice_columns",
+                      "One column with a list of choices, or one column per choice");
   add_text_setting(command, flags, "choice_separator", "TEXT",
                    "What separates the choices within one cell")
       ->transform(with_line_breaks);
@@ -58,11 +64,20 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
                    "How an answer names its choice: index0 (counted from 0), index1 (counted from "
                    "1), letter or text")
       ->check(CLI::IsMember({"index0", "index1", "letter", "text"}));
+  add_text_setting(command, flags, "target_format", "FORMAT",
+                   "What an exact-match answer accepts: text (itself), list (any element), number "
+                   "(also 70 for 70.0) or pattern (what the task file's pattern finds in it)")
+      ->check(CLI::IsMember({"text", "list", "number", "pattern"}));
   add_text_setting(command, flags, "encoding", "NAME", "The file's encoding, such as windows-1251");
   command
       .add_flag_callback(
           "--keep_spaces", [&flags] { flags.settings["keep_spaces"] = true; },
           "Keep the spaces around the values of a CSV file")
+      ->group(kBenchmarkGroup);
+  command
+      .add_flag_callback(
+          "--keep_quotes", [&flags] { flags.settings["keep_quotes"] = true; },
+          "Read the double quotes of a CSV or TSV file as ordinary characters")
       ->group(kBenchmarkGroup);
 }
 

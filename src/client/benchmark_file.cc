@@ -9,6 +9,7 @@
 #include "base/lower_case.h"
 #include "eval/files/benchmark.h"
 #include "eval/files/limits.h"
+#include "eval/item_flaws.h"
 #include "host/parquet_rows.h"
 
 namespace muster::client {
@@ -27,6 +28,12 @@ std::string extension_of(const Path& path) { return lower(path.extension().strin
 
 bool has_json_extension(const Path& path) {
   return std::ranges::count(kJsonExtensions, extension_of(path)) > 0;
+}
+
+files::Extension kind_of_extension(const Path& path) {
+  if (extension_of(path) == ".json") return files::Extension::kJson;
+  if (extension_of(path) == ".txt") return files::Extension::kText;
+  return has_json_extension(path) ? files::Extension::kJsonLines : files::Extension::kOther;
 }
 
 template <typename T>
@@ -84,7 +91,7 @@ Result<files::FileDocuments> read_document_file(const Path& path, const files::S
   MUSTER_TRY(const std::string bytes, read_input(path, files::kMaxFileBytes));
   const bool is_parquet = bytes.starts_with("PAR1") || extension_of(path) == ".parquet";
   auto table = is_parquet ? host::read_parquet(path).and_then(files::table_of_objects)
-                          : files::read_table(bytes, has_json_extension(path), settings);
+                          : files::read_table(bytes, kind_of_extension(path), settings);
   if (!table) return fail(table.error().in(path.string()));
   return naming_file(path, files::read_documents(*table, settings, preferred));
 }
@@ -144,6 +151,9 @@ Status add_benchmark(const Path& path, const Json& overrides, const eval::TaskOp
       files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
   if (!task) return fail(task.error().in(path.string()));
   add_file_notes(path, unused_option_notes(*task, settings, options), all);
+  for (const eval::ItemFlaw& flaw : eval::find_item_flaws(*task)) {
+    add_file_notes(path, {file.places[flaw.first_item] + ": warning: " + flaw.text}, all);
+  }
   all.tasks.push_back(*std::move(task));
   return {};
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "eval/exact_match.h"
 #include "eval/irt.h"
+#include "eval/item_flaws.h"
 #include "eval/metric.h"
 #include "eval/perplexity.h"
 
@@ -50,6 +51,10 @@ std::string item_defect(const Scoring& scoring, const Item& item) {
   }
   if (scoring.output == Output::kMultipleChoice) return choices_defect(scoring, item);
   if (item.requests.size() != 1) return "it must have exactly one request";
+  if (uses_measure(scoring, Measure::kExactMatchAny) &&
+      accepted_answers(Measure::kExactMatchAny, item.target).empty()) {
+    return "its target must be a JSON array of 1 to 1,000 strings";
+  }
   return item.words < 0 || item.bytes < 0 ? "it has a negative number of words or bytes" : "";
 }
 
@@ -70,8 +75,11 @@ Result<double> exact_match_value(const Scoring& scoring, const Metric& metric, c
                                  const Response& response) {
   const std::string text = cut_at_stops(response.text, item.requests.front().generation.until);
   MUSTER_TRY(const std::string answer, apply_filter(metric.filter, text));
-  MUSTER_TRY(const bool matches, is_exact_match(scoring.exact_match, answer, item.target));
-  return matches ? 1.0 : 0.0;
+  for (const std::string& target : accepted_answers(metric.measure, item.target)) {
+    MUSTER_TRY(const bool matches, is_exact_match(scoring.exact_match, answer, target));
+    if (matches) return 1.0;
+  }
+  return 0.0;
 }
 
 // Fails only if a pattern gives up.
@@ -91,6 +99,7 @@ Result<double> measured_value(const Scoring& scoring, const Metric& metric, cons
     case Measure::kLoglikelihood:
       return responses.front().loglikelihood;
     case Measure::kExactMatch:
+    case Measure::kExactMatchAny:
       break;
   }
   return exact_match_value(scoring, metric, item, responses.front());
@@ -112,6 +121,7 @@ class TaskEvaluator {
         note(metric.key() + " is omitted: " + score.error().message);
       }
     }
+    for (const ItemFlaw& flaw : find_item_flaws(task_)) note(flaw.text);
     return std::move(evaluation_);
   }
 

@@ -1,5 +1,6 @@
 #include "eval/exact_match.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
@@ -18,6 +19,17 @@ std::string answer_in_match(const PythonPattern::Match& match) {
   return kNoFilterMatch;
 }
 
+}  // namespace
+
+std::vector<std::string> accepted_answers(Measure measure, const std::string& target) {
+  if (measure != Measure::kExactMatchAny) return {target};
+  const Json list = parse_json(target, target.size()).value_or(nullptr);
+  const bool is_valid =
+      list.is_array() && list.size() <= kMaxAcceptedAnswers &&
+      std::all_of(list.begin(), list.end(), [](const Json& one) { return one.is_string(); });
+  return is_valid ? list.get<std::vector<std::string>>() : std::vector<std::string>();
+}
+
 Result<std::string> normalized_answer(const ExactMatch& options, std::string text) {
   constexpr std::string_view kPunctuation = R"(!"#$%&'()*+,-./:;<=>?@[\]^_`{|}~)";
   if (options.strip) text = strip(text);
@@ -34,8 +46,6 @@ Result<std::string> normalized_answer(const ExactMatch& options, std::string tex
   if (options.strip) text = strip(text);
   return text;
 }
-
-}  // namespace
 
 Result<std::string> apply_filter(const Filter& filter, const std::string& text) {
   if (filter.pattern.empty()) return text;

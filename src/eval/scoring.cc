@@ -16,8 +16,9 @@ constexpr int64_t kMaxMatchIndex = 1'000'000;
 // In the order of the enumerators.
 constexpr std::array<std::string_view, 5> kOutputNames{
     "multiple_choice", "loglikelihood", "loglikelihood_rolling", "generate_until", "unscored"};
-constexpr std::array<std::string_view, 6> kMeasureNames{
-    "accuracy", "accuracy_per_length", "true_mass", "greedy", "loglikelihood", "exact_match"};
+constexpr std::array<std::string_view, 7> kMeasureNames{
+    "accuracy",      "accuracy_per_length", "true_mass",      "greedy",
+    "loglikelihood", "exact_match",         "exact_match_any"};
 constexpr std::array<std::string_view, 6> kAggregationNames{
     "mean", "perplexity", "word_perplexity", "byte_perplexity", "bits_per_byte", "gp_irt"};
 
@@ -98,6 +99,7 @@ bool output_has_metric(Output output, const Metric& metric) {
     case Measure::kGreedy:
       return output == Output::kLoglikelihood && is_averaged;
     case Measure::kExactMatch:
+    case Measure::kExactMatchAny:
       return output == Output::kGenerate && is_averaged;
     case Measure::kLoglikelihood:
       return !is_averaged && output == (how == Aggregation::kPerplexity ? Output::kLoglikelihood

@@ -24,6 +24,7 @@ enum class Measure : uint8_t {
   kGreedy,             // 1 if the continuation is what greedy decoding gives.
   kLoglikelihood,      // Of the item's only request.
   kExactMatch,         // 1 if the filtered text equals Item::target.
+  kExactMatchAny,      // The same for any string of the JSON array in Item::target.
 };
 
 // How the items' values become the task's value.

@@ -34,7 +34,7 @@ Json lm_eval_metric_list(const Scoring& scoring) {
     entry["metric"] = metric.name;
     entry["aggregation"] = lm_eval_aggregation(metric.aggregation);
     entry["higher_is_better"] = metric.higher_is_better();
-    if (metric.measure == Measure::kExactMatch) {
+    if (metric.measure == Measure::kExactMatch || metric.measure == Measure::kExactMatchAny) {
       entry["ignore_case"] = scoring.exact_match.ignore_case;
       entry["ignore_punctuation"] = scoring.exact_match.ignore_punctuation;
       entry["regexes_to_ignore"] = scoring.exact_match.ignored_patterns;

@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "eval/evaluate.h"
 #include "eval/files/benchmark.h"
+#include "eval/item_flaws.h"
 #include "input.h"
 #include "target.h"
 
@@ -14,7 +15,8 @@ namespace {
 namespace files = eval::files;
 
 Result<files::FileDocuments> documents_of(std::string_view bytes, const files::Settings& settings) {
-  MUSTER_TRY(const files::Table table, files::read_table(bytes, false, settings));
+  MUSTER_TRY(const files::Table table,
+             files::read_table(bytes, files::Extension::kOther, settings));
   return files::read_documents(table, settings);
 }
 
@@ -23,6 +25,7 @@ void check_round_trip(const files::FileDocuments& file) {
   for (const eval::Document& document : file.documents) lines.append(document.doc.dump()) += '\n';
   files::Settings settings;
   if (file.gold_format) settings.gold_format = files::GoldFormat::kIndex0;
+  if (file.type == eval::Output::kGenerate) settings.target_format = files::TargetFormat::kText;
   const auto again = documents_of(lines, settings);
   MUSTER_CHECK(again && again->type == file.type);
   MUSTER_CHECK(again->documents.size() == file.documents.size());
@@ -46,6 +49,8 @@ Status read_and_check(std::string_view task_file, std::string_view bytes) {
       MUSTER_CHECK(is_utf8(request.context) && is_utf8(request.continuation));
     }
   }
+  for (const auto& flaw : eval::find_item_flaws(task))
+    MUSTER_CHECK(flaw.first_item < file.places.size());
   return {};
 }
 
@@ -69,6 +74,10 @@ std::vector<std::string> seeds() {
           "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
           "question\tanswer\n\"a\" b\t12\n",
           utf16,
+          "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
+          R"({"context": "a", "target": [1.10, "b"]})",
+          with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",
+                         "a,['b' 'c']\n"),
           R"({"context": "a", "choices": {"text": ["x", "y"], "label": ["A", "B"]}, "gold": "B"})",
           R"([{"text": "a"}, {"text": 1.5, "id": [null]}])",
           R"({"context": {"0": "a", "1": "b"}, "target": {"0": true, "1": "d"}})",

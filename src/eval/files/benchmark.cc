@@ -14,17 +14,74 @@
 #include "eval/python_pattern.h"
 #include "eval/task_group.h"
 #include "eval/tasks/definition.h"
+#include "eval/text.h"
 
 namespace muster::eval::files {
 namespace {
 
 // Empties the two lines of a Markdown code fence around the whole text, which keeps line numbers.
-void erase_code_fence(std::string& text) {
+bool erase_code_fence(std::string& text) {
   const size_t end = text.find_last_not_of(" \n") + 1, first_break = text.find('\n');
   const bool is_closed = std::string_view(text).substr(0, end).ends_with("\n```");
-  if (!text.starts_with("```") || !is_closed) return;
+  if (!text.starts_with("```") || !is_closed) return false;
   text.resize(end - 3);
   text.erase(0, first_break);
+  return true;
+}
+
+Result<Table> table_of_lines(std::string_view text) {
+  Table table("line");
+  MUSTER_TRY_STATUS(table.add_column("text"));
+  for (size_t number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    Row row{number, {}};
+    if (!is_blank(line)) row.cells.emplace_back(0, std::string(line));
+    MUSTER_TRY_STATUS(table.add_row(std::move(row)));
+  }
+  table.notes.emplace_back(
+      "it has no header, so each line is one text; for a table, pass --columns");
+  return table;
+}
+
+// Spreadsheets also save tables as .txt, with tabs. In prose, a word such as "text" is no header.
+bool is_plain_text(const Header& header, const Settings& settings) {
+  if (!settings.columns.empty()) return false;
+  const bool has_tabs = header.named > 1 && header.rows.delimiter == '\t';
+  const bool has_sentence = std::ranges::any_of(
+      header.names, [](const std::string& name) { return count_space_runs(name) > 3; });
+  if (header.fit.score > 1 && !has_sentence) return false;
+  const bool is_likely_header =
+      has_tabs || header.is_regular || (header.is_first && header.named == 1);
+  if (header.fit.score > 0 && is_likely_header) return false;
+  return settings.task_type ? settings.task_type == Output::kRolling : !has_tabs;
+}
+
+Result<Table> table_of_text(const DecodedText& file, Extension extension,
+                            const Settings& settings) {
+  const HeaderScore score = header_score(settings);
+  const bool is_json_lines = extension == Extension::kJsonLines;
+  if (is_json_lines || extension == Extension::kJson ||
+      (settings.columns.empty() && looks_like_json(file.text))) {
+    return read_json_rows(file.text, score, is_json_lines);
+  }
+  MUSTER_TRY(const Header header, find_header(file.text, score, settings));
+  if (header.names.empty() && is_blank(file.text)) return Table("line");
+  if (extension == Extension::kText && is_plain_text(header, settings))
+    return table_of_lines(file.text);
+  return read_csv(file, header, score, settings.keep_spaces);
+}
+
+// Document::target is the text of an example, whereas an item is judged by its accepted answers.
+void set_accepted_answers(TaskData& task) {
+  const bool has_lists = std::ranges::any_of(
+      task.items, [](const Item& item) { return item.doc["target"].is_array(); });
+  if (has_lists) task.scoring.metrics.front().measure = Measure::kExactMatchAny;
+  for (Item& item : task.items) {
+    const Json& target = item.doc["target"];
+    item.target = has_lists ? (target.is_array() ? target : Json::array({target})).dump()
+                            : target.get<std::string>();
+  }
 }
 
 Scoring exact_match_scoring(const Settings& settings) {
@@ -99,15 +156,26 @@ Status check_request_bytes(std::span<const Document> documents, std::span<const 
                            const Prompting& prompting) {
   const auto shots = static_cast<size_t>(prompting.num_fewshot);
   if (prompting.sampler == Sampler::kFirst) examples = examples.first(shots);
-  size_t example_bytes = 0, total = 0;
-  for (const Document& example : examples) example_bytes += document_bytes(example);
+  size_t example_bytes = 0, shown_bytes = 0, item_bytes = 0, total = 0;
+  for (const Document& example : examples) {
+    example_bytes += document_bytes(example);
+    shown_bytes += example.context.size() + example.target.size();
+  }
+  shown_bytes =
+      prompting.description.size() + shots * shown_bytes / std::max<size_t>(examples.size(), 1);
   const size_t prefix_bytes =
       prompting.description.size() + shots * example_bytes / std::max<size_t>(examples.size(), 1);
   for (const Document& document : documents) {
     const size_t requests = std::max<size_t>(document.choices.size(), 1);
     total += requests * (prefix_bytes + document.context.size()) + document_bytes(document);
+    item_bytes += shown_bytes + document_bytes(document);
   }
-  if (total <= kMaxRequestBytes) return {};
+  if (total <= kMaxRequestBytes) {
+    if (item_bytes <= kMaxTextBytes) return {};
+    return bad_file(
+        "with the description and examples, the items exceed 256 MiB; use --limit or fewer "
+        "few-shot examples");
+  }
   return bad_file("the requests would take about " + std::to_string(total >> 20) +
                   " MiB, but at most " + std::to_string(kMaxRequestBytes >> 20) +
                   " MiB are allowed; use --limit or fewer few-shot examples");
@@ -115,13 +183,11 @@ Status check_request_bytes(std::span<const Document> documents, std::span<const 
 
 }  // namespace
 
-Result<Table> read_table(std::string_view bytes, bool is_json, const Settings& settings) {
+Result<Table> read_table(std::string_view bytes, Extension extension, const Settings& settings) {
   MUSTER_TRY(DecodedText decoded, decode_text(bytes, settings.encoding));
-  erase_code_fence(decoded.text);
-  MUSTER_TRY(Table table,
-             is_json || looks_like_json(decoded.text)
-                 ? read_json_rows(decoded.text)
-                 : read_csv(decoded.text, header_score(settings), settings.keep_spaces));
+  const bool had_fence = erase_code_fence(decoded.text);
+  MUSTER_TRY(Table table, table_of_text(decoded, extension, settings));
+  if (had_fence) table.notes.emplace_back("skipped the Markdown code fence around the file");
   if (decoded.assumed_windows_1252) {
     table.notes.emplace_back(
         "it is not UTF-8 and was read as Windows-1252; --encoding names another encoding");
@@ -165,6 +231,7 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .documents = std::ssize(file.documents),
                 .scoring = task.scoring};
   MUSTER_TRY(data.items, assemble_items(documents, view_of(pool), prompting));
+  if (file.type == Output::kGenerate) set_accepted_answers(data);
   MUSTER_TRY(data.config, task_config(task, options));
   return data;
 }

@@ -14,9 +14,12 @@
 // table_of_objects(), read_documents() and build_benchmark(). No message names the file.
 namespace muster::eval::files {
 
+// What a file's extension says about its format.
+enum class Extension : uint8_t { kOther, kJson, kJsonLines, kText };
+
 // Reads CSV, TSV or JSON rows in any supported encoding. The content decides which, except that
-// `is_json` rules out CSV.
-Result<Table> read_table(std::string_view bytes, bool is_json, const Settings& settings);
+// JSON's extensions rule out CSV. A kText file without a header has one `text` per line.
+Result<Table> read_table(std::string_view bytes, Extension extension, const Settings& settings);
 
 // The task's name for a file called `stem` without its extension. It has at most 64 letters,
 // digits and characters of "_-.", and is never the name of a built-in task or group.

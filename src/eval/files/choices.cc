@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eval/files/json_rows.h"
 #include "eval/files/limits.h"
 #include "eval/files/list_literal.h"
 #include "eval/files/messages.h"
@@ -10,13 +11,39 @@
 namespace muster::eval::files {
 namespace {
 
-Result<std::vector<std::string>> texts_of(const Json& list) {
-  std::vector<std::string> texts;
-  for (const Json& element : list) {
-    MUSTER_TRY(std::string text, cell_text(element));
-    texts.push_back(std::move(text));
+// Parquet gives every row the same keys, so a null value is no choice.
+Status add_labelled_choice(const std::string& label, const Json& value, Question& question) {
+  if (value.is_null()) {
+    question.gaps.push_back(std::ssize(question.choices) + std::ssize(question.gaps));
+    return {};
   }
-  return texts;
+  MUSTER_TRY(std::string text, cell_text(value));
+  question.choices.push_back(std::move(text));
+  question.labels.push_back(label);
+  return {};
+}
+
+// The label and the text in {"label": "A", "text": "a"}, or in an entry of a Parquet map.
+Result<std::pair<const Json*, const Json*>> label_and_text(const Json& entry) {
+  for (const auto& [label, text] : {std::pair("label", "text"), std::pair("key", "value")}) {
+    if (entry.contains(label) && entry.contains(text))
+      return std::pair(&entry[label], &entry[text]);
+  }
+  return bad_file("a choice must be one value, or an object with 'label' and 'text'");
+}
+
+Result<Question> choices_in_list(const Json& list) {
+  Question question;
+  if (list.empty() || !list.front().is_object()) {
+    MUSTER_TRY(question.choices, texts_of(list));
+    return question;
+  }
+  for (const Json& entry : list) {
+    MUSTER_TRY(const auto parts, label_and_text(entry));
+    MUSTER_TRY(const std::string label, cell_text(*parts.first));
+    MUSTER_TRY_STATUS(add_labelled_choice(label, *parts.second, question));
+  }
+  return question;
 }
 
 Result<Question> choices_in_object(const Json& object) {
@@ -28,10 +55,7 @@ Result<Question> choices_in_object(const Json& object) {
     return bad_file("'text' and 'label' differ in length");
   }
   for (const auto& [label, value] : object.items()) {
-    if (value.is_null()) continue;  // Parquet gives every row the same keys.
-    MUSTER_TRY(std::string text, cell_text(value));
-    question.choices.push_back(std::move(text));
-    question.labels.push_back(label);
+    MUSTER_TRY_STATUS(add_labelled_choice(label, value, question));
   }
   return question;
 }
@@ -46,15 +70,33 @@ std::vector<std::string> split_choices(std::string_view text, std::string_view s
   return choices;
 }
 
+// As in "P(A|B)".
+bool has_bar_in_brackets(std::string_view text) {
+  bool is_open = false, has_bar = false;
+  for (const char c : text) {
+    const bool closes = c == ')' || c == ']' || c == '}';
+    if (closes && has_bar) return true;
+    is_open = !closes && (is_open || c == '(' || c == '[' || c == '{');
+    has_bar |= is_open && c == '|';
+  }
+  return false;
+}
+
 Result<Question> choices_in_text(const std::string& text, const std::string& separator) {
-  if (!separator.empty()) return Question{split_choices(text, separator), {}, ""};
-  if (auto list = parse_list_literal(text, kMaxChoices)) return Question{*std::move(list), {}, ""};
-  if (const auto object = parse_json(text, kMaxItemBytes); object && object->is_object()) {
-    return choices_in_object(*object);
+  if (const auto value = separator.empty() ? parse_list_literal(text) : std::nullopt) {
+    if (value->is_array()) return choices_in_list(*value);
+    // JSON's true is a typed value, which cell_text() spells as Python does.
+    const auto object = parse_json_as_written(text);
+    return choices_in_object(object ? *object : *value);
   }
   const bool is_bracketed = text.starts_with('[') || text.starts_with('{');
-  if (!is_bracketed && text.find('|') != std::string::npos) {
-    return Question{split_choices(text, "|"), {}, ""};
+  if ((separator.empty() ? is_bracketed : separator == ",") && has_split_numbers(text)) {
+    return bad_file(quote(text) +
+                    R"( may have separators inside its numbers; write it as ["1,000", "100"])");
+  }
+  if (!separator.empty()) return Question{.choices = split_choices(text, separator)};
+  if (!is_bracketed && text.find('|') != std::string::npos && !has_bar_in_brackets(text)) {
+    return Question{.choices = split_choices(text, "|")};
   }
   return bad_file(
       quote(text) + R"( is not a list; write it as ["a", "b"])" +
@@ -65,8 +107,7 @@ Result<Question> choices_in_cell(const Json& cell, const std::string& separator)
   if (cell.is_null()) return bad_file("the cell is empty");
   if (cell.is_object()) return choices_in_object(cell);
   if (!cell.is_array()) return choices_in_text(cell_text(cell).value_or(""), separator);
-  MUSTER_TRY(std::vector<std::string> choices, texts_of(cell));
-  return Question{std::move(choices), {}, ""};
+  return choices_in_list(cell);
 }
 
 Status check_choices(const std::vector<std::string>& choices) {
@@ -99,7 +140,7 @@ Result<Question> choices_in_columns(const Table& table, const Row& row,
 
 Result<Question> read_choices(const Table& table, const Row& row,
                               const std::vector<size_t>& columns, const Settings& settings) {
-  Result<Question> question = Question{settings.choices, {}, ""};
+  Result<Question> question = Question{.choices = settings.choices};
   if (columns.size() > 1) {
     question = choices_in_columns(table, row, columns);
     if (!question) return question;

@@ -13,8 +13,9 @@ namespace muster::eval::files {
 // The choices of one row, without its answer. `columns` is Layout::choices.
 //
 // A single column holds a list, a list literal, an object such as {"A": "yes", "B": "no"} or
-// {"text": [...], "label": [...]}, or text with separators. With one column per choice, the last
-// ones may be empty. kDataLoss, with line and column, unless there are 2 to 256 choices with text.
+// {"text": [...], "label": [...]}, a list of labelled choices, or text with separators. With one
+// column per choice, the last ones may be empty. kDataLoss, with line and column, unless there are
+// 2 to 256 choices with text.
 Result<Question> read_choices(const Table& table, const Row& row,
                               const std::vector<size_t>& columns, const Settings& settings);
 

@@ -6,6 +6,7 @@
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
+#include "eval/files/targets.h"
 #include "eval/text.h"
 
 namespace muster::eval::files {
@@ -14,6 +15,11 @@ namespace {
 tl::unexpected<Error> oversized_item(const std::string& place, size_t bytes) {
   return bad_file(place + ": the item has " + std::to_string(bytes) + " bytes, but at most " +
                   std::to_string(kMaxItemBytes) + " are allowed; shorten or split it");
+}
+
+tl::unexpected<Error> oversized_file(const std::string& place) {
+  return bad_file(place +
+                  ": the items up to here exceed 256 MiB or 4,000,000 choices; split the file");
 }
 
 Result<std::string> text_at(const Table& table, const Row& row, size_t column) {
@@ -54,12 +60,18 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
   if (layout.type == Output::kRolling) {
     document.words = count_words(prompt);
     document.bytes = std::ssize(prompt);
+    document.doc["text"] = prompt;
     document.target = std::move(prompt);
     return document;
   }
   document.context = std::move(prompt);
   if (layout.type == Output::kGenerate) {
-    MUSTER_TRY(document.target, answer_of(table, layout, row));
+    auto target = read_target(row.at(layout.answer), settings);
+    if (!target) return fail(target.error().in(table.place(row, layout.answer)));
+    document.target = std::move(target->example);
+    const std::vector<std::string>& accepted = target->accepted;
+    document.doc["context"] = document.context;
+    document.doc["target"] = accepted.size() == 1 ? Json(accepted.front()) : Json(accepted);
     return document;
   }
   MUSTER_TRY(Question question, read_choices(table, row, layout.choices, settings));
@@ -70,36 +82,71 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
   return document;
 }
 
-Json canonical_doc(const Document& document, Output type) {
-  if (type == Output::kRolling) return {{"text", document.target}};
-  if (type == Output::kGenerate)
-    return {{"context", document.context}, {"target", document.target}};
-  return {{"context", document.context}, {"choices", document.choices}, {"gold", document.gold}};
+// Refuses oversized prompts before any is built.
+Status check_prompt_bytes(const Table& table, const std::vector<const Row*>& rows,
+                          const Layout& layout) {
+  size_t bytes = 0;
+  for (const Row* row : rows) {
+    for (const Layout::Part& part : layout.prompt) {
+      const auto* cell =
+          part.column ? row->at(*part.column).get_ptr<const std::string*>() : nullptr;
+      bytes += part.text.size() + (cell != nullptr ? cell->size() : 0);
+    }
+    if (bytes > kMaxTextBytes) return oversized_file(table.place(row->number));
+  }
+  return {};
 }
 
 Status read_rows(const Table& table, const std::vector<const Row*>& rows, const Layout& layout,
                  const Settings& settings, std::vector<Document>& documents,
                  std::vector<Question>& questions) {
+  MUSTER_TRY_STATUS(check_prompt_bytes(table, rows, layout));
+  documents.reserve(rows.size());
   size_t total_bytes = 0, total_choices = 0;
   for (const Row* row : rows) {
     MUSTER_TRY(Document document, read_row(table, layout, settings, *row, questions));
     const size_t bytes = document_bytes(document);
     if (bytes > kMaxItemBytes) return oversized_item(table.place(row->number), bytes);
     total_bytes += bytes;
-    total_choices += document.choices.size();
+    total_choices += document.choices.size() + get_or_null(document.doc, "target").size();
     if (total_bytes > kMaxTextBytes || total_choices > kMaxValues) {
-      return bad_file(table.place(row->number) +
-                      ": the items up to here exceed 256 MiB or 4,000,000 choices; split the file");
+      return oversized_file(table.place(row->number));
     }
     documents.push_back(std::move(document));
   }
   return {};
 }
 
-// pandas writes whole numbers in this way when their column has an empty cell.
-bool has_float_target(const Document& document) {
-  return document.target.ends_with(".0") &&
-         document.target.find_first_not_of("-0123456789.") == std::string::npos;
+// Whether a LaTeX command was read as an escape, such as "\times" as a tab and "imes".
+bool has_lost_backslash(std::string_view text) {
+  constexpr std::string_view kCommands[] = {
+      "\times", "\theta", "\text",     "\textbf",     "\tan",    "\tau", "\to",
+      "\tfrac", "\tilde", "\triangle", "\neq",        "\neg",    "\nu",  "\nabla",
+      "\notin", "\rho",   "\right",    "\rightarrow", "\rangle", "\rm"};
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] < '\b' || text[at] > '\r') continue;
+    const std::string_view word =
+        text.substr(at, text.find_first_not_of("abcdefghijklmnopqrstuvwxyz", at + 1) - at);
+    if (word.size() > 1 && (word.front() == '\b' || word.front() == '\f')) return true;
+    if (std::ranges::count(kCommands, word) > 0) return true;
+  }
+  return false;
+}
+
+void report_lost_backslashes(const Table& table, const std::vector<const Row*>& rows,
+                             FileDocuments& file) {
+  RowCount found;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const Document& document = file.documents[i];
+    if (has_lost_backslash(document.context) || has_lost_backslash(document.target) ||
+        std::ranges::any_of(document.choices, has_lost_backslash)) {
+      found.add(rows[i]->number);
+    }
+  }
+  table.report(
+      found,
+      R"(warning: a backslash and a letter became a control character; write LaTeX's \times as \\times)",
+      file.notes);
 }
 
 }  // namespace
@@ -108,15 +155,20 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
                                      std::optional<GoldFormat> preferred) {
   MUSTER_TRY(const Layout layout, find_layout(table, settings));
   MUSTER_TRY_STATUS(check_keys_apply(settings, layout.type));
-  const std::vector<const Row*> rows = item_rows(layout, table);
-  if (rows.empty()) return bad_file("the file has a header but no rows");
-  FileDocuments file{layout.type, {}, std::nullopt, table.notes};
-  if (const size_t skipped = table.rows().size() - rows.size(); skipped > 0) {
-    file.notes.push_back("rows skipped because they have only an index: " +
-                         std::to_string(skipped));
-  }
+  RowCount skipped;
+  const std::vector<const Row*> rows = item_rows(layout, table, skipped);
+  if (rows.empty()) return bad_file("the file has a header but no rows with text");
+  FileDocuments file{layout.type, {}, std::nullopt, table.notes, {}};
+  table.report(skipped,
+               layout.type == Output::kRolling ? "skipped a row without text"
+                                               : "skipped a row that has only an index",
+               file.notes);
   std::vector<Question> questions;
   MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, questions));
+  if (layout.type == Output::kGenerate && !settings.target_format) {
+    MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, file.notes));
+  }
+  report_lost_backslashes(table, rows, file);
   std::string summary = std::to_string(file.documents.size()) +
                         (file.documents.size() == 1 ? " item, " : " items, ") +
                         task_type_name(layout.type);
@@ -124,15 +176,17 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
     const auto place = [&](size_t row) { return table.place(*rows[row], layout.answer); };
     MUSTER_TRY(const Golds golds,
                resolve_golds(questions, {settings.gold_format, preferred, place}));
-    for (size_t i = 0; i < questions.size(); ++i) file.documents[i].gold = golds.indexes[i];
+    for (size_t i = 0; i < questions.size(); ++i) {
+      Document& document = file.documents[i];
+      document.gold = golds.indexes[i];
+      document.doc = {
+          {"context", document.context}, {"choices", document.choices}, {"gold", document.gold}};
+    }
     file.gold_format = golds.format;
     summary += "; the answers are " + describe(golds.format);
   }
   file.notes.push_back(summary + "; " + describe(layout, table));
-  if (layout.type == Output::kGenerate && std::ranges::all_of(file.documents, has_float_target)) {
-    file.notes.emplace_back("every answer ends with '.0', which the model must write too");
-  }
-  for (Document& document : file.documents) document.doc = canonical_doc(document, layout.type);
+  for (const Row* row : rows) file.places.push_back(table.place(row->number));
   return file;
 }
 

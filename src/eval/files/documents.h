@@ -14,11 +14,13 @@ namespace muster::eval::files {
 
 // The rows of a benchmark file as documents. Document::doc has only `context`, `choices` and
 // `gold`, or `context` and `target`, or `text`, so it does not depend on how the file was saved.
+// Its `target` is a list if several answers are accepted.
 struct FileDocuments {
   Output type = Output::kMultipleChoice;
   std::vector<Document> documents;  // At least one.
   std::optional<GoldFormat> gold_format;
-  std::vector<std::string> notes;  // How the file was read, for the user.
+  std::vector<std::string> notes;   // How the file was read, for the user.
+  std::vector<std::string> places;  // Of each document, such as "line 7".
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.

@@ -51,6 +51,16 @@ std::string with_unix_line_ends(std::string text) {
   return text;
 }
 
+std::vector<bool> carriage_returns_in(const std::string& text) {
+  std::vector<bool> by_line;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '\r' && text[i] != '\n') continue;
+    by_line.push_back(text[i] == '\r');
+    if (text[i] == '\r' && text[i + 1] == '\n') ++i;
+  }
+  return by_line;
+}
+
 std::string position_after(std::string decoded) {
   const std::string text = with_unix_line_ends(std::move(decoded));
   return text_position(text, text.size());
@@ -137,6 +147,7 @@ Result<DecodedText> decode_text(std::string_view bytes, const std::string& encod
     if (bytes.starts_with(format.bytes)) return bad_file(std::string(format.meaning));
   }
   MUSTER_TRY(DecodedText decoded, decode_characters(bytes, encoding));
+  decoded.had_carriage_return = carriage_returns_in(decoded.text);
   decoded.text = with_unix_line_ends(std::move(decoded.text));
   if (decoded.text.ends_with('\x1A')) decoded.text.pop_back();  // DOS's end-of-file mark.
   if (const size_t zero = decoded.text.find('\0'); zero != std::string::npos) {

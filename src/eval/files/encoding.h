@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -10,6 +11,7 @@ namespace muster::eval::files {
 struct DecodedText {
   std::string text;  // UTF-8 with \n line ends, and without a byte-order mark or a zero byte.
   bool assumed_windows_1252 = false;
+  std::vector<bool> had_carriage_return;  // For each line end.
 };
 
 // Decodes a text file. A byte-order mark decides the encoding, and then `encoding`, which is a name

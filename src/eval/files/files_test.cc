@@ -25,7 +25,7 @@ Result<Settings> settings_of(std::string_view task_file) {
 
 Result<FileDocuments> documents_of(std::string_view bytes, std::string_view task_file = "{}") {
   MUSTER_TRY(const Settings settings, settings_of(task_file));
-  MUSTER_TRY(const Table table, read_table(bytes, false, settings));
+  MUSTER_TRY(const Table table, read_table(bytes, Extension::kOther, settings));
   return read_documents(table, settings);
 }
 
@@ -157,9 +157,168 @@ TEST(BenchmarkFile, CellsKeepTheirText) {
   EXPECT_EQ(read(R"({"context": " a ", "target": 12})"), R"({"context":" a ","target":"12"})");
 }
 
+// The documents of a file with this extension.
+std::string read_as(Extension extension, std::string_view bytes) {
+  const auto file = read_table(bytes, extension, {}).and_then([](const Table& table) {
+    return read_documents(table, {});
+  });
+  if (!file) return file.error().message;
+  std::string docs;
+  for (const Document& document : file->documents) docs += document.doc.dump();
+  return docs;
+}
+
+TEST(BenchmarkFile, ContentNeverOverridesValidStructure) {
+  EXPECT_EQ(read("id,text\n1,One.\n2,\"Save this:\nquestion,answer\nsky,blue\""),
+            R"({"text":"One."}{"text":"Save this:\nquestion,answer\nsky,blue"})");
+  EXPECT_EQ(read("Title\nid,text\n2,\"a\nquestion,answer\nb,c\""),
+            R"({"text":"a\nquestion,answer\nb,c"})");
+  EXPECT_EQ(read("id,text\n1,| question | answer |\n2,b"),
+            R"({"text":"| question | answer |"}{"text":"b"})");
+  EXPECT_EQ(read(R"({"text": "a", "spans": [{"text": "b"}]})"), R"({"text":"a"})");
+  EXPECT_EQ(read(R"({"version": 1, "content": [{"text": "b"}]})"), R"({"text":"b"})");
+  const char* nested = R"({"text": "a", "qa": [{"question": "b", "answer": "c"}]})";
+  EXPECT_EQ(read_as(Extension::kJsonLines, nested), R"({"text":"a"})");
+  EXPECT_EQ(read_as(Extension::kJson, nested), R"({"context":"b","target":"c"})");
+}
+
+TEST(BenchmarkFile, PlainTextHasOneDocumentPerLine) {
+  EXPECT_EQ(read_as(Extension::kText, " \"One, two\n\nText\n"),
+            R"({"text":" \"One, two"}{"text":"Text"})");
+  EXPECT_EQ(read_as(Extension::kText, "Thanks, content, reader.\nBye."),
+            R"({"text":"Thanks, content, reader."}{"text":"Bye."})");
+  EXPECT_EQ(read_as(Extension::kText, "text\na"), R"({"text":"a"})");
+  EXPECT_EQ(read_as(Extension::kText, "question\tanswer\na\tb"), R"({"context":"a","target":"b"})");
+  EXPECT_THAT(read_as(Extension::kText, "Frage\tAntwort\na\tb"), HasSubstr("no column is called"));
+}
+
+TEST(BenchmarkFile, JsonNumbersKeepTheirSpelling) {
+  for (const std::string number :
+       {"1.10", "0.00001", "15511210043330985984000000", "1E3", "-0", "1e999"}) {
+    EXPECT_EQ(read(R"({"context": "\\", "target": )" + number + "}"),
+              R"({"context":"\\","target":")" + number + "\"}");
+  }
+}
+
+TEST(BenchmarkFile, ChoicesKeepTheirNumberPositionAndCharacters) {
+  const std::pair<std::string, std::string> cases[] = {
+      {R"({"A": null, "B": "Two", "C": "One"};1)", R"(["Two","One"],"gold":0)"},
+      {R"({"A": 1.10, "B": true};B)", R"(["1.10","True"],"gold":1)"},
+      {"{'A': 'Iron', 'B': 'Vitamin C', 'C': None};B", R"(["Iron","Vitamin C"],"gold":1)"},
+      {"{'text': array(['x', 'y'], dtype=object), 'label': array(['B', 'A'], dtype='<U1')};A",
+       R"(["x","y"],"gold":1)"},
+      {R"([{"key": "B", "value": "x"}, {"key": "A", "value": "y"}];A)", R"(["x","y"],"gold":1)"},
+      {R"(['\frac{1}{2}', '\beta\/'];A)", R"(["\\frac{1}{2}","\\beta\\/"],"gold":0)"},
+      {"['1,000', 100, 200];A", R"(["1,000","100","200"],"gold":0)"},
+      {"[100,200];A", R"(["100","200"],"gold":0)"}};
+  for (const auto& [cells, expected] : cases) {
+    EXPECT_EQ(read("question;options;answer\nq;" + cells),
+              R"({"context":"q","choices":)" + expected + "}");
+  }
+  for (const std::string cell : {"[1,000, 10,000, 100]", "[1,5, 2,5]", "[1,000,2,000]",
+                                 "[1 000 2 000]", "['it''s']", "P(A|B)|P(B)"}) {
+    EXPECT_THAT(read("question;options;answer\nq;" + cell + ";A"),
+                HasSubstr("exit 78: line 2, column 'options'"));
+  }
+}
+
+TEST(BenchmarkFile, ARefusalNamesTheSettingThatSettlesIt) {
+  struct Case {
+    const char *bytes, *message, *task_file, *docs;
+  };
+  const Case cases[] = {
+      {"Question,Correct Answer,Incorrect Answer 1\nq,yes,no",
+       "--choice_columns 'Incorrect Answer 1,Correct Answer' --gold_format text",
+       R"({"choice_columns": ["Incorrect Answer 1", "Correct Answer"], "gold_format": "text"})",
+       R"({"context":"q","choices":["no","yes"],"gold":1})"},
+      {"premise,question,choice1,choice2,label\nIt fell.,cause,x,y,0",
+       R"(--prompt '{premise}\n{question}')", R"({"prompt": "{premise}\n{question}"})",
+       R"({"context":"It fell.\ncause","choices":["x","y"],"gold":0})"},
+      {"q,x,y,B\nr,text,y,A\n", "--columns", R"({"columns": ["question", "A", "B", "answer"]})",
+       R"({"context":"q","choices":["x","y"],"gold":1}{"context":"r","choices":["text","y"],"gold":0})"},
+      {"question\tanswer\n\"a\tb", "--keep_quotes", R"({"keep_quotes": true})",
+       R"({"context":"\"a","target":"b"})"},
+      {"question,answer\nq,\"['70']\"", "--target_format list", R"({"target_format": "list"})",
+       R"({"context":"q","target":"70"})"},
+      {"question,answer\nq,[70]", "--target_format text", R"({"target_format": "text"})",
+       R"({"context":"q","target":"[70]"})"}};
+  for (const Case& c : cases) {
+    EXPECT_THAT(read(c.bytes), HasSubstr(c.message));
+    EXPECT_EQ(read(c.bytes, c.task_file), c.docs);
+  }
+}
+
+TEST(BenchmarkFile, RepairsAndSuspectRowsAreReportedWithTheirLine) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"question\tanswer\n\"a\tb\n5\"\tc", "line 2: warning: quotes join several lines"},
+      {"question,answer\n\"a,b\n5\",c", "line 2: warning: quotes join several lines"},
+      {"question,answer,\nq,1,000", "line 2: warning: ignored the cells after"},
+      {"question,answer\nq,a\nr,b,", "line 3: warning: ignored the cells after"},
+      {"question,answer,note\nq,easy\nr,hard",
+       "line 2 and 1 more: warning: the row has fewer cells"},
+      {"question,answer\nq,a\nr,['b']", "line 3: warning: the answer is a list"},
+      {R"({"question": "2 \times 3", "answer": 6})", "line 1: warning: a backslash"},
+      {"question,answer\nq,a\nquestion,answer", "line 3: skipped a repeat"},
+      {"text\n\"a\nb\"\n\"c\r\nd\"", "line 4: changed CR"},
+      {"text\n\"a\" b", "line 2: kept quotes"},
+      {"text,source\n,web\na,web", "line 2: skipped a row without text"},
+      {R"({"text": " "}{"text": "a"})", "line 1: skipped a row without text"},
+      {"```\ntext\na\n```", "code fence"}};
+  for (const auto& [bytes, note] : cases) {
+    EXPECT_THAT(documents_of(bytes).value().notes,
+                ElementsAre(HasSubstr(note), HasSubstr(" item")));
+  }
+  EXPECT_THAT(documents_of(kClean).value().notes, ElementsAre(HasSubstr("2 items")));
+}
+
+TEST(BenchmarkFile, ARightAnswerScoresOrTheResultHasANote) {
+  struct Case {
+    std::string target, task_file, text, note;
+  };
+  const Case cases[] = {
+      {R"(["seventy", 70])", "{}", " 70", ""},
+      {R"({"text": ["70"], "answer_start": [3]})", "{}", " 70", ""},
+      {"70.0", "{}", "70", "ends with '.0'"},
+      {"70.0", R"({"target_format": "number"})", "70", ""},
+      {"70.0", R"({"target_format": "number"})", "70.0", ""},
+      {"0.5", R"({"until": "."})", "0.5", "contains a stop string"},
+      {R"("Rome.")", R"({"until": ".", "ignore_punctuation": true})", "Rome.", ""},
+      {"-70", R"-({"pattern": "is (\\d+)"})-", "is -70", "'pattern' cannot yield"},
+      {R"("B")", R"-({"pattern": "(?i)[(]([a-d])\\)"})-", "(B)", ""},
+      {R"("E")", R"-({"pattern": "(?i)[(]([a-d])\\)"})-", "(E)", "'pattern' cannot yield"},
+      {"70", R"-({"pattern": "is( \\d+)"})-", "is 70", ""},
+      {"70", R"-({"pattern": "(?<=is )\\d+"})-", "is 70", ""},
+      {R"("a b c")", R"({"max_gen_toks": 2})", "a b", "raise max_gen_toks"},
+      {R"("7 x 10\n#### 70")", "{}", "70", "worked solution"},
+      {R"("7 x 10\n#### 70")", R"-({"pattern": "#### (\\d+)", "target_format": "pattern"})-",
+       "#### 70", ""}};
+  for (const Case& c : cases) {
+    SCOPED_TRACE(c.target + c.task_file);
+    const TaskData task =
+        task_of(R"({"question": "q", "answer": )" + c.target + "}", c.task_file).value();
+    const Evaluation result = evaluate(task, {{Response{.text = c.text}}});
+    EXPECT_EQ(result.scores.at(0).value, c.note.empty() ? 1 : 0);
+    EXPECT_EQ(result.note.empty(), c.note.empty()) << result.note;
+    EXPECT_THAT(result.note, HasSubstr(c.note));
+    EXPECT_THAT(judge(task.scoring, task.items.at(0), {{.text = "71"}}), ElementsAre(0));
+  }
+  const TaskData equal = task_of("question,A,B,answer\nq,x,x,B").value();
+  EXPECT_THAT(evaluate(equal, {{Response{-1}, Response{-1}}}).note,
+              HasSubstr("in 1 of 1 items two choices are equal"));
+}
+
+TEST(BenchmarkFile, AnExampleKeepsItsWorkedSolution) {
+  const TaskData task =
+      task_of("question,answer\na,so 1\nb,so 2",
+              R"({"pattern": "\\d", "target_format": "pattern", "num_fewshot": 1})")
+          .value();
+  EXPECT_EQ(task.items.at(0).requests.at(0).context, "b so 2\n\na");
+  EXPECT_EQ(task.items.at(0).target, "1");
+}
+
 TEST(BenchmarkFile, ListLiterals) {
   const auto list = [](std::string_view text) {
-    return parse_list_literal(text, 9).value_or(Strings{"invalid"});
+    return parse_list_literal(text).value_or(Json::array({"invalid"})).get<Strings>();
   };
   EXPECT_THAT(list(R"(['\xe9\n', "\ud83d\ude00", '\U0001F600', '\d'])"),
               ElementsAre("é\n", "😀", "😀", "\\d"));
@@ -200,6 +359,7 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
   const std::string mc = "context,A,B,C,gold\n", lists = "context,choices,gold\n";
   const std::pair<std::string, std::string> cases[] = {
       {"", "the file is empty"},
+      {"question,answer,note", "a header but no rows"},
       {mc, "a header but no rows"},
       {"PK\x03\x04", "save the sheet as 'CSV UTF-8'"},
       {"text\né\nab\xFF", "line 3, column 3: invalid UTF-8"},
@@ -222,13 +382,16 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
       {mc + "q,x,,z,A", "line 2, column 'B': the choice is empty"},
       {mc + "q, then,x,y,z,A", "line 2, column 6: the row has 6 cells"},
       {mc + "q,\"x,y,z,A\n\"r\",x,y,z,A", "line 2, column 3: this quote is not closed"},
+      {"question,answer,note\nq,1,000,\nr,eight,easy", "line 2, column 4: the row has 4 cells"},
+      {"{" + repeated("not parsed,", kMaxColumns), "more than 1,000 columns"},
+      {R"({"text": )" + repeated("[", 64), "nested deeper than 64"},
       {lists + "q,a;b,0", "--choice_separator"},
       {lists + "q,['a'],0", "line 2, column 'choices': a question needs at least 2"},
       {lists + "q,['a' ''],0", "choice 2 of 2 is empty"},
       {"{\"text\": \"a\"}\n{\"text\": b}", "line 2, column 10: invalid JSON"},
       {"{\"text\": \"a\"}\n[1]", "line 2: a row must be a JSON object"},
       {"[{\"text\": \"a\"},\n{\"text\": \"b\"}", "this array is not closed"},
-      {R"({"context": "a", "target": ["b"]})", "column 'target': expected one value"},
+      {R"({"context": "a", "target": [["b"]]})", "column 'target': expected one value"},
       {"text\n" + repeated("a", kMaxItemBytes + 1), "262145 bytes, but at most 262144"},
       {"text" + repeated(",x", kMaxColumns), "more than 1,000 columns"},
       {lists + "q," + repeated("a|", kMaxChoices) + "a,0", "at most 256 choices"}};

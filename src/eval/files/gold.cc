@@ -24,10 +24,14 @@ std::optional<double> as_number(std::string text) {
 
 int64_t choice_by_index(const Question& question, double first) {
   const double index = as_number(question.answer).value_or(-1) - first;
-  const bool is_in_range = index >= 0 && index < static_cast<double>(question.choices.size());
+  const bool is_in_range =
+      index >= 0 && index < static_cast<double>(question.choices.size() + question.gaps.size());
   if (!is_in_range) return kNoChoice;
   const auto whole = static_cast<int64_t>(index);
-  return static_cast<double>(whole) == index ? whole : kNoChoice;
+  const auto& gaps = question.gaps;
+  if (static_cast<double>(whole) != index || std::ranges::binary_search(gaps, whole))
+    return kNoChoice;
+  return whole - (std::ranges::lower_bound(gaps, whole) - gaps.begin());
 }
 
 // Accepts "B", "b", "(B)", "B)", "B." and "Option B", and "B. Paris" if that is choice B.

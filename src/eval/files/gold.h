@@ -24,6 +24,7 @@ struct Question {
   std::vector<std::string> choices;
   std::vector<std::string> labels;  // The row's own, if it has any. They replace A, B, C, ...
   std::string answer;
+  std::vector<int64_t> gaps;  // The positions of null choices, ascending. An index counts them.
 };
 
 struct Golds {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "eval/files/limits.h"
 #include "eval/files/messages.h"
 
 namespace muster::eval::files {
@@ -16,58 +17,122 @@ size_t skip_any(std::string_view text, size_t at, std::string_view characters) {
   return std::min(text.find_first_not_of(characters, at), text.size());
 }
 
-// The offset after the object or array that begins at `at`. For anything else, and for a string
-// that is not closed, it is the end of the line, so that the parser reports the error there.
-size_t end_of_value(std::string_view text, size_t at) {
-  int depth = 0;
-  bool in_string = false;
-  for (; at < text.size(); ++at) {
-    const char c = text[at];
-    if (c == '\n' && (in_string || depth == 0)) break;
-    if (in_string && c == '\\') {
-      ++at;
-    } else if (c == '"') {
-      in_string = !in_string;
-    } else if (!in_string && (c == '{' || c == '[')) {
-      ++depth;
-    } else if (!in_string && (c == '}' || c == ']') && --depth <= 0) {
-      return at + 1;
-    }
-  }
+// The offset of the quote that closes the string at `open`, or else of the end of the line.
+size_t end_of_string(std::string_view text, size_t open) {
+  size_t at = open + 1;
+  while (at < text.size() && text[at] != '"' && text[at] != '\n') at += text[at] == '\\' ? 2 : 1;
   return std::min(at, text.size());
 }
 
-// Python's json module writes a missing value of pandas as NaN.
-std::string with_null_for_nan(std::string_view json) {
-  std::string result;
-  bool in_string = false;
-  while (!json.empty()) {
-    const bool is_nan = !in_string && json.starts_with("NaN");
-    const std::string_view token = json.substr(0, is_nan ? 3 : json.front() == '\\' ? 2 : 1);
-    if (token == "\"") in_string = !in_string;
-    result += is_nan ? "null" : token;
-    json.remove_prefix(token.size());
+// The offset after the object or array that begins at `at`. For anything else, and for a string
+// that is not closed, it is the end of the line, so that the parser reports the error there.
+// Counting commas finds an oversized value much sooner than parsing does.
+Result<size_t> end_of_value(std::string_view text, size_t at) {
+  constexpr size_t kMaxJsonDepth = 64;  // As in parse_json().
+  const bool is_object = text[at] == '{';
+  std::vector<size_t> commas;  // Of each open object or array.
+  for (; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"') {
+      at = end_of_string(text, at);
+      if (at == text.size() || text[at] == '\n') break;
+    } else if (c == '{' || c == '[') {
+      if (commas.size() == kMaxJsonDepth) return bad_file("nested deeper than 64; flatten the row");
+      commas.push_back(0);
+    } else if (c == '}' || c == ']') {
+      if (commas.size() <= 1) return at + 1;
+      commas.pop_back();
+    } else if (commas.empty()) {
+      if (c == '\n') break;
+    } else if (c == ',') {
+      if (++commas.back() == kMaxRows)
+        return bad_file("more than 1,000,000 rows or elements; split the file");
+      if (is_object && commas.front() == kMaxColumns)
+        return bad_file("more than 1,000 columns; remove some");
+    }
   }
+  return at;
+}
+
+struct JsonSpan {
+  size_t begin, end, line;
+};
+
+Result<std::vector<JsonSpan>> split_json_values(std::string_view text, size_t at) {
+  std::vector<JsonSpan> spans;
+  for (size_t line = 1, counted = 0; (at = skip_any(text, at, " \t\n,")) < text.size();) {
+    if (spans.size() == kMaxRows) return bad_file("more than 1,000,000 rows; split the file");
+    line += static_cast<size_t>(std::ranges::count(text.substr(counted, at - counted), '\n'));
+    counted = at;
+    const auto end = end_of_value(text, at);
+    if (!end) return fail(end.error().in(text_position(text, at)));
+    spans.push_back({at, *end, line});
+    at = *end;
+  }
+  return spans;
+}
+
+// Whether the word is a number that parsing and printing may spell differently.
+bool may_be_respelled(std::string_view word) {
+  constexpr size_t kMaxExactDigits = 18;
+  if (word == "Infinity" || word == "-Infinity" || word == "-0") return true;
+  if (word.find_first_not_of("0123456789+-.eE") != word.npos) return false;
+  if (word.size() <= kMaxExactDigits && word.find_first_of(".eE") == word.npos) return false;
+  double value = 0;
+  return std::from_chars(word.data(), word.data() + word.size(), value).ptr ==
+         word.data() + word.size();
+}
+
+// Puts such numbers in quotes. Python's json module writes a missing value of pandas as NaN, which
+// becomes null. Empty if nothing changes.
+std::string with_numbers_as_written(std::string_view json) {
+  std::string result;
+  size_t copied = 0;
+  for (size_t at = 0; (at = skip_any(json, at, " \t\n,:[]{}")) < json.size();) {
+    if (json[at] == '"') {
+      at = end_of_string(json, at) + 1;
+      continue;
+    }
+    const std::string_view word = json.substr(at, json.find_first_of(" \t\n,]}\"", at) - at);
+    if (word == "NaN" || may_be_respelled(word)) {
+      result.append(json.substr(copied, at - copied));
+      result.append(word == "NaN" ? "null" : std::string("\"").append(word).append("\""));
+      copied = at + word.size();
+    }
+    at += word.size();
+  }
+  if (copied > 0) result.append(json.substr(copied));
   return result;
 }
 
-Result<Json> parse_row(std::string_view text, size_t begin, size_t end) {
-  const std::string_view json = text.substr(begin, end - begin);
-  if (json.find("NaN") != std::string_view::npos) {
-    if (auto value = parse_json(with_null_for_nan(json), SIZE_MAX)) return value;
+Result<Json> parse_row(std::string_view text, const JsonSpan& span) {
+  const std::string changed =
+      with_numbers_as_written(text.substr(span.begin, span.end - span.begin));
+  if (!changed.empty()) {
+    if (auto value = parse_json(changed, SIZE_MAX)) return value;
   }
-  return parse_json_part(text, begin, end);
+  return parse_json_part(text, span.begin, span.end);
 }
 
-// The rows in an object's only array of objects; null if there is no such array.
-Json* wrapped_rows(Json& object) {
-  Json* found = nullptr;
-  for (Json& member : object) {
-    if (!member.is_array() || member.empty() || !member.front().is_object()) continue;
-    if (found != nullptr) return nullptr;
-    found = &member;
+HeaderFit fit_of_keys(const Json& object, const HeaderScore& score, const Json* omitted = nullptr) {
+  std::vector<std::string> keys;
+  for (const auto& member : object.get_ref<const Json::object_t&>()) {
+    if (&member.second != omitted) keys.push_back(member.first);
   }
-  return found;
+  return score(keys);
+}
+
+// An object's only array of objects, unless the object is a row itself. Otherwise end().
+Json::iterator wrapped_rows(Json& object, const HeaderScore& score, bool is_json_lines) {
+  const auto has_rows = [](const Json& member) {
+    return member.is_array() && !member.empty() && member.front().is_object();
+  };
+  if (std::count_if(object.begin(), object.end(), has_rows) != 1) return object.end();
+  const auto rows = std::find_if(object.begin(), object.end(), has_rows);
+  const HeaderFit own = fit_of_keys(object, score, &*rows);
+  const bool is_row =
+      own.is_complete && (is_json_lines || own.score >= fit_of_keys(rows->front(), score).score);
+  return is_row ? object.end() : rows;
 }
 
 // Whether each member is a column that maps the same row labels to values.
@@ -100,10 +165,13 @@ Result<Table> table_of_pandas_columns(Json& object) {
   return table;
 }
 
-Result<Table> table_of_document(Json document, size_t line) {
+Result<Table> table_of_document(Json document, size_t line, const HeaderScore& score,
+                                bool is_json_lines) {
   if (document.is_object()) {
-    if (Json* rows = wrapped_rows(document)) {
-      return table_of_objects(std::move(rows->get_ref<Json::array_t&>()));
+    if (const auto rows = wrapped_rows(document, score, is_json_lines); rows != document.end()) {
+      MUSTER_TRY(Table table, table_of_objects(std::move(rows->get_ref<Json::array_t&>())));
+      table.notes.push_back("the rows are the list " + quote(rows.key()));
+      return table;
     }
     if (is_pandas_columns(document)) return table_of_pandas_columns(document);
   }
@@ -132,7 +200,11 @@ Result<Json> parse_json_part(std::string_view text, size_t begin, size_t end) {
                   ": invalid JSON; check the double quotes, commas and brackets before this place");
 }
 
-Result<Table> read_json_rows(std::string_view text) {
+Result<Json> parse_json_as_written(std::string_view text) {
+  return parse_row(text, {0, text.size(), 1});
+}
+
+Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines) {
   size_t at = skip_any(text, 0, kJsonSpace);
   const bool is_array = text.substr(at).starts_with('[');
   if (is_array) {
@@ -145,17 +217,12 @@ Result<Table> read_json_rows(std::string_view text) {
     ++at;
   }
   Table table("line");
-  size_t line = 1, counted = 0;
-  for (bool is_first = true; (at = skip_any(text, at, " \t\n,")) < text.size(); is_first = false) {
-    line += static_cast<size_t>(std::ranges::count(text.substr(counted, at - counted), '\n'));
-    counted = at;
-    const size_t end = end_of_value(text, at);
-    MUSTER_TRY(Json value, parse_row(text, at, end));
-    if (is_first && !is_array && skip_any(text, end, kJsonSpace) == text.size()) {
-      return table_of_document(std::move(value), line);
-    }
-    MUSTER_TRY_STATUS(table.add_object(line, std::move(value)));
-    at = end;
+  MUSTER_TRY(const std::vector<JsonSpan> spans, split_json_values(text, at));
+  for (const JsonSpan& span : spans) {
+    MUSTER_TRY(Json value, parse_row(text, span));
+    if (spans.size() == 1 && !is_array)
+      return table_of_document(std::move(value), span.line, score, is_json_lines);
+    MUSTER_TRY_STATUS(table.add_object(span.line, std::move(value)));
   }
   return table;
 }

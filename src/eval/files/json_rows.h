@@ -15,12 +15,18 @@ bool looks_like_json(std::string_view text);
 // Parses the bytes [begin, end) of the text. An error has the line and the column in the text.
 Result<Json> parse_json_part(std::string_view text, size_t begin, size_t end);
 
+// Parses JSON in which a number becomes a string if that keeps its spelling, and NaN becomes null.
+Result<Json> parse_json_as_written(std::string_view text);
+
 // Reads JSON rows from the text that decode_text() returns. These layouts are accepted:
 //
 //   {"text": "a"}                JSON Lines; an object may span several lines
 //   [{"text": "a"}]              an array
 //   {"data": [{"text": "a"}]}    one object that contains the array
 //   {"text": {"0": "a"}}         the default of pandas' to_json()
-Result<Table> read_json_rows(std::string_view text);
+//
+// `score` tells a single row from an object that contains the rows. `is_json_lines` favours the
+// row. Numbers keep their spelling.
+Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines);
 
 }  // namespace muster::eval::files

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/lower_case.h"
+#include "base/printable.h"
 #include "base/suggestion.h"
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
@@ -33,6 +34,13 @@ constexpr std::string_view kAnswerNames[] = {
 // Followed by a letter or a number, these name the column of one choice.
 constexpr std::string_view kChoicePrefixes[] = {"",    "choice", "choices", "option",
                                                 "opt", "answer", "ending",  "sol"};
+// These begin the name of a column with wrong choices.
+constexpr std::string_view kDistractorPrefixes[] = {"incorrect", "wrong", "distractor",
+                                                    "falseanswer", "bestincorrect"};
+// A question can rarely be answered without such a column.
+constexpr std::string_view kPassageNames[] = {
+    "article",     "premise",  "hypothesis", "story",   "paragraph", "paragraphs", "passages",
+    "passagetext", "contexts", "ctx",        "support", "scenario",  "dialogue",   "narrative"};
 
 // "Correct Answer" and "correct_answer" are both "correctanswer".
 std::string column_key(std::string_view name) {
@@ -120,8 +128,10 @@ class LayoutFinder {
     }
     MUSTER_TRY(layout.answer, answer_column(layout));
     if (layout.type == Output::kGenerate && !settings_.task_type) {
+      MUSTER_TRY_STATUS(check_no_distractors(layout));
       MUSTER_TRY_STATUS(check_exact_match_is_meant(layout));
     }
+    if (!settings_.prompt) MUSTER_TRY_STATUS(check_no_passage(layout));
     return layout;
   }
 
@@ -155,7 +165,8 @@ class LayoutFinder {
     return bad_file("no column is called " + quote(name) + "; " + found_columns() +
                     ". Rename a column or pass " + option +
                     ". The header needs context, choices and gold for multiple choice, context and "
-                    "target for exact match, or text for perplexity");
+                    "target for exact match, or text for perplexity. If the file has no header, "
+                    "name its columns with --columns");
   }
 
   Result<size_t> only_one(const Columns& columns, const std::string& what,
@@ -259,6 +270,43 @@ class LayoutFinder {
     return only_one(columns, "the answer", "choose one with --gold_column");
   }
 
+  Status check_no_distractors(const Layout& layout) const {
+    Columns wrong = unused_columns(layout, table_);
+    std::erase_if(wrong, [&](size_t column) {
+      return std::ranges::none_of(kDistractorPrefixes, [&](std::string_view prefix) {
+        return keys_[column].starts_with(prefix);
+      });
+    });
+    if (wrong.empty()) return {};
+    std::string names;
+    for (const size_t column : wrong) names.append(table_.columns()[column]).append(",");
+    names += table_.columns()[layout.answer];  // Last, because a tie goes to the first choice.
+    return bad_file("the file has wrong answers in " + quote_all(names_of(table_, wrong)) +
+                    ". For multiple choice with one choice per column, pass --choice_columns '" +
+                    printable(names, 400) +
+                    "' --gold_format text; otherwise pass --task_type exact_match");
+  }
+
+  Status check_no_passage(const Layout& layout) const {
+    for (const size_t column : unused_columns(layout, table_)) {
+      // A number, an id or a link only refers to a passage.
+      const auto has_prose = [&](const Row& row) {
+        const auto text = cell_text(row.at(column));
+        return !text ||
+               std::ranges::any_of(*text, [](unsigned char c) { return c == ' ' || c >= 0x80; });
+      };
+      if (!is_among(kPassageNames, keys_[column]) || std::ranges::none_of(table_.rows(), has_prose))
+        continue;
+      const std::string& name = table_.columns()[column];
+      const std::string question = "{" + table_.columns()[*layout.prompt.front().column] + "}";
+      return bad_file("the column " + quote(name) +
+                      " seems to belong to the prompt; include it with --prompt " +
+                      quote("{" + name + "}\\n" + question) + ", or omit it with --prompt " +
+                      quote(question));
+    }
+    return {};
+  }
+
   // Exact match is inferred only if nothing suggests another type. Otherwise choices under an
   // unknown name would silently turn multiple choice into exact match.
   Status check_exact_match_is_meant(const Layout& layout) const {
@@ -273,11 +321,12 @@ class LayoutFinder {
              std::ranges::any_of(row.cells, repeats_answer);
     };
     const bool has_similar_name = std::ranges::any_of(unused, [&](size_t column) {
-      return keys_[column].size() > 3 && !suggest(keys_[column], {"choices", "options"}).empty();
+      return keys_[column].size() > 3 &&
+             !suggest(keys_[column], {"choices", "options", "candidates"}).empty();
     });
     const bool may_be_perplexity = !settings_.prompt && !columns_among(kTextNames).empty();
-    const bool may_name_choices =
-        !unused.empty() && std::ranges::all_of(table_.rows(), names_a_choice);
+    const bool may_name_choices = !unused.empty() && !table_.rows().empty() &&
+                                  std::ranges::all_of(table_.rows(), names_a_choice);
     const bool is_suspect = key == "gold" || key == "label" || has_similar_name ||
                             (key != "target" && (may_be_perplexity || may_name_choices));
     if (!is_suspect) return {};
@@ -298,14 +347,22 @@ Result<Layout> find_layout(const Table& table, const Settings& settings) {
   return LayoutFinder(table, settings).find();
 }
 
-std::vector<const Row*> item_rows(const Layout& layout, const Table& table) {
+std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowCount& skipped) {
   const Columns indexes = spare_columns(layout, table, /*wants_index=*/true);
   const auto is_index = [&](const auto& cell) {
     return std::ranges::binary_search(indexes, cell.first);
   };
+  const Columns texts = layout.type == Output::kRolling ? prompt_columns(layout) : Columns();
   std::vector<const Row*> rows;
   for (const Row& row : table.rows()) {
-    if (!std::ranges::all_of(row.cells, is_index)) rows.push_back(&row);
+    const bool lacks_text = !texts.empty() && std::ranges::all_of(texts, [&](size_t column) {
+      return cell_text(row.at(column)).map(is_blank).value_or(false);
+    });
+    if (lacks_text || std::ranges::all_of(row.cells, is_index)) {
+      skipped.add(row.number);
+    } else {
+      rows.push_back(&row);
+    }
   }
   return rows;
 }
@@ -329,17 +386,21 @@ HeaderScore header_score(const Settings& settings) {
     for (const PromptPart& part : *parts) prompts.insert(column_key(part.column));
   }
   for (const std::string& name : settings.choice_columns) choices.insert(column_key(name));
-  return [prompts, choices, answer = column_key(settings.gold_column)](const auto& cells) {
-    bool has_prompt = false, has_choices = false, has_answer = false;
+  const bool is_perplexity = settings.task_type == Output::kRolling;
+  return [prompts, choices, is_perplexity,
+          answer = column_key(settings.gold_column)](const auto& cells) {
+    bool has_prompt = false, has_choices = false, has_answer = false, has_text = is_perplexity;
     for (const std::string& cell : cells) {
       const std::string key = column_key(cell);
       if (key.empty()) continue;
       has_prompt |=
           prompts.contains(key) || is_among(kContextNames, key) || is_among(kTextNames, key);
+      has_text |= is_among(kTextNames, key);
       has_choices |= choices.contains(key) || is_among(kListNames, key);
       has_answer |= key == answer || is_among(kAnswerNames, key);
     }
-    return int{has_prompt} + int{has_choices} + int{has_answer};
+    return HeaderFit{int{has_prompt} + int{has_choices} + int{has_answer},
+                     has_prompt && (has_answer || has_text)};
   };
 }
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/result.h"
-#include "eval/files/csv.h"
 #include "eval/files/settings.h"
 #include "eval/files/table.h"
 #include "eval/scoring.h"
@@ -33,8 +32,8 @@ struct Layout {
 // kDataLoss: a column is missing, or several could be meant. The message names the option to give.
 Result<Layout> find_layout(const Table& table, const Settings& settings);
 
-// The table's rows, without those that have nothing but an index.
-std::vector<const Row*> item_rows(const Layout& layout, const Table& table);
+// The table's rows, without those that have nothing but an index or, for perplexity, no text.
+std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowCount& skipped);
 
 // For the user: "prompt from 'question', answer from 'answer'; not used: 'id'".
 std::string describe(const Layout& layout, const Table& table);

@@ -9,36 +9,29 @@
 #include <utility>
 
 #include "base/lower_case.h"
+#include "eval/files/limits.h"
 
 namespace muster::eval::files {
 namespace {
+
+bool has_digit_at(std::string_view text, size_t at) {
+  return at < text.size() && text[at] >= '0' && text[at] <= '9';
+}
 
 class ListParser {
  public:
   explicit ListParser(std::string_view text) : rest_(text) {}
 
-  std::optional<std::vector<std::string>> parse(size_t max_elements) {
+  std::optional<Json> parse() {
+    auto value = next_value(0);
     skip_space();
-    const std::string_view close = take("[") ? "]" : take("(") ? ")" : "";
-    if (close.empty()) return std::nullopt;
-    std::vector<std::string> elements;
-    size_t commas = 0;
-    for (skip_space(); !take(close); skip_space()) {
-      auto element = next_element();
-      if (!element) return std::nullopt;
-      elements.push_back(*std::move(element));
-      if (elements.size() > max_elements) return elements;
-      skip_space();
-      commas += take(",") && !is_next(close) ? 1 : 0;
-    }
-    skip_space();
-    // A single missing comma is a typing error, not NumPy's format.
-    const bool is_uniform = commas == 0 || commas + 1 == elements.size();
-    if (!rest_.empty() || !is_uniform) return std::nullopt;
-    return elements;
+    if (!value || !value->is_structured() || !rest_.empty()) return std::nullopt;
+    return value;
   }
 
  private:
+  static constexpr int kMaxLevels = 4, kMaxLiteralValues = 4096;
+
   void skip_space() {
     rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\n"), rest_.size()));
   }
@@ -52,17 +45,70 @@ class ListParser {
     return true;
   }
 
-  std::optional<std::string> next_element() {
-    if (!take("np.str_(")) return next_literal();  // NumPy 2 prints a string in this way.
-    auto text = next_literal();
-    return take(")") ? text : std::nullopt;
+  std::optional<Json> next_value(int level) {
+    skip_space();
+    if (level > kMaxLevels || ++values_ > kMaxLiteralValues) return std::nullopt;
+    if (take("[")) return list_until("]", level + 1);
+    if (take("(")) return list_until(")", level + 1);
+    if (take("{")) return rest_of_dict(level + 1);
+    if (take("None") || take("null")) return std::make_optional<Json>();
+    for (const char* call : {"array(", "np.str_(", "np.int64(", "np.float64("}) {
+      if (take(call)) return rest_of_numpy_call(level + 1);
+    }
+    const auto text = next_literal();
+    if (!text) return std::nullopt;
+    return std::make_optional<Json>(*text);
+  }
+
+  std::optional<Json> list_until(std::string_view close, int level) {
+    auto list = std::make_optional(Json::array());
+    std::string unquoted;  // The list's text without its strings and inner lists.
+    size_t commas = 0;
+    for (skip_space(); !take(close);) {
+      const std::string_view start = rest_;
+      auto element = next_value(level);
+      // Python joins adjacent strings, and NumPy puts a space between its elements.
+      if (!element || rest_.substr(0, 1).find_first_of(" \t\n,])") != 0) return std::nullopt;
+      list->push_back(*std::move(element));
+      const std::string_view kept =
+          has_digit_at(start, start.starts_with('-') ? 1 : 0) ? start : rest_;
+      skip_space();
+      commas += take(",") && !is_next(close) ? 1 : 0;
+      unquoted += kept.substr(0, kept.size() - rest_.size());
+    }
+    // A single missing comma is a typing error, not NumPy's format.
+    const bool is_uniform = commas == 0 || commas + 1 == list->size();
+    if (!is_uniform || has_split_numbers(unquoted)) return std::nullopt;
+    return list;
+  }
+
+  std::optional<Json> rest_of_dict(int level) {
+    auto dict = std::make_optional(Json::object());
+    for (skip_space(); !take("}"); skip_space()) {
+      const auto key = next_literal();
+      skip_space();
+      if (!key || dict->size() > kMaxChoices || dict->contains(*key) || !take(":"))
+        return std::nullopt;
+      auto value = next_value(level);
+      if (!value || (!is_next("}") && !take(","))) return std::nullopt;
+      (*dict)[*key] = *std::move(value);
+    }
+    return dict;
+  }
+
+  std::optional<Json> rest_of_numpy_call(int level) {
+    auto value = next_value(level);
+    if (take(",") && is_next("dtype="))
+      rest_.remove_prefix(std::min(rest_.find(')'), rest_.size()));
+    if (!take(")")) return std::nullopt;
+    return value;
   }
 
   std::optional<std::string> next_literal() {
     if (take("'")) return string_until("'");
     if (take("\"")) return string_until("\"");
     if (take("“")) return string_until("”");
-    const std::string_view word = rest_.substr(0, rest_.find_first_of(" \t\n,])"));
+    const std::string_view word = rest_.substr(0, rest_.find_first_of(" \t\n,:])}"));
     rest_.remove_prefix(word.size());
     const bool is_number = word.find_first_not_of("0123456789+-.eE") == std::string_view::npos &&
                            word.find_first_of("0123456789") != std::string_view::npos;
@@ -74,7 +120,9 @@ class ListParser {
     std::string text;
     while (!take(close)) {
       if (rest_.empty()) return std::nullopt;
-      if (take("\\")) {
+      // Only JSON writes these escapes. In single quotes they are text, as in '\frac' and '\beta'.
+      const bool is_text = close == "'" && rest_.substr(1, 1).find_first_of("bf/") == 0;
+      if (!is_text && take("\\")) {
         if (!append_escape(text)) return std::nullopt;
       } else {
         text += rest_.front();
@@ -123,13 +171,26 @@ class ListParser {
   }
 
   std::string_view rest_;
+  int values_ = 0;
 };
 
 }  // namespace
 
-std::optional<std::vector<std::string>> parse_list_literal(std::string_view text,
-                                                           size_t max_elements) {
-  return ListParser(text).parse(max_elements);
+std::optional<Json> parse_list_literal(std::string_view text) { return ListParser(text).parse(); }
+
+bool has_split_numbers(std::string_view text) {
+  const bool has_spaced_comma = text.find(", ") != text.npos;
+  const bool has_commas = text.find(',') != text.npos;
+  const bool is_zero_padded = text.starts_with('0') && has_digit_at(text, 1);
+  for (size_t at = 1; at < text.size(); ++at) {
+    if (text[at] != (has_commas ? ',' : ' ') || !has_digit_at(text, at - 1) ||
+        !has_digit_at(text, at + 1))
+      continue;
+    const bool is_digit_group = text[at + 1] == '0' && has_digit_at(text, at + 2) &&
+                                has_digit_at(text, at + 3) && !has_digit_at(text, at + 4);
+    if (has_spaced_comma || (is_digit_group && !is_zero_padded)) return true;
+  }
+  return false;
 }
 
 }  // namespace muster::eval::files

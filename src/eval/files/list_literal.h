@@ -1,22 +1,26 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
+
+#include "base/json.h"
 
 namespace muster::eval::files {
 
-// The elements of a list that was written into one cell, or nothing if the text is no such list.
+// The list or dict that was written into one cell, or nothing if the text is neither.
 //
 //   ["a", "b"]    JSON
 //   ['a', "b's"]  Python, as pandas writes a list; a tuple is accepted too
 //   ['a' 'b']     NumPy, as pandas writes an array
 //   [1, 2.50]     numbers, True and False keep their spelling
+//   {'text': array(['a'], dtype=object), 'label': None}
 //
-// Typographic double quotes are accepted too. The text is UTF-8, and so is the result. Parsing
-// stops after `max_elements` + 1 elements, which are returned.
-std::optional<std::vector<std::string>> parse_list_literal(std::string_view text,
-                                                           size_t max_elements);
+// Every value other than a list, a dict or None becomes a string. Typographic double quotes are
+// accepted too. The text is UTF-8, and so is the result. It may have 4 levels and 4,096 values.
+std::optional<Json> parse_list_literal(std::string_view text);
+
+// Whether commas or spaces seem both to separate values and to be part of numbers, as in
+// "1,000, 10,000". parse_list_literal() refuses such a list.
+bool has_split_numbers(std::string_view text);
 
 }  // namespace muster::eval::files

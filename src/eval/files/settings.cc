@@ -71,6 +71,15 @@ Status read_gold_format(const Json& value, Settings& settings) {
                                settings.gold_format);
 }
 
+Status read_target_format(const Json& value, Settings& settings) {
+  return read_word<TargetFormat>(value,
+                                 {{"text", TargetFormat::kText},
+                                  {"list", TargetFormat::kList},
+                                  {"number", TargetFormat::kNumber},
+                                  {"pattern", TargetFormat::kPattern}},
+                                 settings.target_format);
+}
+
 Status read_sampler(const Json& value, Settings& settings) {
   return read_word<bool>(value, {{"random", false}, {"first_n", true}}, settings.first_examples);
 }
@@ -110,6 +119,8 @@ constexpr SettingKey kSettingKeys[] = {
     {"task_type", Scope::kAll, read_task_type},
     {"encoding", Scope::kAll, read_field<&Settings::encoding>},
     {"keep_spaces", Scope::kAll, read_field<&Settings::keep_spaces>},
+    {"keep_quotes", Scope::kAll, read_field<&Settings::keep_quotes>},
+    {"columns", Scope::kAll, read_field<&Settings::columns>},
     {"prompt", Scope::kAll, read_field<&Settings::prompt>},
     {"description", Scope::kQuestions, read_field<&Settings::description>},
     {"gold_column", Scope::kQuestions, read_field<&Settings::gold_column>},
@@ -120,6 +131,7 @@ constexpr SettingKey kSettingKeys[] = {
     {"choices", Scope::kMultipleChoice, read_field<&Settings::choices>},
     {"choice_separator", Scope::kMultipleChoice, read_field<&Settings::choice_separator>},
     {"gold_format", Scope::kMultipleChoice, read_gold_format},
+    {"target_format", Scope::kExactMatch, read_target_format},
     {"until", Scope::kExactMatch, read_until},
     {"max_gen_toks", Scope::kExactMatch, read_max_gen_toks},
     {"pattern", Scope::kExactMatch, read_field<&Settings::pattern>},
@@ -188,6 +200,9 @@ Result<Settings> to_settings(const Json& object) {
   }
   if (!settings.choices.empty() && !settings.choice_columns.empty()) {
     return bad_file("'choices' and 'choice_columns' exclude each other; remove one");
+  }
+  if (settings.target_format == TargetFormat::kPattern && settings.pattern.empty()) {
+    return bad_file("--target_format pattern needs a 'pattern' in the task file");
   }
   return settings;
 }

@@ -13,13 +13,17 @@
 
 namespace muster::eval::files {
 
+// What the answer of an exact-match row stands for.
+enum class TargetFormat : uint8_t { kText, kList, kNumber, kPattern };
+
 // How a benchmark file is read and asked. The keys of a task file have the same names
 // (docs/own-benchmark.md). An empty or absent value is inferred from the file.
 struct Settings {
   std::string name;
   std::optional<Output> task_type;
   std::string encoding;
-  bool keep_spaces = false;
+  bool keep_spaces = false, keep_quotes = false;
+  std::vector<std::string> columns;  // Of a CSV file without a header.
 
   std::optional<std::string> prompt;  // With {column} placeholders.
   std::string description;            // Begins every prompt.
@@ -34,6 +38,7 @@ struct Settings {
   bool first_examples = false;  // The key fewshot_sampler is "first_n".
 
   Json generation_kwargs = Json::object();  // The keys until and max_gen_toks.
+  std::optional<TargetFormat> target_format;
   std::string pattern;
   bool last_match = false;  // The key match is "last".
   bool ignore_case = false, ignore_punctuation = false;

@@ -64,6 +64,14 @@ std::string Table::place(const Row& row, size_t column) const {
   return place(row.number) + ", column " + quote(columns_[column]);
 }
 
+void Table::report(const RowCount& rows, std::string_view text,
+                   std::vector<std::string>& to) const {
+  if (rows.count == 0) return;
+  std::string& note = to.emplace_back(place(rows.first));
+  if (rows.count > 1) note.append(" and ").append(std::to_string(rows.count - 1)).append(" more");
+  note.append(": ").append(text);
+}
+
 Result<Table> table_of_objects(std::vector<Json> objects) {
   Table table("row");
   for (size_t i = 0; i < objects.size(); ++i) {
@@ -79,6 +87,15 @@ Result<std::string> cell_text(const Json& cell) {
   if (cell.is_number()) return cell.dump();
   return bad_file(std::string("expected one value, but found ") +
                   (cell.is_array() ? "a list" : "an object"));
+}
+
+Result<std::vector<std::string>> texts_of(const Json& list) {
+  std::vector<std::string> texts;
+  for (const Json& element : list) {
+    MUSTER_TRY(std::string text, cell_text(element));
+    texts.push_back(std::move(text));
+  }
+  return texts;
 }
 
 bool is_blank(std::string_view text) {

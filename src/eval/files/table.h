@@ -21,6 +21,22 @@ struct Row {
   [[nodiscard]] const Json& at(size_t column) const;
 };
 
+// The rows that one message is about.
+struct RowCount {
+  size_t count = 0, first = 0;  // `first` is a Row::number.
+
+  void add(size_t number) {
+    if (count++ == 0) first = number;
+  }
+};
+
+// How much a list of names looks like the columns of a benchmark.
+struct HeaderFit {
+  int score = 0;             // How many of prompt, choices and answer it names.
+  bool is_complete = false;  // It names enough for some type of benchmark.
+};
+using HeaderScore = std::function<HeaderFit(const std::vector<std::string>& names)>;
+
 // The rows of a file in any format, before the columns have a meaning.
 class Table {
  public:
@@ -39,6 +55,8 @@ class Table {
   // "line 7", and "line 7, column 'gold'".
   [[nodiscard]] std::string place(size_t number) const;
   [[nodiscard]] std::string place(const Row& row, size_t column) const;
+  // Appends "line 7 and 2 more: TEXT" to `to`, unless there are no such rows.
+  void report(const RowCount& rows, std::string_view text, std::vector<std::string>& to) const;
 
   // What the reader assumed or changed, for the user.
   std::vector<std::string> notes;
@@ -57,6 +75,9 @@ Result<Table> table_of_objects(std::vector<Json> objects);
 // A cell as text. Numbers and booleans are written as Python writes them, and null is empty.
 // kDataLoss for a list or an object.
 Result<std::string> cell_text(const Json& cell);
+
+// cell_text() of each element.
+Result<std::vector<std::string>> texts_of(const Json& list);
 
 // Whether the text has only white space.
 bool is_blank(std::string_view text);

@@ -1,0 +1,98 @@
+#include "eval/files/targets.h"
+
+#include <algorithm>
+
+#include "eval/exact_match.h"
+#include "eval/files/list_literal.h"
+#include "eval/files/messages.h"
+
+namespace muster::eval::files {
+namespace {
+
+const Json& answer_list_in(const Json& value) {
+  const Json& texts = get_or_null(value, "text");
+  return texts.is_array() ? texts : value;
+}
+
+// Null unless the cell is text that holds a list. "(1, 2)" is more often a point than a tuple.
+Json list_in_text(const Json& cell) {
+  const auto* text = cell.get_ptr<const std::string*>();
+  if (text == nullptr || (text->starts_with('(') && !text->starts_with("('"))) return nullptr;
+  const auto value = parse_list_literal(*text);
+  return value && answer_list_in(*value).is_array() ? answer_list_in(*value) : Json();
+}
+
+Result<std::vector<std::string>> answers_in_cell(const Json& cell, bool parses_text) {
+  if (answer_list_in(cell).is_array()) return texts_of(answer_list_in(cell));
+  MUSTER_TRY(const std::string text, cell_text(cell));
+  if (parses_text) {
+    if (const Json list = list_in_text(cell); list.is_array()) return texts_of(list);
+    if (text.starts_with('['))
+      return bad_file(quote(text) + R"( is not a list; write it as ["a", "b"])");
+  }
+  return std::vector{text};
+}
+
+// "70" for "70.0", and "0.5" for "0.50". Other text is unchanged.
+std::string without_trailing_zeros(std::string text) {
+  const size_t point = text.find_first_not_of("-0123456789");
+  const bool is_decimal = point > 0 && point != text.npos && text[point] == '.' &&
+                          text.find_first_not_of("0123456789", point + 1) == text.npos;
+  if (!is_decimal) return text;
+  text.resize(text.find_last_not_of('0') + 1);
+  if (text.ends_with('.')) text.pop_back();
+  return text;
+}
+
+Result<std::string> extracted_answer(const std::string& solution, const Settings& settings) {
+  auto answer = apply_filter({"extract", settings.pattern, settings.last_match ? -1 : 0}, solution);
+  if (!answer) return fail(answer.error().in("'pattern'"));
+  if (*answer != kNoFilterMatch && !is_blank(*answer)) return answer;
+  return bad_file("'pattern' finds no answer in " + quote(solution));
+}
+
+}  // namespace
+
+Result<Target> read_target(const Json& cell, const Settings& settings) {
+  const auto format = settings.target_format;
+  MUSTER_TRY(auto answers, answers_in_cell(cell, format == TargetFormat::kList));
+  if (answers.empty() || std::ranges::any_of(answers, is_blank))
+    return bad_file("the answer is empty");
+  Target target{answers.front(), {}};
+  for (std::string& answer : answers) {
+    if (format == TargetFormat::kPattern) {
+      MUSTER_TRY(answer, extracted_answer(answer, settings));
+    } else if (format == TargetFormat::kNumber && without_trailing_zeros(answer) != answer) {
+      target.accepted.push_back(without_trailing_zeros(answer));
+    }
+    target.accepted.push_back(std::move(answer));
+  }
+  if (format == TargetFormat::kNumber) target.example = target.accepted.front();
+  if (target.accepted.size() <= kMaxAcceptedAnswers) return target;
+  return bad_file("a question may have at most 1,000 accepted answers");
+}
+
+Status check_lists_in_text(const Table& table, const std::vector<const Row*>& rows, size_t column,
+                           std::vector<std::string>& notes) {
+  RowCount lists;
+  bool has_number_sequence = false;  // Such as "[1, 2, 3]", which a model may well have to write.
+  for (const Row* row : rows) {
+    const Json& cell = row->at(column);
+    const Json list = list_in_text(cell);
+    if (!list.is_array()) continue;
+    lists.add(row->number);
+    has_number_sequence |= list.size() > 1 && cell.get_ref<const std::string&>().find_first_of(
+                                                  "'\"") == std::string::npos;
+  }
+  const std::string advice =
+      " is a list written as text; pass --target_format list to accept any of its elements, or "
+      "--target_format text if the model must write the list";
+  if (lists.count == rows.size() && !has_number_sequence) {
+    return bad_file(table.place(*rows.front(), column) + ": this answer, like every other," +
+                    advice);
+  }
+  table.report(lists, "warning: the answer" + advice, notes);
+  return {};
+}
+
+}  // namespace muster::eval::files

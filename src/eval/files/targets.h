@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "eval/files/settings.h"
+#include "eval/files/table.h"
+
+// The answers of an exact-match benchmark.
+namespace muster::eval::files {
+
+struct Target {
+  std::string example;                // What follows the context in a few-shot example.
+  std::vector<std::string> accepted;  // At least one.
+};
+
+// A cell is one answer, a list of accepted answers, or SQuAD's {"text": [...]}.
+// kDataLoss: an answer is empty, or does not have Settings::target_format.
+Result<Target> read_target(const Json& cell, const Settings& settings);
+
+// Text such as "['70']" may be the answer or a list of answers. kDataLoss if the whole column looks
+// like such lists. If only some cells do, a warning is appended to `notes`.
+Status check_lists_in_text(const Table& table, const std::vector<const Row*>& rows, size_t column,
+                           std::vector<std::string>& notes);
+
+}  // namespace muster::eval::files
