@@ -1,0 +1,25 @@
+#pragma once
+
+#include <vector>
+
+#include "base/json.h"
+#include "base/result.h"
+#include "client/pool_client.h"
+#include "results/results_file.h"
+#include "wire/pb.h"
+
+// Reports the finished runs of one model and one command as one. There is at least one run, and no
+// two have a task in common.
+namespace muster::cli {
+
+// kFailed if the model's files changed between the submissions.
+Status check_same_model(const std::vector<pb::JobRow>& runs);
+
+// The first run with the tasks of all.
+pb::JobRow joined_run(const std::vector<pb::JobRow>& runs);
+
+// The content of their results file. If there are several runs, `muster.jobs` lists them.
+Json joined_results(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                    const results::TypedNames& names);
+
+}  // namespace muster::cli
