@@ -12,6 +12,7 @@
 
 #include "base/printable.h"
 #include "base/signals.h"
+#include "cli/joined_runs.h"
 #include "cli/local_run.h"
 #include "cli/result_files.h"
 #include "cli/results.h"
@@ -40,10 +41,6 @@ void print_last_words() {
   const std::lock_guard lock(last_words().mutex);
   if (last_words().text.empty()) return;
   std::fprintf(stderr, "\nmuster: %s\n", printable(last_words().text, 4000).c_str());
-}
-
-Json results_of_job(client::PoolClient& pool, const pb::JobRow& row, const JobOutput& output) {
-  return results::results_json(row, output.names, read_task_configs(pool, row));
 }
 
 class JobFollower {
@@ -146,10 +143,11 @@ class JobFollower {
   Status conclude() {
     // Write the files before the table, because stdout may be a closed pipe.
     const Result<Path> written =
-        output_.output_path.empty() ? Path() : write_job_files(pool_, row_, output_, view_);
+        output_.output_path.empty() ? Path() : write_job_files(pool_, {row_}, output_, view_);
     if (output_.json) {
-      print_json_line(Json{
-          {"type", "done"}, {"state", "done"}, {"results", results_of_job(pool_, row_, output_)}});
+      print_json_line(Json{{"type", "done"},
+                           {"state", "done"},
+                           {"results", joined_results(pool_, {row_}, output_.names)}});
     } else {
       std::printf("%s", results_table(row_).c_str());
       std::fflush(stdout);
@@ -229,21 +227,23 @@ Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job)
 }
 
 // The results are written before the samples, which can fail, and again with their hashes.
-Result<Path> write_job_files(client::PoolClient& pool, const pb::JobRow& row,
+Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
                              const JobOutput& output, ProgressView& view) {
-  Json json = results_of_job(pool, row, output);
+  Json json = joined_results(pool, runs, output.names);
   MUSTER_TRY(const auto files,
              ResultFiles::begin(expanded(output.output_path), output.names.result_name()));
   MUSTER_TRY(Path results, files.write_results(json));
   view.say("results written to " + results.string());
   if (!output.log_samples) return results;
-  for (const pb::TaskResult& result : row.result().tasks()) {
-    MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
-    MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
-      return pool.answers(row.job(), row.run(), task.task, item);
-    }));
-    view.say("samples written to " + samples.string());
-    json["task_hashes"][task.task] = results::task_hash(task);
+  for (const pb::JobRow& row : runs) {
+    for (const pb::TaskResult& result : row.result().tasks()) {
+      MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
+      MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
+        return pool.answers(row.job(), row.run(), task.task, item);
+      }));
+      view.say("samples written to " + samples.string());
+      json["task_hashes"][task.task] = results::task_hash(task);
+    }
   }
   return files.write_results(json);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/file.h"
 #include "base/json.h"
@@ -54,7 +55,7 @@ Status follow_and_report(client::PoolClient& pool, const pb::JobRow& row, const 
 Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job);
 
 // Writes the files that `output` asks for, and returns the path of the results file.
-Result<Path> write_job_files(client::PoolClient& pool, const pb::JobRow& row,
+Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
                              const JobOutput& output, ProgressView& view);
 
 // "job 3fa9c2d1... accepted", or that it was there already.

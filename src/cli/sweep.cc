@@ -141,7 +141,7 @@ void Sweep::finish(SweepJob& job) {
   if (output_.output_path.empty()) return;
   JobOutput output = output_;
   output.names = job.names;
-  const auto written = write_job_files(pool_, job.row, output, view_);
+  const auto written = write_job_files(pool_, {job.row}, output, view_);
   if (!written) return on_error(job, written.error());
   job.results_file = *written;
 }
