@@ -431,7 +431,7 @@ export interface paths {
         };
         /**
          * Get a model's scores over training steps
-         * @description A series has one score at two or more checkpoints: revisions of a Hub model such as step1000, or sibling directories of one researcher such as checkpoint-500. Its runs have the same items, prompts, generation settings, dtype and model options. Uploaded jobs are in no series. The latest 1,000 runs are considered.
+         * @description A series has one score at two or more checkpoints: revisions of a Hub model such as step1000, or sibling directories of one researcher such as checkpoint-500. Its runs have the same items, prompts, generation settings, dtype and model options. Runs of a benchmark file also have the same researcher. The latest 1,000 runs are considered.
          */
         get: operations["getModelSweeps"];
         put?: never;

@@ -81,6 +81,22 @@ TEST(Sweep, AStepIsANumberAfterACountersName) {
   }
 }
 
+TEST(Sweep, AFileHasASeriesForEachResearcher) {
+  const auto upload = [](const char* step, const char* task, const char* researcher) {
+    pb::JobRow row = run_at(step);
+    row.mutable_request()->set_manifest("an upload");
+    row.set_researcher(researcher);
+    task_in(row).set_task(task);
+    return std::vector{row};
+  };
+  EXPECT_EQ(results::step_series(upload("step1", "quiz", "a"), upload("step2", "quiz", "a")).size(),
+            1u);
+  EXPECT_TRUE(
+      results::step_series(upload("step1", "quiz", "a"), upload("step2", "quiz", "b")).empty());
+  EXPECT_TRUE(
+      results::step_series(upload("step1", "mmlu", "a"), upload("step2", "mmlu", "a")).empty());
+}
+
 TEST(Sweep, ASeriesHasOnlyComparableRuns) {
   const std::vector<pb::JobRow> anchors = {run_at("step20")};
   EXPECT_EQ(results::step_series(anchors, {run_at("step3")}).size(), 1u);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "eval/task_group.h"
 #include "wire/task_options.h"
 
 namespace muster::results {
@@ -14,7 +15,7 @@ std::string series_id(const pb::JobRow& run, const CheckpointStep& step, const M
   const std::string& path = model.path();
   Hasher hasher;
   hasher.add_field(path.empty() ? model.name() : "");
-  hasher.add_field(path.empty() ? "" : run.researcher());
+  hasher.add_field(path.empty() && !wire::is_upload(run.request()) ? "" : run.researcher());
   // A folder that has a revision is a Hub model that was sent with --share_weights.
   hasher.add_field(model.revision().empty() ? path.substr(0, path.rfind('/') + 1) : path);
   hasher.add_field(step.pattern);
@@ -32,8 +33,10 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
   std::map<std::string, size_t> index_by_id;
   const auto add = [&](const pb::JobRow& run, bool is_anchor) {
     const auto step = find_step(run);
-    if (!step || run.state() != pb::JOB_STATE_DONE || wire::is_upload(run.request())) return;
+    if (!step || run.state() != pb::JOB_STATE_DONE) return;
     for (MainScore& score : main_scores(run)) {
+      // An upload must not pass for a built-in task.
+      if (wire::is_upload(run.request()) && eval::select_tasks({score.task.task()})) continue;
       const std::string id = series_id(run, *step, score);
       if (is_anchor && index_by_id.try_emplace(id, all.size()).second) {
         all.push_back({id, step->unit, step->pattern, {}});

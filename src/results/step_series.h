@@ -26,7 +26,8 @@ struct StepSeries {
 //
 // Runs share a series if their scores are comparable (MainScore::key), their dtype and model
 // options are equal, and they are revisions of one Hub model or sibling folders of one researcher
-// whose names differ only in the step. Uploads and unfinished runs are in no series.
+// whose names differ only in the step. Uploads share one only if they have the same researcher.
+// Unfinished runs are in no series.
 //
 // If several runs have the same step, the first counts, and `anchors` precede `others`. The series
 // are in the order of their first anchors.

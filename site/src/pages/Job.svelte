@@ -152,7 +152,7 @@
       {:else}
         <p class="row apart baseline"><span class="big">Done</span><span class="second small-text">{counted(data.settled, 'item')}{data.ended_at_ms === null ? '' : ` in ${span((data.ended_at_ms - data.accepted_at_ms) / 1000)}`}{disputed.length > 0 ? '; machines disagreed on ' : ''}{#each disputed.slice(0, kMaxDisputed) as { task, counts }, i (task)}{i > 0 ? ', ' : ''}<a href={with_query({ task, only: 'disagreed', q: null, from: null })} data-changes="list">{counted(counts.disagreed ?? 0, 'item')}{disputed.length > 1 ? ` of ${task}` : ''}</a>{/each}{disputed.length > kMaxDisputed ? ` and items of ${counted(disputed.length - kMaxDisputed, 'more task')}` : ''}</span></p>
         <JobScores detail={data} />
-        {#if !data.uploaded}<SweepLink job={data.job} model={data.model} />{/if}
+        <SweepLink job={data.job} model={data.model} />
       {/if}
     </section>
 

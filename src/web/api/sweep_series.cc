@@ -66,7 +66,8 @@ Json step_series_json(const results::StepSeries& series) {
           {"unit", series.unit},
           {"dtype", first.run->model().dtype()},
           {"options", model_json(first.run->model()).value("options", "")},
-          {"note", why_not_default(first.run->request(), task)},
+          {"note", task.uploaded() ? "This task is from a researcher's own file."
+                                   : why_not_default(first.run->request(), task)},
           {"task", task.task()},
           {"metric", metric.metric},
           {"filter", metric.filter},
