@@ -1,4 +1,5 @@
 // Which of two runs is better, by the items that both answered.
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 #include <set>
@@ -235,12 +236,15 @@ Status compare(const CompareOptions& options) {
     for (const TaskComparison& one : all) tasks.push_back(result_json(one));
     const Json out{{"a", side_json(a)}, {"b", side_json(b)}, {"tasks", std::move(tasks)}};
     std::printf("%s\n", out.dump(-1, ' ', true).c_str());
-    return {};
+  } else {
+    print_side("A", a);
+    print_side("B", b);
+    for (const TaskComparison& one : all) print_result(one, are_many);
   }
-  print_side("A", a);
-  print_side("B", b);
-  for (const TaskComparison& one : all) print_result(one, are_many);
-  return {};
+  if (std::ranges::any_of(all, [](const TaskComparison& one) { return one.result.has_value(); }))
+    return {};
+  std::fflush(stdout);
+  return fail(Code::kFailed, "nothing was compared; run both models on the same items");
 }
 
 }  // namespace
