@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "cli/ask_input.h"
 #include "cli/ask_output.h"
 #include "cli/follow_job.h"
 #include "cli/job_flags.h"
@@ -42,7 +43,7 @@ Error in_input_file(const Error& error, const std::string& file) {
 }
 
 Result<wire::AskedItems> read_asked_file(const std::string& file, Hasher& input) {
-  wire::AskedItemsReader reader;
+  AskInput reader;
   const Status read = read_input_pieces(expanded(file), [&](std::string_view piece) {
     input.add(piece);
     return reader.add(piece);
@@ -95,15 +96,9 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   }
   MUSTER_TRY(pb::JobRequest request, client::make_request(run));
   client::PoolClient pool(server);
-  MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));
-  if (options.share_weights) {
-    client::ShareOptions share = options.share;
-    share.proxy = options.server.proxy;
-    share.say = pool.on_news;
-    MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
-    // Sending the weights can take longer than the server keeps pages that no job uses.
-    MUSTER_TRY(request, client::upload_tasks(pool, std::move(request), asked.tasks));
-  }
+  std::optional<client::ShareOptions> share;
+  if (options.share_weights) share.emplace(options.share).proxy = options.server.proxy;
+  MUSTER_TRY(request, client::upload_job_data(pool, std::move(request), asked.tasks, share));
   MUSTER_TRY(const pb::JobRow row, submit_and_wait(pool, request, options.json));
   for (size_t task = 0; task < asked.tasks.size(); ++task) {
     MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task]));

@@ -35,13 +35,14 @@ Status run_one_model(client::PoolClient& pool, const RunPlan& plan, JobOutput ou
   return fallback ? submit_and_follow(pool, *fallback, output) : done;
 }
 
-// Evaluates all models of the plan on the pool at `server`.
-Status run_on_pool(const identity::Access& server, const RunPlan& plan,
+// Evaluates all models of the plans on the pool at `server`.
+Status run_on_pool(const identity::Access& server, const std::vector<RunPlan>& plans,
                    const RunCommandOptions& options) {
   client::PoolClient pool(server);
-  if (options.detach) return submit_and_detach(pool, plan, options.json);
-  if (plan.models.size() > 1) return run_sweep(pool, plan, output_of(options));
-  return run_one_model(pool, plan, output_of(options));
+  if (options.detach) return submit_and_detach(pool, plans, options.json);
+  if (plans.size() > 1 || plans.front().models.size() > 1)
+    return run_sweep(pool, plans, output_of(options));
+  return run_one_model(pool, plans.front(), output_of(options));
 }
 
 Status run_job(const RunCommandOptions& options) {
@@ -52,8 +53,8 @@ Status run_job(const RunCommandOptions& options) {
   }
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
-  MUSTER_TRY(const RunPlan plan, plan_run(options));
-  return run_on_pool(server, plan, options);
+  MUSTER_TRY(const auto plans, plan_run(options));
+  return run_on_pool(server, plans, options);
 }
 
 }  // namespace

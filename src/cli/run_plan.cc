@@ -86,20 +86,15 @@ results::TypedNames names_as_typed(const client::RunOptions& run, const pb::JobR
   return names;
 }
 
-// The tasks of the files that --tasks names; none if it names built-in tasks. One job cannot have
-// both, because only tasks that the pool built itself are ranked.
-Result<std::vector<eval::TaskData>> read_task_files(const RunFlags& options,
-                                                    const client::RunOptions& run) {
-  MUSTER_TRY(const TaskWords words, split_task_words(run.tasks, options.benchmark));
-  if (words.files.empty() || words.built_in.empty()) {
-    return load_benchmarks(words.files, options.benchmark, task_options_of(run));
-  }
-  const auto command = [&](const std::vector<std::string>& tasks) {
-    return "'muster run --llm_name " + run.model + " --tasks " + CLI::detail::join(tasks) + "'";
-  };
-  return fail(Code::kUnsupported, "files and built-in tasks need separate jobs; run " +
-                                      command(words.files) + " and " + command(words.built_in) +
-                                      ", each with your other flags");
+// A request has only the seeds and generation settings that its own tasks use.
+Result<RunPlan> plan_built_in_tasks(RunFlags flags, std::vector<std::string> tasks, RunPlan plan) {
+  flags.run.tasks = plan.run.tasks = std::move(tasks);
+  MUSTER_TRY_STATUS(check_built_in_tasks(flags));
+  MUSTER_TRY_STATUS(apply_lm_eval_flags(flags.lm_eval, flags.run));
+  plan.run.gen_kwargs = flags.run.gen_kwargs;
+  plan.run.fewshot_seed = flags.run.fewshot_seed;
+  plan.run.sampling_seed = flags.run.sampling_seed;
+  return plan;
 }
 
 bool generates_text(const pb::JobRequest& request, const std::vector<eval::TaskData>& files) {
@@ -115,22 +110,25 @@ void print_run_note(const std::string& note) {
   std::fprintf(stderr, "muster: %s\n", printable(note, 1000).c_str());
 }
 
-Result<RunPlan> plan_run(const RunFlags& flags) {
+Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
   RunPlan plan;
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
-  MUSTER_TRY(plan.files, read_task_files(flags, plan.run));
-  if (plan.files.empty()) {
-    MUSTER_TRY_STATUS(check_built_in_tasks(flags));
-  } else {
-    plan.run.tasks.clear();  // upload_tasks() names them.
-  }
   plan.model_args = flags.lm_eval.model_args;
   if (flags.share_weights) {
     plan.share = flags.share;
     plan.share->proxy = flags.server.proxy;
   }
-  return plan;
+  MUSTER_TRY(const TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
+  std::vector<RunPlan> plans;
+  if (words.files.empty() || !words.built_in.empty()) {
+    MUSTER_TRY(plans.emplace_back(), plan_built_in_tasks(flags, words.built_in, plan));
+  }
+  if (words.files.empty()) return plans;
+  MUSTER_TRY(plan.files, load_benchmarks(words.files, flags.benchmark, task_options_of(plan.run)));
+  plan.run.tasks.clear();  // upload_job() names them.
+  plans.push_back(std::move(plan));
+  return plans;
 }
 
 Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
@@ -146,13 +144,7 @@ Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
 
 Result<pb::JobRequest> upload_job(client::PoolClient& pool, const RunPlan& plan,
                                   pb::JobRequest request) {
-  if (plan.share) {
-    client::ShareOptions share = *plan.share;
-    share.say = pool.on_news;
-    MUSTER_TRY(request, client::share_weights(pool, std::move(request), share));
-  }
-  if (plan.files.empty()) return request;
-  return client::upload_tasks(pool, std::move(request), plan.files);
+  return client::upload_job_data(pool, std::move(request), plan.files, plan.share);
 }
 
 std::optional<pb::JobRequest> fallback_request(const pb::JobRequest& request, const Error& refusal,

@@ -28,7 +28,7 @@ struct RunFlags {
   bool share_weights = false;
 };
 
-// What all jobs of one command have in common.
+// One job for each model of a command.
 struct RunPlan {
   client::RunOptions run;               // pin_job() replaces its model.
   std::vector<std::string> models;      // At least one, as in client::RunOptions::model.
@@ -38,7 +38,10 @@ struct RunPlan {
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.
-Result<RunPlan> plan_run(const RunFlags& flags);
+//
+// Built-in tasks and files get a plan each, in that order, because a job is ranked only if the pool
+// built all its tasks. Their jobs are those of two separate commands.
+Result<std::vector<RunPlan>> plan_run(const RunFlags& flags);
 
 struct PinnedJob {
   pb::JobRequest request;

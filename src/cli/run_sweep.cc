@@ -31,10 +31,21 @@ bool is_job_limit(const Error& error) {
 }
 bool is_pool_full(const Error& error) { return is_temporary_refusal(error, "; try again later"); }
 
-std::vector<SweepJob> jobs_of_plan(const RunPlan& plan) {
-  std::vector<SweepJob> jobs(plan.models.size());
-  for (size_t i = 0; i < jobs.size(); ++i) jobs[i].model = plan.models[i];
+std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
+  std::vector<SweepJob> jobs;
+  for (const std::string& model : plans.front().models) {
+    for (size_t part = 0; part < plans.size(); ++part)
+      jobs.push_back({.model = model, .part = part});
+  }
   return jobs;
+}
+
+// A model's first job also checks the later ones, so that nothing is uploaded for half a command.
+Result<PinnedJob> pin_sweep_job(const std::vector<RunPlan>& plans, const SweepJob& job) {
+  for (size_t later = job.part + 1; later < plans.size(); ++later) {
+    MUSTER_TRY_STATUS(pin_job(plans[later], job.model));
+  }
+  return pin_job(plans[job.part], job.model);
 }
 
 Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPlan& plan,
@@ -49,12 +60,13 @@ Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPla
 // Submits the jobs of a sweep in order, and polls those that are running in between.
 class SweepSubmitter {
  public:
-  SweepSubmitter(client::PoolClient& pool, const RunPlan& plan, Sweep& sweep)
-      : pool_(pool), plan_(plan), sweep_(sweep) {}
+  SweepSubmitter(client::PoolClient& pool, const std::vector<RunPlan>& plans, Sweep& sweep)
+      : pool_(pool), plans_(plans), sweep_(sweep) {}
 
   // An error means that the whole sweep ends.
   Status submit_all() {
     for (SweepJob& job : sweep_.jobs()) {
+      if (job.error) continue;
       const auto reply = submit_when_possible(job);
       if (reply) {
         has_reached_pool_ = true;
@@ -76,10 +88,10 @@ class SweepSubmitter {
 
  private:
   Result<pb::SubmitReply> submit_when_possible(SweepJob& job) {
-    MUSTER_TRY(PinnedJob pinned, pin_job(plan_, job.model));
+    MUSTER_TRY(PinnedJob pinned, pin_sweep_job(plans_, job));
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
-      auto reply = upload_and_submit(pool_, plan_, pinned.request);
+      auto reply = upload_and_submit(pool_, plans_[job.part], pinned.request);
       if (reply || !is_worth_waiting(reply.error())) return reply;
       pool_.on_news("the remaining models will be submitted later, so keep this command running: " +
                     reply.error().message);
@@ -107,7 +119,7 @@ class SweepSubmitter {
   }
 
   client::PoolClient& pool_;
-  const RunPlan& plan_;
+  const std::vector<RunPlan>& plans_;
   Sweep& sweep_;
   bool has_reached_pool_ = false;
   SweepClock::time_point busy_at_ = SweepClock::now(), next_poll_;
@@ -128,25 +140,28 @@ Status detach_one_model(client::PoolClient& pool, const RunPlan& plan, bool json
 
 }  // namespace
 
-Status run_sweep(client::PoolClient& pool, const RunPlan& plan, const JobOutput& output) {
-  Sweep sweep(pool, output, jobs_of_plan(plan));
-  MUSTER_TRY_STATUS(SweepSubmitter(pool, plan, sweep).submit_all());
+Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
+                 const JobOutput& output) {
+  Sweep sweep(pool, output, jobs_of_plans(plans));
+  MUSTER_TRY_STATUS(SweepSubmitter(pool, plans, sweep).submit_all());
   MUSTER_TRY_STATUS(sweep.wait());
   return sweep.conclude();
 }
 
-Status submit_and_detach(client::PoolClient& pool, const RunPlan& plan, bool json) {
-  if (plan.models.size() == 1) return detach_one_model(pool, plan, json);
-  Sweep sweep(pool, {.json = json, .output_path = "", .names = {}}, jobs_of_plan(plan));
+Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& plans, bool json) {
+  if (plans.size() == 1 && plans.front().models.size() == 1)
+    return detach_one_model(pool, plans.front(), json);
+  Sweep sweep(pool, {.json = json, .output_path = "", .names = {}}, jobs_of_plans(plans));
   std::optional<Error> limit;
   for (SweepJob& job : sweep.jobs()) {
     if (InterruptScope::is_interrupted()) return sweep.pause();
+    if (job.error) continue;
     if (limit) {
       sweep.on_error(job, *limit);
       continue;
     }
-    const auto reply = pin_job(plan, job.model).and_then([&](const PinnedJob& pinned) {
-      return upload_and_submit(pool, plan, pinned.request);
+    const auto reply = pin_sweep_job(plans, job).and_then([&](const PinnedJob& pinned) {
+      return upload_and_submit(pool, plans[job.part], pinned.request);
     });
     if (reply) {
       sweep.on_accepted(job, *reply);

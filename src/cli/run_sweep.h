@@ -1,5 +1,7 @@
 #pragma once
 
+#include <vector>
+
 #include "base/result.h"
 #include "cli/follow_job.h"
 #include "cli/run_plan.h"
@@ -7,12 +9,13 @@
 
 namespace muster::cli {
 
-// Submits one job for each model of the plan, follows them and prints the summary. While the pool's
+// Submits one job for each model and plan, follows them and prints the summary. While the pool's
 // limit on running jobs or its quota for shared weights is reached, the remaining models wait here.
 // Sweep::exit_status() describes the errors.
-Status run_sweep(client::PoolClient& pool, const RunPlan& plan, const JobOutput& output);
+Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
+                 const JobOutput& output);
 
 // Submits the jobs and prints their ids, one a line, without waiting for them or for a limit.
-Status submit_and_detach(client::PoolClient& pool, const RunPlan& plan, bool json);
+Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& plans, bool json);
 
 }  // namespace muster::cli

@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/joined_runs.h"
 #include "cli/local_run.h"
 #include "cli/result_files.h"
+#include "cli/results.h"
 #include "cli/table.h"
 #include "results/summary.h"
 #include "wire/job_state.h"
@@ -19,16 +21,38 @@ namespace {
 // A poll makes one call per running job, so a large sweep polls less often.
 constexpr std::chrono::milliseconds kMinPollInterval{500}, kPollIntervalPerJob{50}, kSleepSlice{50};
 
+// One entry per model: its first job with an error, or else one that is unfinished, or else its
+// first.
+std::vector<const SweepJob*> deciding_jobs(const std::vector<SweepJob>& jobs) {
+  std::vector<const SweepJob*> deciding;
+  for (const SweepJob& job : jobs) {
+    if (job.part == 0) deciding.push_back(&job);
+    const bool is_worse = job.error || job.row.state() != pb::JOB_STATE_DONE;
+    if (is_worse && !deciding.back()->error) deciding.back() = &job;
+  }
+  return deciding;
+}
+
+std::vector<pb::JobRow> finished_runs(std::span<const SweepJob> jobs) {
+  std::vector<pb::JobRow> runs;
+  for (const SweepJob& job : jobs) {
+    if (job.row.state() == pb::JOB_STATE_DONE) runs.push_back(job.row);
+  }
+  return runs;
+}
+
 results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
   std::vector<results::SummaryRow> rows;
-  for (const SweepJob& job : jobs) {
+  for (const SweepJob* deciding : deciding_jobs(jobs)) {
+    const SweepJob& job = *deciding;
+    const auto runs = finished_runs({deciding - job.part, jobs.back().part + 1});
     const bool is_accepted = !job.row.job().empty();
     rows.push_back(
         {.model = job.model,
          .state = std::string(is_accepted ? wire::to_word(job.row.state()) : "not submitted"),
          .reason = job.error ? printable(job.error->message, 4000) : "",
          .results_file = job.results_file.string(),
-         .run = job.row});
+         .run = job.row.state() == pb::JOB_STATE_DONE ? joined_run(runs) : job.row});
   }
   return results::Summary(std::move(rows));
 }
@@ -51,15 +75,16 @@ std::string summary_text(const results::Summary& summary) {
   return table.text() + legend;
 }
 
-// The jobs as one. They have the same tasks, so one that is not prepared yet counts as the largest.
+// The jobs as one. A job that is not prepared yet counts as the largest with the same tasks.
 pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
-  int64_t largest = 0;
-  for (const SweepJob& job : jobs) largest = std::max(largest, job.row.total_items());
+  std::vector<int64_t> largest(jobs.back().part + 1);
+  for (const SweepJob& job : jobs)
+    largest[job.part] = std::max(largest[job.part], job.row.total_items());
   pb::JobRow sum;
   bool all_wait = true;
   for (const SweepJob& job : jobs) {
     if (job.error || !(job.has_run || job.is_unsubmitted())) continue;
-    const int64_t total = job.row.total_items() > 0 ? job.row.total_items() : largest;
+    const int64_t total = job.row.total_items() > 0 ? job.row.total_items() : largest[job.part];
     const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
     sum.set_total_items(sum.total_items() + total);
     sum.set_settled_items(sum.settled_items() + (is_done ? total : job.row.settled_items()));
@@ -95,6 +120,15 @@ size_t Sweep::running() const {
   return static_cast<size_t>(std::ranges::count_if(jobs_, &SweepJob::is_running));
 }
 
+bool Sweep::is_one_model() const {
+  return jobs_.size() > 1 && jobs_.back().part + 1 == jobs_.size();
+}
+
+std::span<SweepJob> Sweep::jobs_of_model(const SweepJob& job) {
+  return std::span(jobs_).subspan(static_cast<size_t>(&job - jobs_.data()) - job.part,
+                                  jobs_.back().part + 1);
+}
+
 void Sweep::print_event(const SweepJob& job, Json line) const {
   if (!output_.json) return;
   line["model"] = job.model;
@@ -126,7 +160,11 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
 
 void Sweep::on_error(SweepJob& job, const Error& error) {
   job.error = error;
-  view_.say(job.model + ": " + error.message);
+  for (SweepJob& other : jobs_of_model(job)) {
+    if (other.is_unsubmitted()) other.error = error;
+  }
+  // The error of a single model ends the command, which prints it.
+  if (!is_one_model() || running() > 0) view_.say(job.model + ": " + error.message);
   if (!job.row.job().empty()) return;
   print_event(
       job,
@@ -134,16 +172,23 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
 }
 
 void Sweep::finish(SweepJob& job) {
-  print_event(
-      job,
-      {{"type", "done"}, {"state", wire::to_word(job.row.state())}, {"reason", job.row.reason()}});
-  if (job.row.state() != pb::JOB_STATE_DONE) return on_error(job, job_failure(job.row));
+  const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
+  if (!is_done || !is_one_model()) {
+    print_event(job, {{"type", "done"},
+                      {"state", wire::to_word(job.row.state())},
+                      {"reason", job.row.reason()}});
+  }
+  if (!is_done) return on_error(job, job_failure(job.row));
+  const std::span<SweepJob> parts = jobs_of_model(job);
+  const std::vector<pb::JobRow> runs = finished_runs(parts);
+  if (runs.size() < parts.size()) return;
+  if (const Status same = check_same_model(runs); !same) return on_error(job, same.error());
   if (output_.output_path.empty()) return;
   JobOutput output = output_;
   output.names = job.names;
-  const auto written = write_job_files(pool_, {job.row}, output, view_);
+  const auto written = write_job_files(pool_, runs, output, view_);
   if (!written) return on_error(job, written.error());
-  job.results_file = *written;
+  parts.front().results_file = *written;
 }
 
 Status Sweep::poll() {
@@ -176,7 +221,8 @@ void Sweep::show_progress() {
       jobs_, [](const SweepJob& job) { return job.is_running() || job.is_unsubmitted(); });
   if (open == 0) return;
   view_.set_prefix(std::to_string(std::ssize(jobs_) - open) + " of " +
-                   std::to_string(jobs_.size()) + " models finished  ");
+                   std::to_string(jobs_.size()) +
+                   (jobs_.back().part > 0 ? " jobs finished  " : " models finished  "));
   view_.show(combined_progress(jobs_));
 }
 
@@ -204,15 +250,26 @@ std::string Sweep::detach_message() const {
   for (const SweepJob& job : jobs_) {
     if (job.is_running()) ids.append(" ").append(job.row.job().substr(0, 8));
   }
-  const auto unsubmitted = std::ranges::count_if(jobs_, &SweepJob::is_unsubmitted);
+  const auto unsubmitted = std::ranges::count_if(deciding_jobs(jobs_), &SweepJob::is_unsubmitted);
   std::string text = "detached; jobs that keep running: " + std::to_string(running());
   if (unsubmitted > 0) text += "; models not submitted yet: " + std::to_string(unsubmitted);
   text += ". Run the same command to continue";
   return ids.empty() ? text : text + ", or stop the jobs with 'muster cancel" + ids + "'";
 }
 
-Status Sweep::conclude() {
-  view_.clear();
+void Sweep::print_model_results() {
+  const std::vector<pb::JobRow> runs = finished_runs(jobs_);
+  if (output_.json && runs.size() == jobs_.size()) {
+    print_json_line({{"type", "done"},
+                     {"state", "done"},
+                     {"results", joined_results(pool_, runs, jobs_.front().names)}});
+  } else if (!output_.json && !runs.empty()) {
+    std::printf("%s", results_table(joined_run(runs)).c_str());
+    std::fflush(stdout);
+  }
+}
+
+Status Sweep::print_summary() {
   const results::Summary summary = summary_of_jobs(jobs_);
   // Write the files before the table, because stdout may be a closed pipe.
   Status written;
@@ -229,6 +286,16 @@ Status Sweep::conclude() {
     std::printf("%s", summary_text(summary).c_str());
     std::fflush(stdout);
   }
+  return written;
+}
+
+Status Sweep::conclude() {
+  view_.clear();
+  if (is_one_model()) {
+    print_model_results();
+    return exit_status();
+  }
+  const Status written = print_summary();
   Status status = exit_status();
   if (!status && !written) view_.say(written.error().message);
   // After a success, the caller prints this.
@@ -237,18 +304,18 @@ Status Sweep::conclude() {
 }
 
 Status Sweep::exit_status() const {
-  std::vector<const SweepJob*> failed;
-  for (const SweepJob& job : jobs_) {
-    if (job.error) failed.push_back(&job);
-  }
+  std::vector<const SweepJob*> failed = deciding_jobs(jobs_);
+  const size_t models = failed.size();
+  std::erase_if(failed, [](const SweepJob* job) { return !job->error; });
   if (failed.empty()) return {};
   const Error& first = *failed.front()->error;
+  if (is_one_model()) return fail(first);
   const bool is_one_kind = std::ranges::all_of(
       failed, [&](const SweepJob* job) { return job->error->code == first.code; });
   const bool keeps_code =
-      failed.size() == jobs_.size() || first.code == Code::kTryLater || first.code == Code::kDisk;
+      failed.size() == models || first.code == Code::kTryLater || first.code == Code::kDisk;
   return fail(is_one_kind && keeps_code ? first.code : Code::kFailed,
-              std::to_string(failed.size()) + " of " + std::to_string(jobs_.size()) +
+              std::to_string(failed.size()) + " of " + std::to_string(models) +
                   " models did not complete, the first being " + failed.front()->model + ": " +
                   first.message);
 }

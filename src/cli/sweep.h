@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,9 +17,10 @@
 
 namespace muster::cli {
 
-// One model of a sweep.
+// One job of a sweep. The jobs of one model are adjacent, and are reported together.
 struct SweepJob {
   std::string model;  // As it is shown.
+  size_t part = 0;    // Its position among the jobs of its model.
   results::TypedNames names;
   pb::JobRow row;              // Empty until the pool has accepted the job.
   std::optional<Error> error;  // Why it has no results, or why its files are missing.
@@ -29,8 +31,8 @@ struct SweepJob {
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
 };
 
-// Follows several jobs with one progress display. It writes the files of each job as soon as that
-// job has finished, and the summary at the end. One job's failure does not affect the others.
+// Follows several jobs with one progress display. It writes the files of each model as soon as its
+// jobs have finished, and the summary at the end. One model's failure does not affect the others.
 //
 // While it exists, Ctrl-C makes poll() and pause() return kInterrupted, and `pool.on_news` prints
 // each message only once.
@@ -57,13 +59,18 @@ class Sweep {
   // Polls until no job is running.
   Status wait();
 
-  // Writes and prints the summary. The result is exit_status().
+  // Writes and prints the summary, or the usual table if the jobs are those of one model. The
+  // result is exit_status().
   Status conclude();
   // Success if no job has an error. If the errors differ, or some jobs fail and others succeed, it
   // is kFailed. Otherwise it has the errors' code; so has kTryLater or kDisk beside successes.
   [[nodiscard]] Status exit_status() const;
 
  private:
+  [[nodiscard]] bool is_one_model() const;
+  std::span<SweepJob> jobs_of_model(const SweepJob& job);
+  void print_model_results();
+  Status print_summary();
   void finish(SweepJob& job);
   void show_progress();
   void print_event(const SweepJob& job, Json line) const;

@@ -5,16 +5,33 @@
 #include "wire/pages.h"
 
 namespace muster::client {
+namespace {
 
-Result<pb::JobRequest> upload_tasks(PoolClient& pool, pb::JobRequest request,
-                                    const std::vector<eval::TaskData>& tasks) {
-  MUSTER_TRY(const wire::PackedJob job, wire::pack_pages(tasks));
+// Packs the tasks and names them in the request.
+Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
+                                     pb::JobRequest& request) {
+  if (tasks.empty()) return wire::PackedJob();
+  MUSTER_TRY(wire::PackedJob job, wire::pack_pages(tasks));
   request.set_manifest(job.manifest);
   request.clear_tasks();
   request.clear_kinds();
   for (const eval::TaskData& task : tasks) request.add_tasks(task.task);
   for (const pb::RequestKind kind : wire::kinds_in(tasks)) request.add_kinds(kind);
-  MUSTER_TRY_STATUS(pool.check_release(request));
+  return job;
+}
+
+}  // namespace
+
+Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
+                                       const std::vector<eval::TaskData>& tasks,
+                                       std::optional<ShareOptions> share) {
+  MUSTER_TRY(const wire::PackedJob job, attach_tasks(tasks, request));
+  if (!tasks.empty()) MUSTER_TRY_STATUS(pool.check_release(request));
+  // The weights go first, because they can take longer than the server keeps unused pages.
+  if (share) {
+    share->say = pool.on_news;
+    MUSTER_TRY(request, share_weights(pool, std::move(request), *share));
+  }
   MUSTER_TRY_STATUS(wire::upload_pages(
       job,
       [&](const pb::MissingPages& asked) {

@@ -1,20 +1,24 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "client/pool_client.h"
+#include "client/weights_sharing.h"
 #include "eval/task_data.h"
 #include "wire/pb.h"
 
 namespace muster::client {
 
-// Stores the tasks as the caller's pages on the server, and returns the request with `manifest`,
-// `tasks` and `kinds` set. Only pages that the server lacks are sent. It waits for a server that
-// restarts meanwhile. kUnsupported: a limit or the quota is exceeded, or the server is too old.
-Result<pb::JobRequest> upload_tasks(PoolClient& pool, pb::JobRequest request,
-                                    const std::vector<eval::TaskData>& tasks);
+// Uploads the shared weights and the caller's own tasks, if there are any, and returns the request
+// to submit. The tasks' limits and the server's release are checked before anything is sent. Only
+// pages that the server lacks are sent. It waits for a server that restarts meanwhile.
+// kUnsupported: a limit or the quota is exceeded, or the server is too old.
+Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
+                                       const std::vector<eval::TaskData>& tasks,
+                                       std::optional<ShareOptions> share);
 
 // The tasks of a run that has pages (wire::manifest_of() is not empty). With `only`, the other
 // tasks have no items. kPermission: it is another researcher's upload. kNotFound: the run has no

@@ -151,7 +151,7 @@ class OwnBenchmark(PoolTest):
         path = self.write("quiz.csv", "context,A,B,C,gold\nq,x,y,z,1\n")
         self.assert_fails(run(path), 78, "quiz.csv: line 2, column 'gold'", "--gold_format index1")
         self.assertEqual(len(self.requests(path, "--gold_format", "index1")), 3)
-        self.assert_fails(run(f"{path},tinyMMLU"), 78, f"--tasks {path}'", "--tasks tinyMMLU'")
+        self.assert_fails(run(f"{path},tinyMMLU"), 78, "quiz.csv: line 2")
         self.assert_fails(run("tinyMMLU", "--gold_format", "text"), 2, "only to a benchmark file")
         self.assert_fails(run(path, "--apply_chat_template"), 78, "lm-eval cannot read a benchmark file")
         self.assert_fails(run(self.path("absent.csv")), 78, "absent.csv")
