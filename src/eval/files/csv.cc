@@ -22,6 +22,7 @@ std::string_view without_outer_spaces(std::string_view cell) {
 
 // Whether the lines of one record look like rows that two stray quotes have joined.
 bool looks_like_merged_rows(std::string_view lines, const Record& record, char delimiter) {
+  if (lines.find("\"\"") != lines.npos) return false;  // Its writer knew how to quote.
   if (delimiter == '\t') {
     return std::ranges::any_of(record, [](const std::string& cell) {
       return cell.find('\t') != cell.npos && cell.find('\n') != cell.npos;
@@ -104,6 +105,7 @@ class CsvRows {
     if (lines.ends_with('\n')) lines.remove_suffix(1);
     const auto breaks = std::ranges::count(lines, '\n');
     if (breaks == 0) return;
+    ++multiline_rows_;
     if (looks_like_merged_rows(lines, record, start.delimiter)) merged_.add(start.line);
     const auto first = file_.had_carriage_return.begin() + static_cast<ptrdiff_t>(start.line - 1);
     if (std::count(first, first + breaks, true) > 0) carriage_returns_.add(start.line);
@@ -127,6 +129,8 @@ class CsvRows {
     const auto note = [&](const RowCount& rows, std::string_view text) {
       table_.report(rows, text, table_.notes);
     };
+    // Among many values with line breaks, a few look like rows by chance.
+    if (2 * merged_.count < multiline_rows_) merged_ = {};
     note(merged_,
          "warning: quotes join several lines that look like rows; if they are rows, pass "
          "--keep_quotes");
@@ -146,7 +150,7 @@ class CsvRows {
   const bool keep_spaces_;
   Table& table_;
   const size_t columns_;
-  size_t min_cells_ = SIZE_MAX, max_cells_ = 0, widest_line_ = 0;
+  size_t min_cells_ = SIZE_MAX, max_cells_ = 0, widest_line_ = 0, multiline_rows_ = 0;
   RowCount merged_, wide_, narrow_, repeated_, quotations_, carriage_returns_, trimmed_;
 };
 

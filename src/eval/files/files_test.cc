@@ -268,6 +268,10 @@ TEST(BenchmarkFile, RepairsAndSuspectRowsAreReportedWithTheirLine) {
     EXPECT_THAT(documents_of(bytes).value().notes,
                 ElementsAre(HasSubstr(note), HasSubstr(" item")));
   }
+  EXPECT_THAT(documents_of("id,text\n1,\"a\nb, \"\"c\"\"\"").value().notes,
+              ElementsAre(HasSubstr("1 item")));
+  EXPECT_THAT(documents_of("id,text\n1,\"a\nb, c\"\n2,\"d\ne\"\n3,\"f\ng\"").value().notes,
+              ElementsAre(HasSubstr("3 items")));
   EXPECT_THAT(documents_of(kClean).value().notes, ElementsAre(HasSubstr("2 items")));
 }
 

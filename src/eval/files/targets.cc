@@ -9,9 +9,10 @@
 namespace muster::eval::files {
 namespace {
 
-const Json& answer_list_in(const Json& value) {
-  const Json& texts = get_or_null(value, "text");
-  return texts.is_array() ? texts : value;
+// Null unless the value is a list, or has one under "text".
+Json answer_list_in(const Json& value) {
+  const Json& list = value.is_object() ? get_or_null(value, "text") : value;
+  return list.is_array() ? list : Json();
 }
 
 // Null unless the cell is text that holds a list. "(1, 2)" is more often a point than a tuple.
@@ -19,11 +20,11 @@ Json list_in_text(const Json& cell) {
   const auto* text = cell.get_ptr<const std::string*>();
   if (text == nullptr || (text->starts_with('(') && !text->starts_with("('"))) return nullptr;
   const auto value = parse_list_literal(*text);
-  return value && answer_list_in(*value).is_array() ? answer_list_in(*value) : Json();
+  return value ? answer_list_in(*value) : Json();
 }
 
 Result<std::vector<std::string>> answers_in_cell(const Json& cell, bool parses_text) {
-  if (answer_list_in(cell).is_array()) return texts_of(answer_list_in(cell));
+  if (const Json list = answer_list_in(cell); list.is_array()) return texts_of(list);
   MUSTER_TRY(const std::string text, cell_text(cell));
   if (parses_text) {
     if (const Json list = list_in_text(cell); list.is_array()) return texts_of(list);
