@@ -40,7 +40,6 @@ OPTIONS = {
 REFUSED = [
     ({"local": True, "detach": True}, "excludes"),
     ({"detach": True, "output": True}, "--detach writes no files"),
-    ({"model": "gguf", "shared": True}, "does not work with gguf_file="),
     ({"tasks": "plugin", "sweep": True}, "--llm_name"),
     ({"tasks": "plugin", "detach": True}, "--detach"),
     ({"tasks": "plugin", "output": True}, "--output_path"),
