@@ -33,6 +33,8 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
   if (share) {
     share->say = pool.on_news;
     MUSTER_TRY(request, share_weights(pool, std::move(request), *share));
+  } else if (!tasks.empty()) {
+    MUSTER_TRY_STATUS(pool.check_job(request));
   }
   MUSTER_TRY_STATUS(wire::upload_pages(
       job,

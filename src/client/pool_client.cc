@@ -15,6 +15,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "client/job_request.h"
 #include "client/logging_in.h"
 #include "client/whole_status.h"
 #include "dial/tunnel.h"
@@ -337,6 +338,19 @@ Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
     return stub.Submit(context, asked, out);
   };
   return call<pb::SubmitReply>(send, kSubmitTries);
+}
+
+Status PoolClient::check_job(const pb::JobRequest& request) {
+  if (const Status able = require_release(3, "check a job"); !able) {
+    return able.error().code == Code::kUnsupported ? Status() : able;
+  }
+  pb::Submit asked;
+  *asked.mutable_request() = request;
+  asked.set_check_only(true);
+  const auto reply = submit(std::move(asked));
+  if (reply || reply.error().code == Code::kTryLater) return {};
+  const auto fallback = without_default_examples(request, reply.error());
+  return fallback ? check_job(*fallback) : fail(reply.error());
 }
 
 Result<pb::JobList> PoolClient::list() {

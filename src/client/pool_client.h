@@ -46,6 +46,9 @@ class PoolClient {
   // kUnsupported if the server's release would ignore or misread a part of the request. It asks the
   // server only for such a request. submit() calls it.
   Status check_release(const pb::JobRequest& request);
+  // Fails if the pool would refuse the job for good, so that nothing is uploaded for it. A
+  // temporary refusal is left to submit(), and so is everything on a server before release 3.
+  Status check_job(const pb::JobRequest& request);
 
   // Goes on through a server that is lost meanwhile, if it is back within 30 s: what it began under
   // this call's key is found.

@@ -162,6 +162,7 @@ Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
   pin.mutable_shared()->mutable_owners()->Assign(owners.begin(), owners.end());
   MUSTER_TRY_STATUS(wire::check_shared(pin));
   set_shared_pin(request, pin);
+  MUSTER_TRY_STATUS(pool.check_job(request));
 
   const UploadPorts ports{[&pool](const auto& begin) { return pool.begin_upload(begin); },
                           [&pool](const auto& chunk) { return pool.upload(chunk); }, options.say};

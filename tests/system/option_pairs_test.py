@@ -181,6 +181,7 @@ class OptionPairs(HubPoolTest):
         file.write_text("text\nnot uploaded\n")
         before = self.uploads()
         self.assert_fails(self.muster("run", "--llm_name", "lab/tiny@absent", "--tasks", f"{file},arc_easy"), 78)
+        self.assert_fails(self.muster("run", "--llm_name", "lab/tiny@absent", "--tasks", str(file)), 78)
         self.assertEqual(self.uploads(), before)
 
 

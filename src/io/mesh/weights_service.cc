@@ -146,7 +146,7 @@ grpc::ServerUnaryReactor* WeightsService::Download(grpc::CallbackServerContext* 
 Result<std::function<void()>> WeightsService::hold_files(const grpc::CallbackServerContext& context,
                                                          const pb::Envelope& submit) {
   const pb::ModelPin& pin = submit.submit().request().directory_pin();
-  if (!pin.has_shared()) return std::function<void()>([] {});
+  if (!pin.has_shared() || submit.submit().check_only()) return std::function<void()>([] {});
   MUSTER_TRY_STATUS(check_enabled());
   MUSTER_TRY(const Peer peer, Peer::of(context, secure_));
   pb::Envelope call = submit;

@@ -283,6 +283,7 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
   pb::JobRow row = next_run(id, before, call.submit(), complete(request), pin_for_tasks(request));
   row.set_researcher(researcher);
   const pb::Envelope reply = submit_reply(client, row, false);
+  if (call.submit().check_only()) return effects.send.push_back({reply});
   parts_.jobs.write({std::move(row), {reply}, submit_failure(client, cannot_write()), {}}, effects);
 }
 
