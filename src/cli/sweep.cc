@@ -88,6 +88,11 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
     sum.set_total_items(sum.total_items() + total);
     sum.set_settled_items(sum.settled_items() + (is_done ? total : job.row.settled_items()));
+    pb::Activity& activity = *sum.mutable_activity();
+    activity.set_machines(activity.machines() + job.row.activity().machines());
+    activity.set_items_done(activity.items_done() + (is_done ? static_cast<double>(total)
+                                                             : job.row.activity().items_done()));
+    if (activity.limit().empty()) activity.set_limit(job.row.activity().limit());
     if (!job.is_running()) continue;
     all_wait = all_wait && !job.row.reason().empty();
     if (!sum.reason().empty()) continue;
@@ -139,6 +144,7 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
 void Sweep::on_accepted(SweepJob& job, const pb::SubmitReply& reply) {
   job.row.set_job(reply.job());
   job.row.set_run(reply.run());
+  job.page = reply.page();
   job.row.set_state(pb::JOB_STATE_RUNNING);  // poll() fetches the row, even of a finished job.
   print_event(job, accepted_line(reply));
   view_.say(job.model + ": " + acceptance_text(reply));
@@ -183,6 +189,8 @@ void Sweep::finish(SweepJob& job) {
   const std::vector<pb::JobRow> runs = finished_runs(parts);
   if (runs.size() < parts.size()) return;
   if (const Status same = check_same_model(runs); !same) return on_error(job, same.error());
+  if (!is_one_model() && !output_.json)
+    view_.say(job.model + ": " + summary_line(job.row, job.page));
   if (output_.output_path.empty()) return;
   JobOutput output = output_;
   output.names = job.names;
@@ -266,6 +274,9 @@ void Sweep::print_model_results() {
   } else if (!output_.json && !runs.empty()) {
     std::printf("%s", results_table(joined_run(runs)).c_str());
     std::fflush(stdout);
+    for (const SweepJob& job : jobs_) {
+      if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
+    }
   }
 }
 

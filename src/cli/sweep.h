@@ -25,6 +25,7 @@ struct SweepJob {
   pb::JobRow row;              // Empty until the pool has accepted the job.
   std::optional<Error> error;  // Why it has no results, or why its files are missing.
   Path results_file;
+  std::string page;      // As in pb::SubmitReply.
   bool has_run = false;  // It was seen running, so its items count as progress.
 
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
