@@ -82,6 +82,18 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
            out);
 }
 
+std::string note_on_contests(std::span<const Item> items) {
+  const auto count = std::ranges::count_if(items, [](const Item& item) {
+    return item.votes.disputed() && std::ranges::any_of(item.votes.all(), [&](const Vote& vote) {
+             return judgement_of(item, vote).is_contested;
+           });
+  });
+  if (count == 0) return "";
+  return "in " + std::to_string(count) + " of " + std::to_string(items.size()) +
+         " items one owner's machines outvoted another owner, and either may be wrong; add a third "
+         "owner's machine and use --force";
+}
+
 // The reference classes come first, in their order. Reused answers can be of others.
 void add_classes(std::span<const Item> items, const VotingRules& rules, pb::TaskResult& out) {
   std::set<std::string> classes;
@@ -155,6 +167,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     add_votes(own, row.request().redundancy(), added);
     add_classes(own, items.rules(), added);
     add_cuts(own, row.model(), added);
+    add_note(note_on_contests(own), added);
     add_tolerance(own, task.scoring, added);
     add_note(note_on_ties(added, row.model().dtype()), added);
     const bool generates = task.scoring.output == eval::Output::kGenerate ||

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "eval/task_data.h"
+#include "roles/coordinator/judging.h"
 #include "roles/coordinator/reuse.h"
 #include "wire/checker_note.h"
 #include "wire/group_scores.h"
@@ -246,6 +247,19 @@ TEST_F(JobResultTest, HasTheMedianToleranceAndAdvisesFloat32WhereNoiseDecides) {
   EXPECT_EQ(result().tasks(0).note(),
             "note 1; in 1 of 3 items the two best choices are within the rounding noise of "
             "bfloat16; use dtype=float32 for a stable score");
+}
+
+TEST_F(JobResultTest, NotesTheItemsOnWhichOneOwnerOutvotedAnother) {
+  freeze({2});
+  for (const uint32_t item : {0u, 1u}) {
+    (void)items.vote(item, {"a1", "a", sha256("a1"), "A", answer(true)});
+    (void)items.vote(item, {"x", item == 0 ? "a" : "c", sha256("x"), "A", answer(true)});
+    (void)items.vote(item, {"b1", "b", sha256("b1"), "A", answer(false)});
+    settle(item, true);
+    EXPECT_EQ(judgement_of(items[item], *items[item].votes.find("b1")).is_outvoted, item == 1);
+  }
+  EXPECT_NE(result().tasks(0).note().find("in 1 of 2 items one owner's machines outvoted"),
+            std::string::npos);
 }
 
 }  // namespace

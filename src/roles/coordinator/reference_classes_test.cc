@@ -52,13 +52,19 @@ class NoClassYetTest : public ReferenceClassesTest {
 };
 
 TEST_F(NoClassYetTest, IsTheOneThatTwoMachinesAreReadyWithAfterAWhile) {
-  arrive({"c1"});
+  arrive({"c1", "d1"});
   ready({"a1", "b1"});
   EXPECT_EQ(keep(), "") << "others may be ready too";
   EXPECT_EQ(wake_at, now + kClassWait);
   EXPECT_EQ(wait(kClassWait - milliseconds(1)), "");
   EXPECT_EQ(wait(milliseconds(1)), "A");
   EXPECT_TRUE(warnings.empty());
+}
+
+TEST_F(NoClassYetTest, DoesNotWaitForAMinorityThatIsStillLoading) {
+  arrive({"c1"});
+  ready({"a1", "b1"});
+  EXPECT_EQ(keep(), "A");
 }
 
 TEST_F(NoClassYetTest, IsThereAtOnceWhenAllThatMayComeAreReady) {
@@ -88,7 +94,7 @@ TEST_F(NoClassYetTest, WaitsForMachinesThatAreAtWorkElsewhere) {
 }
 
 TEST_F(NoClassYetTest, WaitsAnewWhenNobodyIsReadyAnyMore) {
-  arrive({"c1"});
+  arrive({"c1", "d1"});
   ready({"a1", "b1"});
   EXPECT_EQ(keep(), "");
   machines.ask_again("a1");

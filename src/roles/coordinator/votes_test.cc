@@ -220,5 +220,17 @@ TEST(Votes, TellWhenTheReferenceIsOutvoted) {
   EXPECT_EQ(votes.leading_class(kRules), "B");
 }
 
+TEST(ChargeText, NamesWhatDiffersWhenTheLogLikelihoodsLookEqual) {
+  Vote others;
+  others.responses.emplace_back().set_loglikelihood(-51.5);
+  Vote odd = others;
+  odd.responses[0].set_margin(1);
+  EXPECT_EQ(difference(odd, others), "the same log-likelihoods from different logits");
+  odd.responses[0].set_loglikelihood(-51.5 - 0x1p-30);
+  EXPECT_EQ(difference(odd, others), "request 0: log-likelihood -51.500000000931323, others -51.5");
+  odd.responses[0].set_tokens(3);
+  EXPECT_EQ(difference(odd, others), "request 0: 3 tokens, others 0");
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator
