@@ -3689,11 +3689,8 @@ export interface components {
             limit?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
-            /**
-             * @description Votes required per item. With auto, trusted machines may answer alone.
-             * @default 2
-             */
-            redundancy: number | "auto";
+            /** @description Votes required per item. With auto, proven machines may answer alone. The default is the pool's, usually 2. */
+            redundancy?: number | "auto";
             /**
              * @description Run the job again even if it has already completed.
              * @default false
@@ -3724,11 +3721,8 @@ export interface components {
             limit?: number | null;
             /** @description The number of few-shot examples. Defaults to each task's own. */
             num_fewshot?: number | null;
-            /**
-             * @description Votes required per item. With auto, trusted machines may answer alone.
-             * @default 2
-             */
-            redundancy: number | "auto";
+            /** @description Votes required per item. With auto, proven machines may answer alone. The default is the pool's, usually 2. */
+            redundancy?: number | "auto";
             /** @description Show the run only to you and the operators. The server may make every run private. */
             private?: boolean;
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */

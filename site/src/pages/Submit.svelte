@@ -17,7 +17,7 @@
   import { run_path, same_run_sentence } from '../lib/words.ts';
   import { go, place } from '../router.svelte.ts';
 
-  const kVotes = [['2', '2'], ['1', '1'], ['3', '3'], ['4', '4'], ['5', '5'], ['auto', 'auto (1 if trusted)']] as const;  // The usual one first.
+  const kVotes = [['', 'Default'], ['1', '1'], ['2', '2'], ['3', '3'], ['4', '4'], ['5', '5'], ['auto', 'auto (1 if trusted)']] as const;  // The usual one first.
   let model = $state(place.query.get('model') ?? '');
   let tasks = $state((place.query.get('tasks') ?? '').split(',').filter((name) => name !== ''));
   let limit = $state(place.query.get('limit') ?? '');
@@ -33,7 +33,7 @@
   const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
-    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes), private: is_private,
+    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes) || undefined, private: is_private,
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
   const key = $derived.by(() => (void request, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));

@@ -20,7 +20,7 @@
 namespace muster::web {
 namespace {
 
-constexpr uint32_t kVotesUnlessAsked = 2, kQuorumWaitMsUnlessAsked = 30'000;
+constexpr uint32_t kQuorumWaitMsUnlessAsked = 30'000;
 // Before so much is settled nobody can say how long the rest takes.
 constexpr int64_t kShareToJudgeBy = 20;
 
@@ -374,7 +374,8 @@ std::string command_of(const pb::JobRow& row) {
   }
   if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
-  return request.redundancy() == 0 || request.redundancy() == kVotesUnlessAsked
+  // Two votes are named too, because the pool's default may be another.
+  return request.redundancy() == 0
              ? command
              : command + " --redundancy " + std::to_string(request.redundancy());
 }
