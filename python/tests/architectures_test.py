@@ -25,7 +25,7 @@ LONG_ROPE = {"rope_type": "longrope", "short_factor": [1.0] * 4, "long_factor": 
 # model_type, how work must be shared (a tree, forks of the cache, or not at all), and changes to the configuration.
 CASES = [
     # Dense attention.
-    ("apertus", "tree", {}),
+    ("apertus", "tree", {"max_position_embeddings": 65536}),  # Its default RoPE scaling assumes this length.
     ("arcee", "tree", {}),
     ("biogpt", "tree", {}),
     ("bloom", "fork", {}),

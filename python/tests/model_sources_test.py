@@ -44,7 +44,7 @@ def results(pool, model, *flags):
 def test_notes_are_below_the_table_and_details_under_why(pool, llama):
     tiny.edit_json(llama / "config.json", num_hidden_layers=1, max_position_embeddings=64)
     unused, cut = (line for line in run(pool, llama, *CHOICE).splitlines() if line.startswith(("machine", "tiny")))
-    assert "model.layers.1.input_layernorm.weight are unused" in unused
+    assert "model.layers.1.mlp.up_proj.weight are unused" in unused
     assert cut.startswith("tinyMMLU: 2 of 2 prompts were cut from the left to fit the model's 64 tokens")
     about = results(pool, llama, *CHOICE)["muster"]
     assert "2 of 2 prompts were cut" in about["task_notes"]["tinyMMLU"]

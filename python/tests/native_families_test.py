@@ -126,7 +126,7 @@ def write_model(directory, config, dtype, in_memory):
     made = tiny.from_config(transformers.AutoConfig.from_pretrained(directory), auto_class)
     tiny.save(made.to(dtype), directory, save_original_format=not in_memory)
     weights = directory / "model.safetensors"
-    safetensors.torch.save_file(safetensors.torch.load_file(weights) | {"unused": torch.ones(3)}, weights)
+    safetensors.torch.save_file(safetensors.torch.load_file(weights) | {"old.inv_freq": torch.ones(3)}, weights)
     written = (directory / "config.json").read_text()
     (directory / "config.json").write_text(json.dumps(config))
     return written

@@ -63,7 +63,7 @@ int64_t context_length_of(const Json& config) {
 std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {
   std::string packages;
   for (const std::string& package : wire::packages_for(quantization_of(config))) {
-    packages.append(" and ").append(packages.empty() ? "require " : "").append(package);
+    packages.append(packages.empty() ? " and require " : " and ").append(package);
   }
   if (!quantization_of(config).is_null()) return "its weights are quantized" + packages;
   const std::string family = get_string(config, "model_type").value_or("");

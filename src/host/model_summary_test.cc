@@ -263,6 +263,7 @@ TEST(ModelSummary, RefusesWeightsThatNothingDequantizes) {
   EXPECT_THAT(summarize(files).error().message, HasSubstr("q.weight is quantized"));
   files["config.json"] = R"({"model_type":"gpt2","quantization_config":{"quant_method":"gptq"}})";
   EXPECT_THAT(summarize(files).value().packages, testing::ElementsAre("gptqmodel", "optimum"));
+  EXPECT_THAT(summarize(files)->native_obstacle, HasSubstr("and require gptqmodel and optimum"));
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ bool is_harmless_tensor(const std::string& name) {
   });
 }
 
-// Names the shortest, because transformers renames the long names of experts.
+// Names the shortest. That is rarely one of the tensors that transformers renames or fuses.
 std::string note_on_unused(std::vector<std::string> unused) {
   std::erase_if(unused, is_harmless_tensor);
   const auto first =

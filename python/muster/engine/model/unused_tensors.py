@@ -1,6 +1,6 @@
 """Reports stored tensors that the loaded model does not use."""
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from pathlib import Path
 from typing import Any
 
@@ -13,9 +13,10 @@ _HARMLESS_PARTS = (
 )
 
 
-def unused_notes(unused: Iterable[str], advice: str = "check that config.json matches the weights") -> list[str]:
+def unused_notes(unused: Iterable[str], advice: str, stored: Container[str] = ()) -> list[str]:
+    """transformers renames some tensors, so the note prefers a name that is `stored` in the files."""
     names = [name for name in unused if not any(part in f".{name}." for part in _HARMLESS_PARTS)]
-    shortest = min(sorted(names), key=len, default="")
+    shortest = min(names, key=lambda name: (name not in stored, len(name), name), default="")
     return [f"tensors such as {shortest} are unused, so the scores may be wrong; {advice}"] if names else []
 
 

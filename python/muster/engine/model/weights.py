@@ -80,7 +80,8 @@ def _load(options: Options, description: Description, placement: dict[str, Any])
         # Whether a quantized model loads depends on the machine's GPU and packages.
         code = Code.FAILED if description.is_quantized else Code.UNSUPPORTED
         raise as_engine_error(error, code).within(options.model_directory) from error
-    notes = unused_notes(report["unexpected_keys"])
+    advice = "check that config.json matches the weights"
+    notes = unused_notes(report["unexpected_keys"], advice, description.checkpoint.tensors)
     if options.gguf_file:
         unused = unused_in_gguf(description.checkpoint.files[0], model.config)
         notes += unused_notes(unused, "evaluate the model from safetensors")
