@@ -304,6 +304,9 @@ TEST_F(AllocationTest, ASlowMachineLeavesTheLastItemsToFastOnesThatMayVote) {
   measure("a1", 1000);
   measure("b1", 1000);
   measure("c1", 10);
+  EXPECT_NE(shard("c1"), Indices{}) << "they may be fast because they lie";
+  trust("a1");
+  trust("b1");
   EXPECT_EQ(shard("c1"), Indices{});
   votes(2, {"a1"});
   EXPECT_EQ(shard("c1"), Indices{});

@@ -155,7 +155,10 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
   }
 }
 
-void Job::on_pool_state(Instant now, const pb::PoolState& state) { journal_.set_view(now, state); }
+void Job::on_pool_state(Instant now, const pb::PoolState& state) {
+  journal_.set_view(now, state);
+  if (has_plain_answers_) machines_.note_plain_answers(state.view());
+}
 
 void Job::on_line(Instant now, bool up) {
   machines_.on_line(now, up);
@@ -272,6 +275,9 @@ void Job::on_feed(Instant now, const std::string& store, const pb::Feed& feed, E
   for (const pb::SignedRecord& record : feed.records()) {
     auto taken = journal_.take(now, store, record, row_.assignments(), grants_);
     if (!taken) continue;
+    const bool is_plain = !taken->record.record.answer().responses().empty();
+    if (is_plain && !std::exchange(has_plain_answers_, true))
+      machines_.note_plain_answers(journal_.view());
     const std::string author = taken->record.machine;
     const auto entries = journal_.entries_of(std::move(taken->record), grants_);
     if (!entries) {

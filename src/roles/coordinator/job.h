@@ -136,6 +136,7 @@ class Job {
   Instant started_;
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
+  bool has_plain_answers_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;
   std::shared_ptr<const std::vector<ReusableAnswer>> reusable_;  // Until the job runs.

@@ -91,6 +91,7 @@ class Journal {
   // Nobody sees what machines say that they stored there.
   void blame_the_only(Instant now, const std::string& what) { feeds_.blame_the_only(now, what); }
 
+  [[nodiscard]] const pb::View& view() const { return outbox_.view(); }
   [[nodiscard]] bool has_stores() const { return !feeds_.empty(); }
   // They are all silent: what machines answer now cannot be seen.
   [[nodiscard]] bool is_cut_off(Instant now) const { return feeds_.is_cut_off(now); }

@@ -51,7 +51,7 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
     auto lease = allocator.next_lease(name, rng_);
     lease ? grant(std::move(*lease), effects) : still_idle.push_back(name);
   }
-  if (!still_idle.empty()) copy_stragglers(now, s, pace, std::move(still_idle), effects);
+  if (!still_idle.empty()) copy_stragglers(now, s, pace, still_idle, effects);
 }
 
 void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
@@ -88,12 +88,9 @@ void Leasing::look_again_at(Instant due, Effects& effects) {
 }
 
 void Leasing::copy_stragglers(Instant now, const Situation& s, const Pace& pace,
-                              std::vector<std::string> idle, Effects& effects) {
+                              const std::vector<std::string>& idle, Effects& effects) {
   Stragglers stragglers(s, pace, now);
   if (stragglers.empty()) return;
-  std::stable_sort(idle.begin(), idle.end(), [this](const std::string& a, const std::string& b) {
-    return machines_.find(a)->bytes_per_second > machines_.find(b)->bytes_per_second;
-  });
   for (const std::string& name : idle) {
     auto copy = stragglers.copy_for(name);
     if (!copy) continue;

@@ -67,7 +67,7 @@ class Leasing {
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
   void look_again_at(Instant due, Effects& effects);
   void copy_stragglers(Instant now, const Situation& situation, const Pace& pace,
-                       std::vector<std::string> idle, Effects& effects);
+                       const std::vector<std::string>& idle, Effects& effects);
   void grant(Lease lease, Effects& effects);
   void end_exclusivity(Instant now, const LeaseId& id, const Lease& lease, Effects& effects);
   std::optional<Lease> end(const LeaseId& id);

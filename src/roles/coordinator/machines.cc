@@ -83,6 +83,11 @@ void Machines::leave(const std::string& name) {
   lent_.erase(name);
 }
 
+void Machines::note_plain_answers(const pb::View& view) {
+  for (const pb::Member& member : view.members()) plain_stores_.insert(member.machine());
+  for (const pb::Member& joiner : view.joiners()) plain_stores_.insert(joiner.machine());
+}
+
 void Machines::on_preparing(Instant now, const std::string& name, const std::string& what) {
   const auto found = lent_.find(name);
   if (found == lent_.end() || what.empty()) return;
@@ -252,7 +257,7 @@ const std::string* Machines::class_of(const std::string& name) const {
 
 bool Machines::reads_answers(const std::string& name) const {
   const auto found = known_.find(name);
-  return found != known_.end() && found->second.reads_answers;
+  return (found != known_.end() && found->second.reads_answers) || holds_plain_answers(name);
 }
 
 bool Machines::any_was_ready() const {

@@ -73,6 +73,9 @@ class Machines {
   [[nodiscard]] std::vector<std::string> leaving(const pb::Lend& lend) const;
   void leave(const std::string& machine);
 
+  // These storage nodes hold a plain answer, whose author may have left or been upgraded since.
+  void note_plain_answers(const pb::View& view);
+
   // What a lent machine says; what another does changes nothing.
   void on_preparing(Instant now, const std::string& machine, const std::string& what);
   void on_ready(const std::string& machine, const std::string& numeric_class);
@@ -124,8 +127,11 @@ class Machines {
   [[nodiscard]] const std::string* owner(const std::string& machine) const;
   // Null: it was never ready.
   [[nodiscard]] const std::string* class_of(const std::string& machine) const;
-  // As in Known; false if it was never lent.
+  // As in Known, or it holds plain answers.
   [[nodiscard]] bool reads_answers(const std::string& machine) const;
+  [[nodiscard]] bool holds_plain_answers(const std::string& machine) const {
+    return plain_stores_.contains(machine);
+  }
   [[nodiscard]] bool any_was_ready() const;
   // Lent, and it may be given a lease once it is free.
   [[nodiscard]] bool may_work(const std::string& machine) const;
@@ -171,7 +177,7 @@ class Machines {
   uint64_t revision_ = 0;
   uint32_t elsewhere_ = 0;  // Others that could be lent, were they not at work.
   Instant others_until_{};
-  std::set<std::string> retiring_;
+  std::set<std::string> retiring_, plain_stores_;
   std::map<std::string, Lent> lent_;
   std::map<std::string, Known> known_;
   Backoffs backoffs_;             // Machines that could not serve this job.

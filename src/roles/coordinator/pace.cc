@@ -19,6 +19,7 @@ Pace::Pace(const Situation& s, Instant now) : situation_(s), now_(now) {
   total_speed_ += median_speed_ * static_cast<double>(s.machines.lent().size() - measured.size());
   for (size_t i = 0; i < measured.size() && fastest_.size() < kMaxFastest; ++i) {
     std::string name(measured[i].second);
+    if (!s.machines.known().at(name).is_vouched_for && !s.standings.is_trusted(name)) continue;
     if (s.machines.may_work(name) && s.machines.is_reliable(name))
       fastest_.push_back(std::move(name));
   }

@@ -84,7 +84,9 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
 }
 
 bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
-  if (!has_text_to_check(item) || !s.machines.reads_answers(machine)) return false;
+  const bool could_copy = item.generates() ? s.machines.reads_answers(machine)
+                                           : s.machines.holds_plain_answers(machine);
+  if (item.votes.size() == 0 || !could_copy) return false;
   const auto& lent = s.machines.lent();
   return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
     return is_preferred_checker(s, entry.first) && may_be_drawn(s, entry.first, item);

@@ -17,7 +17,7 @@ bool may_vote(const Situation& situation, const std::string& machine, const Item
 // No machine of its owner has answered the item, or is asked to.
 bool brings_an_owner(const Situation& situation, const std::string& machine, const Item& item);
 
-// Whether the machine should leave the check of a generated text to another that is ready for it. A
+// Whether the machine should leave the check of an answer to another that is ready for it. A
 // machine that can read the earlier answers in storage could copy them instead of checking.
 bool has_better_checker(const Situation& situation, const std::string& machine, const Item& item);
 

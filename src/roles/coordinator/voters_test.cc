@@ -314,5 +314,20 @@ TEST_F(AdaptiveVotersTest, ACheckGetsAllVotesWhoeverAnswers) {
   EXPECT_GT(checks, 0u);
 }
 
+class PlainAnswersTest : public SituationStage {};
+
+TEST_F(PlainAnswersTest, AStorageNodeThatHoldsThemChecksOnlyIfNoOtherMachineCan) {
+  ready({"s1", "b1"});
+  vote(0, "old");
+  EXPECT_FALSE(has_better_checker(situation(), "s1", items[0]));
+  pb::View view;
+  view.add_members()->set_machine("s1");
+  machines.note_plain_answers(view);
+  EXPECT_TRUE(has_better_checker(situation(), "s1", items[0]));
+  EXPECT_FALSE(has_better_checker(situation(), "s1", items[1])) << "it may vote first";
+  machines.leave("b1");
+  EXPECT_FALSE(has_better_checker(situation(), "s1", items[0]));
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator
