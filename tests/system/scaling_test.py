@@ -114,7 +114,10 @@ class Scaling(unittest.TestCase):
         for engine in self.pool.engines:
             engine.say_progress()
             engine.scores.close()
-        run = self.pool.begin_job(4, models=[shutil.copytree(NEOX, self.pool.path(f"step{n}")) for n in (1, 2)])
+        models = [shutil.copytree(NEOX, self.pool.path(f"step{step}")) for step in (1, 2)]
+        with open(Path(models[1], "config.json"), "a") as config:
+            config.write("\n")
+        run = self.pool.begin_job(4, models=models)
         for worker in self.pool.workers:
             worker.wait_for(r"fetched step\d for the next job")
         for engine in self.pool.engines:

@@ -58,6 +58,11 @@ class Loans {
   [[nodiscard]] const std::set<std::string>& recalled(const std::string& job) const;
   // What its coordinator can use from now on. Returns what was lent to it and is so no more.
   std::vector<std::string> want(const std::string& job, const pb::WantWorkers& want);
+  // Lets all jobs be lent the machines that they gave back. A coordinator learns that a machine has
+  // become trusted only from its loan.
+  void forget_released() {
+    for (auto& [id, job] : jobs_) job.released.clear();
+  }
   // It keeps what it has.
   void stop_wanting(const std::string& job);
   void begin_run(const std::string& job);

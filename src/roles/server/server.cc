@@ -212,6 +212,7 @@ void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
   }
   if (const auto settled = tokens_.settle(stored, effects)) {
     if (!settled->revoked.empty()) on_revoked(now, settled->revoked, effects);
+    if (settled->grants_trust) loans_.forget_released();
     return;
   }
   if (const auto settled = runs_.settle(now, stored, effects)) {
@@ -224,6 +225,7 @@ void Server::on_machine_stored(Instant now, const Standings::Settled& settled, E
   if (settled.is_quarantined) on_quarantine(now, settled.machine, effects);
   if (settled.is_drained) begin_leaving(now, settled.machine, effects);
   if (settled.is_paused_or_resumed) lender_.tell_borrower(now, settled.machine, effects);
+  if (settled.is_trusted) loans_.forget_released();
   if (settled.is_removed) {
     let_go(now, settled.machine, standings_.may_be_here(settled.machine).error().message, effects);
     mark_coordinators_stale();

@@ -425,12 +425,14 @@ std::optional<Standings::Settled> Standings::settle(Instant now, const Stored& s
   const bool was = standing.row.quarantined(), was_removed = standing.row.removed_at_ms() != 0,
              was_draining = draining_.contains(settled.machine);
   const bool was_paused = is_paused(settled.machine), was_owners = standing.row.removed_by_owner();
+  const bool was_trusted = standing.row.trusted();
   standing.row = std::move(written.mapped());
   standing.tried_ms = 0;
   note_row(standing);
   settled.is_drained = draining_.contains(settled.machine) && !was_draining;
   settled.is_quarantined = standing.row.quarantined() && !was;
   settled.is_removed = standing.row.removed_at_ms() != 0 && !was_removed;
+  settled.is_trusted = standing.row.trusted() && !was_trusted;
   settled.is_paused_or_resumed = is_paused(settled.machine) != was_paused;
   settled.waited = std::move(waiting);
   for (const Reply& reply : replies) effects.send.push_back({reply.when_done});

@@ -109,6 +109,7 @@ class Standings {
     bool is_quarantined = false, is_drained = false, is_removed = false;  // By this.
     bool is_pardoned = false;
     bool is_paused_or_resumed = false;
+    bool is_trusted = false;                                       // By this.
     std::vector<std::pair<std::string, pb::ReportCharge>> waited;  // To be looked at again.
   };
   // None: it was no row of a machine. What could not be written is asked for again by whoever

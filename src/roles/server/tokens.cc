@@ -257,7 +257,11 @@ void Tokens::trust(const pb::Envelope& call, Effects& effects) {
   const Error unsaved{
       Code::kTryLater,
       "the database is not responding; the change lasts only until the server stops, so repeat it"};
-  write({row.id(), token_changed(call, row), failed(call, unsaved)}, effects);
+  write({.id = row.id(),
+         .when_done = token_changed(call, row),
+         .otherwise = failed(call, unsaved),
+         .grants_trust = row.trusted()},
+        effects);
 }
 
 bool Tokens::is_trusted(const std::string& id) const {
@@ -326,7 +330,7 @@ std::optional<Tokens::Settled> Tokens::settle(const Stored& stored, Effects& eff
   if (stored.outcome == Outcome::kFailed) take_back(stored.id, write);
   note_outcome(write.id, done);
   effects.send.push_back({std::move(done ? write.when_done : write.otherwise)});
-  if (!write.revokes) return Settled{};
+  if (!write.revokes) return Settled{.grants_trust = write.grants_trust};
   effects.note("token " + short_id(write.id) + " is revoked");
   return Settled{write.id};
 }

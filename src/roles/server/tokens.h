@@ -58,6 +58,7 @@ class Tokens {
 
   struct Settled {
     std::string revoked;  // The id of the token that is so by this; empty: none is.
+    bool grants_trust = false;
   };
   // None: it was no row of a token.
   std::optional<Settled> settle(const Stored& stored, Effects& effects);
@@ -77,6 +78,7 @@ class Tokens {
     pb::Envelope when_done, otherwise;  // Answers; `to` unset: nobody waits.
     bool revokes = false;
     std::vector<std::string> users{};  // Machines whose first use of it this is.
+    bool grants_trust = false;
   };
   // What his certificate may say, and the row that is to be written first; null: none is.
   struct Entry {
