@@ -10,6 +10,7 @@ import difflib
 import re
 import subprocess
 import sys
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -26,6 +27,14 @@ Command = tuple[str, ...]
 ROW_NAME = re.compile(r"^ {2,4}([a-z][\w-]*)(?:, ?[\w-]+)*(?: {2,}|$)", re.MULTILINE)
 # The names at the start of an option's row, such as "-h,--help". Wrapped descriptions are indented further.
 OPTION_NAMES = re.compile(r"^ {1,8}(-[\w-]+(?:,\s*-[\w-]+)*)", re.MULTILINE)
+OPTION_ROW = re.compile(r"^ {1,8}-.*\n(?: {9,}.*\n)*", re.MULTILINE)
+OPTION_ROWS = re.compile(f"(?:{OPTION_ROW.pattern})+", re.MULTILINE)
+HELP_ROW = re.compile(r"^ +-h, ?--help .*\n", re.MULTILINE)
+EMPTY_OPTIONS = re.compile(r"\nOptions:\n(?! )")
+# The flags that an earlier command describes: "  As for 'muster run': --ip, --port".
+CROSS_REFERENCE = re.compile(r"^  As for '[^']+':(.*(?:\n {9,}.*)*)", re.MULTILINE)
+HELP_WIDTH = 100
+DESCRIPTION_INDENT = " " * 30
 SECTION = re.compile(r"^### ([^\n]+)\n\n```text\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 
@@ -66,10 +75,34 @@ def walk(bin_dir: Path, command: Command, parent_text: str = "") -> Iterator[tup
         yield from walk(bin_dir, (*command, name), text)
 
 
+def refer_to_earlier_rows(rows: str, command: Command, first_use: dict[str, Command]) -> str:
+    """Replaces option rows that an earlier command has verbatim by their names. Adds the others to `first_use`."""
+    by_source: dict[Command, str] = {command: ""}
+    for row in OPTION_ROW.findall(rows):
+        source = first_use.setdefault(row, command)
+        by_source[source] = by_source.get(source, "") + row
+    kept, references = "", ""
+    for source, text in by_source.items():
+        if source == command or text.count("\n") == 1:  # A reference to one line would save nothing.
+            kept += text
+        else:
+            line = f"  As for '{' '.join(source)}': {', '.join(OPTION_NAMES.findall(text))}"
+            references += textwrap.fill(line, HELP_WIDTH, subsequent_indent=DESCRIPTION_INDENT, break_on_hyphens=False)
+            references += "\n"
+    return kept + references
+
+
+def shorten(text: str, command: Command, first_use: dict[str, Command]) -> str:
+    """Returns a help text without --help and without the descriptions that the reference already has."""
+    text = EMPTY_OPTIONS.sub("", HELP_ROW.sub("", text))
+    return OPTION_ROWS.sub(lambda rows: refer_to_earlier_rows(rows[0], command, first_use), text)
+
+
 def generate(bin_dir: Path) -> str:
     """Returns the Markdown that belongs between the markers."""
+    first_use: dict[str, Command] = {}
     sections = [
-        f"### {' '.join(command)}\n\n```text\n{text}```\n"
+        f"### {' '.join(command)}\n\n```text\n{shorten(text, command, first_use)}```\n"
         for program in PROGRAMS
         for command, text in walk(bin_dir, (program,))
     ]
@@ -87,10 +120,11 @@ def split_page(page: str) -> tuple[str, str, str]:
 
 def read_flags(page: str) -> dict[Command, set[str]]:
     """Returns the flags of every command in the page's generated reference."""
-    return {
-        tuple(title.split()): {name.strip() for row in OPTION_NAMES.findall(text) for name in row.split(",")}
-        for title, text in SECTION.findall(split_page(page)[1])
-    }
+    flags = {}
+    for title, text in SECTION.findall(split_page(page)[1]):
+        rows = ["-h, --help", *OPTION_NAMES.findall(text), *CROSS_REFERENCE.findall(text)]
+        flags[tuple(title.split())] = {name.strip() for row in rows for name in row.split(",")}
+    return flags
 
 
 def main() -> int:

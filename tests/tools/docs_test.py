@@ -145,6 +145,19 @@ class Checks(Tree):
             ("Pass `--gone 1`.", "no command has the flag --gone"),
         ])
 
+    def test_shared_flags_are_described_once_and_still_checked(self) -> None:
+        shared = "".join(f"  --shared_{i}  Meaning {i}.\n" for i in range(12))
+        program = MUSTER.replace("  --limit", shared + "  --limit")
+        self.write("bin/muster", program.replace("  --all", shared + "  --limit N  Its own meaning\n  --all"))
+        self.expect("README.md", [
+            ("    muster token ls --shared_0 --shared_11 --all --help", None),
+            ("    muster-engine --shared_0", "'muster-engine' has no flag --shared_0"),
+        ])
+        text = self.page.read_text()
+        self.assertEqual(text.count("Meaning 0."), 1)
+        self.assertIn("As for 'muster run': --shared_0, ", text)
+        self.assertIn("Its own meaning", text)
+
     def test_variables(self):
         self.write("src/a_test.cc", 'getenv("ONLY_IN_A_TEST")')
         missing = f"environment variable {{}} is not in {DOCS}/cli.md".format
