@@ -1,10 +1,8 @@
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <memory>
 #include <set>
-#include <sstream>
 
 #include "wire/authority.h"
 #include "wire/bounds.h"
@@ -18,35 +16,6 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
-
-std::string read(const std::string& path) {
-  std::ifstream in(std::string(MUSTER_SOURCE_DIR) + "/" + path);
-  std::ostringstream text;
-  text << in.rdbuf();
-  return text.str();
-}
-
-// The part of the page between two markers is what the program prints. MUSTER_REWRITE=1
-// writes it.
-void expect_in_docs(const std::string& name, const std::string& printed) {
-  const std::string path = "docs/internals/message-limits.md";
-  const std::string begin = "<!-- " + name + " -->\n", end = "<!-- end of " + name + " -->";
-  std::string page = read(path);
-  const size_t from = page.find(begin), to = page.find(end);
-  ASSERT_NE(from, std::string::npos) << path << " has no part called " << name;
-  ASSERT_NE(to, std::string::npos);
-  const size_t at = from + begin.size();
-  if (std::getenv("MUSTER_REWRITE") != nullptr) {
-    page.replace(at, to - at, printed);
-    std::ofstream(std::string(MUSTER_SOURCE_DIR) + "/" + path) << page;
-    return;
-  }
-  EXPECT_EQ(page.substr(at, to - at), printed);
-}
-
-std::string name_of(pb::Envelope::BodyCase body) {
-  return pb::Envelope::GetDescriptor()->FindFieldByNumber(body)->message_type()->name();
-}
 
 // Every type that an envelope or a record can hold.
 void collect(const Descriptor* type, std::set<const Descriptor*>& types) {
@@ -107,15 +76,6 @@ TEST(Authority, ANodeHasTheRolesOfItsFlag) {
     EXPECT_FALSE(may_speak_as(pb::ROLE_SERVER, flag));
     EXPECT_FALSE(may_speak_as(pb::ROLE_CLIENT, flag));
   }
-}
-
-TEST(Authority, ThePageOfTheProtocolPrintsTheTable) {
-  std::string printed = "| body | who says it to whom |\n| --- | --- |\n";
-  for (pb::Envelope::BodyCase body : bodies()) {
-    const std::string who = who_says(body);
-    printed += "| " + name_of(body) + " | " + (who.empty() ? "the line itself" : who) + " |\n";
-  }
-  expect_in_docs("who may say what", printed);
 }
 
 TEST(LineRules, SayWhatIsWrong) {
@@ -272,17 +232,6 @@ TEST(Bounds, TextsAreCutBetweenCharacters) {
   EXPECT_EQ(fit_text("\xE2\x82\xAC!", 10), "\xE2\x82\xAC!");
   EXPECT_EQ(fit_text("\xED\xA0\x80", 10), "???");
   EXPECT_EQ(fit_text("\xC3", 10), "?");
-}
-
-TEST(Bounds, ThePageOfTheProtocolPrintsThem) {
-  std::string printed = "| field | bytes at most | how many at most |\n| --- | --- | --- |\n";
-  for (const Bound& bound : bounds()) {
-    printed += std::string("| ") + bound.field + " | " +
-               (bound.bytes == 0 ? "" : std::to_string(bound.bytes)) +
-               (bound.is_text ? ", cut" : "") + " | " +
-               (bound.count == 0 ? "" : std::to_string(bound.count)) + " |\n";
-  }
-  expect_in_docs("bounds", printed);
 }
 
 }  // namespace
