@@ -1,4 +1,4 @@
-"""Runs `muster ask` and `muster report`. Their contract is docs/internals/ask.md."""
+"""Runs `muster ask` and `muster report`. Their contract is docs/ask.md."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Turns lm-eval's requests into the input of `muster ask`, within the limits of docs/internals/ask.md."""
+"""Turns lm-eval's requests into the input of `muster ask`, within the limits of docs/ask.md."""
 
 import collections
 import hashlib

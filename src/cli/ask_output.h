@@ -8,7 +8,7 @@
 #include "eval/item.h"
 #include "wire/pb.h"
 
-// The events that `muster ask` prints once its job has finished (docs/internals/ask.md).
+// The events that `muster ask` prints once its job has finished (docs/ask.md).
 namespace muster::cli {
 
 // `position` is the item's place in the input. kFailed unless the result is settled and has one

@@ -280,7 +280,8 @@ Status EngineProcess::load_into_child() {
 
 // ---- Scoring.
 
-// One round: restores the child if needed, sends what is new and handles at most one message.
+// One round: restores the child if needed, sends what is new and handles the messages that have
+// arrived.
 void EngineProcess::serve() {
   if (free_memory_if_due()) return;
   std::unique_lock lock(mutex_);
@@ -304,15 +305,13 @@ void EngineProcess::serve() {
     return;
   }
   send_changes();
-  const auto message =
-      watch_child().and_then([this] { return child_->receive(kProgressInterval, wake_.fd); });
-  if (message && *message) on_message(**message);
-  if (message) return;
+  const Status received = watch_child().and_then([this] { return receive_messages(); });
+  if (received) return;
   lock.lock();
   reload_now_ = !items_.empty();  // A child that dies while idle is replaced when it is needed.
   lock.unlock();
   end_child();
-  if (reload_now_) fail_oldest(message.error());
+  if (reload_now_) fail_oldest(received.error());
 }
 
 // Ends a child that is idle or may no longer run. Returns whether it did.
@@ -364,7 +363,32 @@ void EngineProcess::send_changes() {
   if (!items.empty()) child_->send({{"type", "score"}, {"items", std::move(items)}});
 }
 
-void EngineProcess::on_message(const Json& message) {
+// Answers that follow each other closely share one wake-up and one check of the model's files,
+// which would otherwise cost more than a small model's item on a GPU.
+Status EngineProcess::receive_messages() {
+  constexpr std::chrono::milliseconds kGatherTime{4};
+  constexpr size_t kMinItemsToGather = 8;
+  const auto start = Clock::now();
+  auto next = child_->receive(kProgressInterval, wake_.fd);
+  std::unique_lock lock(mutex_);
+  const bool more_will_follow = items_.size() >= kMinItemsToGather;
+  lock.unlock();
+  if (next && *next && more_will_follow) std::this_thread::sleep_until(start + kGatherTime);
+  std::vector<Json> messages;
+  while (next && *next) {
+    messages.push_back(std::move(**next));
+    if (messages.size() == kMostWaiting) break;
+    next = child_->receive({}, wake_.fd);
+  }
+  std::optional<Status> files;
+  for (const Json& message : messages) {
+    if (child_) on_message(message, files);
+  }
+  return next || !child_ ? Status() : fail(next.error());
+}
+
+// `files` is the result of check_files(), if that has run since the message arrived.
+void EngineProcess::on_message(const Json& message, std::optional<Status>& files) {
   const std::string type = get_string(message, "type").value_or("");
   const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
   count_tokens(message);
@@ -378,9 +402,10 @@ void EngineProcess::on_message(const Json& message) {
   if (type == "progress") return report_progress(id);
   if (!is_pending) return;
   if (type == "failed") return answer(id, fail(read_failure(message, model_->folders)));
-  if (const Status unchanged = check_files(); !unchanged) {
+  if (!files) files = check_files();
+  if (!*files) {
     end_child();
-    return answer(id, fail(unchanged.error()));
+    return answer(id, fail(files->error()));
   }
   auto scores = read_scores(message, requests);
   if (scores) scores->tolerance = model_->tolerance;

@@ -101,7 +101,8 @@ class EngineProcess final : public host::Engine {
   bool free_memory_if_due();
   Status watch_child();
   void send_changes();
-  void on_message(const Json& message);
+  Status receive_messages();
+  void on_message(const Json& message, std::optional<Status>& files);
   void count_tokens(const Json& message);
   void answer(uint64_t id, Result<roles::Scores> scores);
   void fail_oldest(const Error& error);

@@ -12,7 +12,7 @@
 
 namespace muster::wire {
 
-// The input of `muster ask` (docs/internals/ask.md).
+// The input of `muster ask` (docs/ask.md).
 struct AskedItems {
   std::vector<eval::TaskData> tasks;  // Unscored, in the order of their first items.
   // For each task and item: its position among all items of the input.

@@ -8,7 +8,7 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     engine    the real muster-engine, which is asked; without it every request scores -1
     load      a FIFO: a load goes on when whoever opened it for writing has closed it; with "refuse" written into it, it fails
     score     a FIFO: each item likewise; with "crash" written into it, the child ends instead, and with "nan" it scores NaN
-    sleep     the seconds that each item takes
+    sleep     the seconds that each item takes; read once
     progress  while a score is held back, the item moves on all the same
     model     names the folder that is loaded instead of the one asked for
     note      what is odd about a model that is loaded
@@ -25,6 +25,7 @@ StandInEngine writes such a folder for a pool in Python; src/io/engine_process_t
 those of docs/internals/engine-protocol.md."""
 import contextlib
 import ctypes
+import functools
 import itertools
 import os
 import select
@@ -129,6 +130,11 @@ def is_there(name):
     return os.path.exists(os.path.join(os.environ["MUSTER_STAND_IN"], name))
 
 
+@functools.cache
+def seconds_per_item():
+    return float(told("sleep") or 0)
+
+
 def decode(data, at):
     """The CBOR value at `at`, and where it ends; what muster writes of it."""
     major, more = data[at] >> 5, data[at] & 31
@@ -213,8 +219,8 @@ def hold_back(message, worker):
     _allocated = b"x" * int(kind == "score" and told("allocate") or 0)
     with progress_said(worker, message["id"]) if kind == "score" and is_there("progress") else contextlib.nullcontext():
         words = told(kind)
-        if kind == "score" and is_there("sleep"):
-            time.sleep(float(told("sleep")))
+        if kind == "score" and seconds_per_item():
+            time.sleep(seconds_per_item())
     if words == "crash":
         os._exit(1)
     return words

@@ -18,7 +18,7 @@ std::string starved_machine(const Situation& s, Instant now) {
     if (is_yielding(machine.preparing) && now - machine.preparing_at < kReportLasts)
       starved.push_back(name);
   }
-  return starved.empty() || 2 * starved.size() < s.leases.all().size() ? "" : starved.front();
+  return starved.empty() || 2 * starved.size() < s.leases.busy_machines() ? "" : starved.front();
 }
 
 // An owner of several machines that are faster than the other owners can check.
@@ -62,7 +62,7 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
       static_cast<size_t>(std::count_if(lent.begin(), lent.end(), [](const auto& entry) {
         return !entry.second.ready && entry.second.unable.empty();
       }));
-  const size_t working = s.leases.all().size();
+  const size_t working = s.leases.busy_machines();
   if (loading > working)
     return {"limited by loading the model; several tasks in one job share that time"};
   if (const std::string owner = dominant_owner(s, redundancy, released); !owner.empty()) {

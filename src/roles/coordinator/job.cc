@@ -438,7 +438,7 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   const std::string before = bottlenecks_.warning();
   bottlenecks_.note(now, find_bottleneck(situation(), redundancy(), released, now));
   pb::Activity activity;
-  activity.set_machines(static_cast<uint32_t>(leases_.all().size()));
+  activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
   activity.set_items_done(static_cast<double>(items_.size()) -
                           static_cast<double>(items_.votes_wanted()) /
                               static_cast<double>(redundancy()));

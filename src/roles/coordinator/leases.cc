@@ -81,7 +81,6 @@ void Leases::await(const Lease& lease) {
   for (uint32_t item : lease.items) awaited_[item].insert(lease.machine);
 }
 
-// Who gives leases out lets a machine have one at a time; nothing here depends on that.
 bool Leases::has_another(const std::string& machine, uint32_t item) const {
   const auto& ids = of(machine);
   return std::any_of(ids.begin(), ids.end(), [&](const LeaseId& id) {

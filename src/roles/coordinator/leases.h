@@ -64,6 +64,8 @@ class Leases {
   // All of these are of open leases (checked).
   void renew(const LeaseId& id, Instant deadline);
   void end_by(const LeaseId& id, Instant latest);  // Only ever earlier.
+  // Its machine begins it only now, because it was busy with another.
+  void start(const LeaseId& id, Instant now) { leases_.at(id).granted = now; }
   void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);
@@ -73,6 +75,7 @@ class Leases {
 
   [[nodiscard]] const Lease* find(const LeaseId& id) const;  // Null: not open.
   [[nodiscard]] const std::map<LeaseId, Lease>& all() const { return leases_; }
+  [[nodiscard]] size_t busy_machines() const { return of_machine_.size(); }
   [[nodiscard]] bool empty() const { return leases_.empty(); }
   // Rises with each that begins, and could be copied, or ends, and could be given out again.
   [[nodiscard]] uint64_t changes() const { return changes_; }

@@ -7,6 +7,7 @@
 #include "roles/coordinator/grant.h"
 #include "roles/coordinator/stragglers.h"
 #include "roles/coordinator/voters.h"
+#include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/generation_limits.h"
 #include "wire/record_batch.h"
@@ -49,7 +50,8 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   std::vector<std::string> still_idle;
   for (const std::string& name : idle) {
     auto lease = allocator.next_lease(name, rng_);
-    lease ? grant(std::move(*lease), effects) : still_idle.push_back(name);
+    if (lease) grant(std::move(*lease), effects);
+    if (leases_.of(name).empty()) still_idle.push_back(name);
   }
   if (!still_idle.empty()) copy_stragglers(now, s, pace, still_idle, effects);
 }
@@ -66,10 +68,21 @@ void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
   }
 }
 
+// A machine for which even a full lease is short gets the next one in advance. Otherwise it would
+// spend much of its time waiting for storage and the network.
+bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine) const {
+  constexpr double kShortLeaseSeconds = 2;
+  const std::set<LeaseId>& held = leases_.of(name);
+  if (held.size() != 1) return held.empty();
+  const Lease& lease = *leases_.find(*held.begin());
+  return lease.items.size() == kMostLeaseItems && !lease.is_long &&
+         static_cast<double>(lease.bytes) < kShortLeaseSeconds * machine.bytes_per_second;
+}
+
 std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
-    if (!machine.ready || !leases_.of(name).empty() || machines_.is_retiring(name)) continue;
+    if (!machine.ready || !needs_lease(name, machine) || machines_.is_retiring(name)) continue;
     if (machine.not_before > now) {
       look_again_at(machine.not_before, effects);
     } else {
@@ -157,6 +170,7 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
     if (!all_in) continue;
     const auto ended = end(id);
+    for (const LeaseId& next : leases_.of(machine)) leases_.start(next, now);
     if (!ended || !ended->is_measured) continue;
     machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);
   }

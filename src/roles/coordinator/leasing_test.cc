@@ -366,5 +366,19 @@ TEST_F(LeasingTest, WhoWentAwayGoesOnWithWhatNobodyElseWasGranted) {
   EXPECT_EQ(adopt(id, "a1", {0, 1}, {0, 1}).size(), 1u) << "once";
 }
 
+class FastMachineTest : public LeasingTest {
+ protected:
+  FastMachineTest() : LeasingTest({.redundancy = 1, .items = 1000}) {}
+};
+
+TEST_F(FastMachineTest, GetsASecondLeaseOnlyIfAFullOneIsShort) {
+  ready({"a1", "b1"});
+  measure("a1", 6400);
+  measure("b1", 1600);
+  for (int round = 0; round < 3; ++round) (void)grant();
+  EXPECT_EQ(leases.of("a1").size(), 2u);
+  EXPECT_EQ(leases.of("b1").size(), 1u);
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -34,7 +34,7 @@ namespace muster::roles::worker {
 // kMaxWaitingAnswers no more is computed.
 class Worker final : public Role {
  public:
-  static constexpr size_t kMaxWaitingAnswers = 2000;
+  static constexpr size_t kMaxWaitingAnswers = 3800;  // Fewer than kMaxLeases full leases.
   // What is granted beyond is not taken: without progress its coordinator gives it to others.
   static constexpr size_t kMaxLeases = 64;
   // The engine gets the next lease before it has finished the current one.
