@@ -119,17 +119,6 @@ const Row* row_of(Body::BodyCase body) {
   return body < by_number.size() ? by_number[body] : nullptr;
 }
 
-std::string names(Roles roles) {
-  constexpr std::pair<Roles, const char*> kNames[] = {
-      {kLine, "node"},     {kServer, "server"},   {kCoordinator, "coordinator"},
-      {kWorker, "worker"}, {kStorage, "storage"}, {kClient, "client"}};
-  std::string text;
-  for (const auto& [role, name] : kNames) {
-    if ((roles & role) != 0) text += (text.empty() ? "" : ", ") + std::string(name);
-  }
-  return text;
-}
-
 }  // namespace
 
 bool may_say(pb::Role from, pb::Role to, Body::BodyCase body) {
@@ -152,13 +141,6 @@ bool may_speak_as(pb::Role role, pb::RoleFlag flag) {
     default:
       return role == pb::ROLE_UNSPECIFIED;  // Its heart.
   }
-}
-
-std::string who_says(Body::BodyCase body) {
-  const Row* row = row_of(body);
-  if (row == nullptr || row->from == kNobody) return "";
-  if (body == Body::kHeartbeat) return "node -> server, server -> node";
-  return names(row->from) + " -> " + names(row->to);
 }
 
 std::vector<Body::BodyCase> bodies() {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "wire/pb.h"
@@ -14,10 +13,6 @@ bool may_say(pb::Role from, pb::Role to, pb::Envelope::BodyCase body);
 
 // Whether a node that joined with this flag has such a role.
 bool may_speak_as(pb::Role role, pb::RoleFlag flag);
-
-// The row of a body, for docs/internals/message-limits.md: "worker, coordinator -> storage". Empty:
-// nobody may say it once a line is open.
-std::string who_says(pb::Envelope::BodyCase body);
 
 // Every body that has a row, in the order of the table.
 std::vector<pb::Envelope::BodyCase> bodies();

@@ -90,7 +90,6 @@ void check_verdict(const pb::Envelope& envelope, pb::RoleFlag flag) {
     return;
   }
   MUSTER_CHECK(wire::check_bounds(envelope));
-  MUSTER_CHECK(!wire::who_says(envelope.body_case()).empty());
   MUSTER_CHECK(wire::may_speak_as(envelope.from().role(), flag));
   pb::Envelope again;
   MUSTER_CHECK(again.ParseFromString(envelope.SerializeAsString()));

@@ -1,4 +1,4 @@
-"""The last release writes a pool, and the current programs open all of it. Run it with `./dev system upgrade`.
+"""An earlier release writes a pool, and the current programs open all of it. Run it with `./dev system upgrade`.
 
 MUSTER_RELEASED_BIN is the folder of the released programs. With MUSTER_REWRITE=1 the test also renews
 tests/data/released_pool.json.gz, which tests/system/released_database_test.py opens without those programs.
@@ -19,6 +19,7 @@ from pool.programs import MUSTER
 from pool.released import MODEL, PASSWORD, USER, ReleasedTest
 
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
+IS_FIRST_RELEASE = subprocess.check_output([RELEASED, "--version"], text=True).startswith("muster 0.1.")
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
 LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
 NODES = {
@@ -53,13 +54,14 @@ class Upgrade(ReleasedTest):
         done = self.muster("login", token["word"], env=self.laptop)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.job = self.run_job(*SHORT_JOB, model=MODEL, env=self.laptop)[0]["job"]
-        asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True,
-                               text=True, env={**os.environ, **self.address()}, check=False)
-        self.assert_fails(asked, 78, "too old for private runs")
+        if IS_FIRST_RELEASE:
+            asked = subprocess.run([MUSTER, "run", "--llm_name", MODEL, *SHORT_JOB, "--private"], capture_output=True,
+                                   text=True, env={**os.environ, **self.address()}, check=False)
+            self.assert_fails(asked, 78, "too old for private runs")
         self.assertEqual(len(self.command_lines("jobs", "--json")), 1)
         self.before, self.machines_before = self.snapshot(self.job, database), self.machines()
         self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
-        if os.environ.get("MUSTER_REWRITE") and not database.startswith("postgresql:"):
+        if os.environ.get("MUSTER_REWRITE") and IS_FIRST_RELEASE and not database.startswith("postgresql:"):
             self.write_fixture(database)
 
         run = self.begin_run("--llm_name", MODEL, *LONG_JOB, "--json")
@@ -112,11 +114,26 @@ class Upgrade(ReleasedTest):
         self.assert_kept(self.before, self.snapshot(self.job, restore_into))
 
     def test_a_released_worker_votes_in_a_current_pool(self):
-        self.start_pool([["--role", "storage"]] * 2)
-        for program in (RELEASED, MUSTER):
-            self.start(*NODES["compute-1"], program=program).wait_for("connected to")
+        self.run_with_released("compute-1")
+
+    def run_with_released(self, old):
+        self.server = self.start("server")
+        self.server.wait_for("serving on")
+        for name, command in NODES.items():
+            self.start(*command, program=RELEASED if name == old else MUSTER)
+        self.server.wait_for(" joined", len(NODES))
+        self.program = RELEASED if old == "client" else MUSTER
         done = self.run_job(*SHORT_JOB, model=MODEL)[-1]
         self.assertEqual([votes["least"] for votes in done["results"]["muster"]["votes"].values()], [2, 2])
+
+    def test_a_released_storage_node_serves_a_current_pool(self):
+        self.run_with_released("store-1")
+
+    def test_a_released_coordinator_serves_a_current_pool(self):
+        self.run_with_released("coordinator")
+
+    def test_a_released_client_uses_a_current_pool(self):
+        self.run_with_released("client")
 
     def test_sqlite(self):
         self.upgrade(self.path("pool.db"), restore_into=self.postgres.url())
