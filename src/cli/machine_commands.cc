@@ -190,7 +190,10 @@ void add_machine_commands(CLI::App& app, Commands& commands) {
   const auto* resumed = add_switch(
       *machine, "resume", "End a pause, or add a machine again that its owner drained or removed",
       *resuming);
-  add_removal(*machine, "remove", "Disconnect a machine and ban it from the pool. If an operator does this, its earlier votes no longer count", *removing);
+  add_removal(*machine, "remove",
+              "Disconnect a machine and ban it from the pool. If an operator does this, its "
+              "earlier votes no longer count",
+              *removing);
   const auto* quarantined = add_removal(
       *machine, "quarantine", "Stop giving a machine work; it stays connected", *quarantining);
   const auto* drained = add_removal(

@@ -219,7 +219,7 @@ TEST_P(WebsiteTest, TellsARunAndWhatItScored) {
   save_job(kJob, pb::JOB_STATE_DONE);
   open();
   const Json job = ask(std::string("/api/v1/jobs/") + kJob).json();
-  EXPECT_EQ(job["command"], "muster run --llm_name org/model-01 --tasks tinyMMLU");
+  EXPECT_EQ(job["command"], "muster run --llm_name org/model-01 --tasks tinyMMLU --redundancy 2");
   EXPECT_EQ(job["requests"], 400);
   EXPECT_EQ(job["seconds"], 4) << "since it was accepted";
   const Json& score = job["task_details"][0]["scores"][0];

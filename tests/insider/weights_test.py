@@ -56,6 +56,7 @@ class SharedWeights(PoolTest):
         self.assertTrue(lent.alive() and other.alive())
 
     def test_a_job_cannot_name_the_files_of_another_researcher(self):
+        self.lend("bob")  # Without a machine that may get the files, the upload is refused for that reason.
         request = job.JobRequest(model=self.row.model.name, tasks=["tinyMMLU"], directory_pin=self.row.model)
         request.directory_pin.shared.owners[:] = ["bob"]
         begun = self.call(self.bob, "Begin", weights.BeginUpload(request=request), weights.BeginUploadReply)

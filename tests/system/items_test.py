@@ -64,8 +64,8 @@ class Items(PagesTest):
         self.assertEqual({one["task"]: one["counts"]["settled"] for one in detail["task_details"]},
                          dict.fromkeys(TASKS, limit))
         self.assert_filters(run)
-        results["config"]["model_args"] = f"pretrained={os.path.basename(NEOX)},dtype=float32"  # As strangers are told.
-        results["model_name"] = results["model_name_sanitized"] = os.path.basename(NEOX)
+        results["config"]["model_args"] = f"pretrained=./{os.path.basename(NEOX)},dtype=float32"  # As strangers are told.
+        results["model_name"], results["model_name_sanitized"] = (lead + os.path.basename(NEOX) for lead in ("./", ".__"))
         self.assertEqual(json.loads(self.ask(f"/api/v1{run}/files/results.json")[1]), results)
         self.assert_samples_of_the_command_line(run, limit)
         cite = self.tell(f"{run}/cite")

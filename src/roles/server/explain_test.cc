@@ -112,7 +112,8 @@ TEST(Explain, WhatAMachineIsFor) {
   EXPECT_EQ(why(pool, reasons, "coord"), "coordinator");
   EXPECT_EQ(why(pool, reasons, "only"), "idle; it never computes (--role storage)");
   pool.commit("j");
-  EXPECT_EQ(why(pool, reasons, "store"), "storage; storage nodes are lent last until all workers and coordinators are upgraded");
+  EXPECT_EQ(why(pool, reasons, "store"),
+            "storage; storage nodes are lent last until all workers and coordinators are upgraded");
   pool.loans.lend("store", "j");
   EXPECT_EQ(why(pool, reasons, "store"), "storage, lent to j");
 }

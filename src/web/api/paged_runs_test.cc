@@ -262,7 +262,7 @@ TEST_P(PagedRunsTest, AGroupHasAColumnAndStandsForItsTasks) {
   EXPECT_EQ(board["columns"][1]["task"], "tinyHellaswag") << "the subjects get no columns";
   EXPECT_EQ(rows_of_results("mmlu_stem"), 1);
   const Json job = of_run("");
-  EXPECT_EQ(job["command"], "muster run --llm_name org/aa --tasks mmlu_stem");
+  EXPECT_EQ(job["command"], "muster run --llm_name org/aa --tasks mmlu_stem --redundancy 2");
   EXPECT_EQ(job["scores"].size(), 1);
   EXPECT_EQ(job["groups"][0]["scores"][0]["rank"]["best"], 1);
   EXPECT_EQ(get("/models/org/aa").json()["scores"].size(), 1);
@@ -283,7 +283,8 @@ TEST_P(PagedRunsTest, OtherSettingsKeepOnlyTheScoresThatTheyChangeOffTheBoard) {
   const Json job = of_run("");
   EXPECT_EQ(job["scores"][0]["not_ranked"], "The text was generated with other settings.");
   EXPECT_THAT(job["command"].get<std::string>(),
-              testing::EndsWith(R"( --seed 0,1234,1234,7 --gen_kwargs '{"max_gen_toks":8}')"));
+              testing::EndsWith(
+                  R"( --seed 0,1234,1234,7 --gen_kwargs '{"max_gen_toks":8}' --redundancy 2)"));
   EXPECT_THAT(of_run("/cite")["text"].dump(), HasSubstr("2-shot, few-shot seed 7"));
 }
 
