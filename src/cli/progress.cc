@@ -56,6 +56,7 @@ std::string ProgressView::rate(const pb::JobRow& row) const {
   const double done = items_done(row) - first_done_;
   const uint32_t working = row.activity().machines();
   std::string machines = working == 0 ? "" : "  " + machines_text(working);
+  if (working == 0 && !row.reason().empty()) return "";  // A waiting job has no rate.
   if (first_done_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return machines;
   const double per_second = done / passed.count();
   char text[96];

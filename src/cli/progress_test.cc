@@ -83,10 +83,14 @@ TEST(Progress, CountsFirstVotesAndShowsTheMachinesAndEachLimitOnce) {
     row.mutable_activity()->set_items_done(2 * second);
     view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
   }
+  row.mutable_activity()->set_machines(0);
+  row.set_reason("no machine");
+  view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(30)));
   EXPECT_EQ(testing::internal::GetCapturedStderr(),
             "limited by owners\n"
             "0 of 100 items settled  4 machines\n"
-            "0 of 100 items settled  4 machines, 2.00 items/s, about 30 s left\n");
+            "0 of 100 items settled  4 machines, 2.00 items/s, about 30 s left\n"
+            "0 of 100 items settled  waiting: no machine\n");
 }
 
 }  // namespace

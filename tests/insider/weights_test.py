@@ -56,11 +56,11 @@ class SharedWeights(PoolTest):
         self.assertTrue(lent.alive() and other.alive())
 
     def test_a_job_cannot_name_the_files_of_another_researcher(self):
-        self.lend("bob")  # Without a machine that may get the files, the upload is refused for that reason.
         request = job.JobRequest(model=self.row.model.name, tasks=["tinyMMLU"], directory_pin=self.row.model)
         request.directory_pin.shared.owners[:] = ["bob"]
+        request.directory_pin.path = "/models/copy"  # The real path is hidden from other researchers.
         begun = self.call(self.bob, "Begin", weights.BeginUpload(request=request), weights.BeginUploadReply)
-        self.assertEqual({(file.received, file.verified) for file in begun.files}, {(0, False)})
+        self.assertEqual({(file.received, file.verified) for file in begun.files}, {(0, False)}, begun.failure)
         reply = self.client.submit(model=request.model, tasks=request.tasks, directory_pin=request.directory_pin)
         self.assertIn("you have not uploaded", reply.failure.message)
 
