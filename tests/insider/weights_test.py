@@ -58,7 +58,7 @@ class SharedWeights(PoolTest):
     def test_a_job_cannot_name_the_files_of_another_researcher(self):
         request = job.JobRequest(model=self.row.model.name, tasks=["tinyMMLU"], directory_pin=self.row.model)
         request.directory_pin.shared.owners[:] = ["bob"]
-        request.directory_pin.path = "/models/copy"  # The real path is hidden from other researchers.
+        request.directory_pin.path = "/models/" + request.model  # Other researchers do not see the real path.
         begun = self.call(self.bob, "Begin", weights.BeginUpload(request=request), weights.BeginUploadReply)
         self.assertEqual({(file.received, file.verified) for file in begun.files}, {(0, False)}, begun.failure)
         reply = self.client.submit(model=request.model, tasks=request.tasks, directory_pin=request.directory_pin)
