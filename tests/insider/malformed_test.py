@@ -92,6 +92,7 @@ class OfALentMachineTest(InsiderTest):
         self.start_honest_pool()
         table = self.undisturbed()
         node = self.rogue(Lender, numeric_class(), lambda item: None, prepare=lambda envelope: prepare(node, envelope))
+        self.scores.close()  # Otherwise the job may end before the rogue speaks.
         self.assert_honest(self.begin_job(), table, node)
 
     def say(self, **body):

@@ -362,6 +362,9 @@ void Job::add_timeline(Instant now) {
     if (2 * timeline_.busy_time(machine) <= now - started_) continue;
     report_.note_event(now, machine, "held leases for most of the job and returned no answer");
   }
+  for (const auto& [machine, where] : contested_votes(items_)) {
+    report_.note_event(now, machine, "outvoted by one owner alone, and not charged: " + where);
+  }
 }
 
 void Job::send_finish(Instant now) {

@@ -181,4 +181,16 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
   return out;
 }
 
+std::map<std::string, std::string> contested_votes(const Items& items) {
+  std::map<std::string, std::string> found;
+  for (const Item& item : items) {
+    if (!item.votes.disputed()) continue;
+    for (const Vote& vote : item.votes.all()) {
+      if (found.contains(vote.machine) || !judgement_of(item, vote).is_contested) continue;
+      found[vote.machine] = items.name_of(item) + ", " + difference(vote, item.value);
+    }
+  }
+  return found;
+}
+
 }  // namespace muster::roles::coordinator

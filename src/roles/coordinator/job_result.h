@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "roles/coordinator/items.h"
@@ -21,5 +22,8 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
 
 // Adds the metrics, notes and groups of an Evaluated event, which has the same tasks (checked).
 void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result);
+
+// For each machine that one owner alone has outvoted, the first such item and the difference.
+std::map<std::string, std::string> contested_votes(const Items& items);
 
 }  // namespace muster::roles::coordinator

@@ -13,7 +13,7 @@ constexpr double kLeaseSeconds = 10, kFirstLeaseSeconds = 2;
 // token limit. With kLeaseSeconds, a machine that was measured on one text would never get two.
 constexpr double kGeneratingLeaseSeconds = 120;
 // Each lease waits for its longest text, and a job's only machine has no work to share.
-constexpr double kLoneFirstGeneratingSeconds = 300;
+constexpr double kLoneFirstGeneratingSeconds = 600;
 // These keep a grant within an envelope, even with 16 drafts per item at three bytes per token.
 constexpr size_t kMaxLeaseTextBytes = 256u << 10, kMaxLeaseTokens = 12'288;
 static_assert(kMaxLeaseTextBytes + kMaxLeaseTokens * 16 * 3 < kMaxEnvelopeBytes);
