@@ -7,6 +7,7 @@ Dask gets two independent tasks per item on a running cluster. It compares and s
 import argparse
 import contextlib
 import logging
+import math
 import os
 import subprocess
 import sys
@@ -22,6 +23,7 @@ from pool.status import metrics
 
 FAST, NORMAL, SLOW = 0.025, 0.1, 0.4  # Seconds per item.
 VOTES = 2
+MAX_DASK_WORKERS_PER_CORE = 16  # Even an idle worker process takes about 3% of a core.
 
 
 @dataclass(frozen=True)
@@ -73,10 +75,10 @@ def time_muster(case: Case, items: int, bin_dir: str) -> float:
 
 
 def time_dask(case: Case, items: int) -> float | None:
-    """None for a machine that hangs or fails, with which Dask's default settings do not finish."""
+    """None where Dask's default settings do not finish: a machine hangs or fails, or the host has too few cores."""
     import distributed
 
-    if case.volunteer in (HANGS, FAILS):
+    if case.volunteer in (HANGS, FAILS) or len(case.machines) > MAX_DASK_WORKERS_PER_CORE * (os.cpu_count() or 1):
         return None
     machines = case.machines + ([case.volunteer] if case.volunteer else [])
 
@@ -142,7 +144,7 @@ def main() -> int:
         items = case.items(args.seconds)
         took = time_muster(case, items, args.bin)
         peer = None if args.no_dask else time_dask(case, items)
-        ours, theirs = efficiencies[name] = args.seconds / took, args.seconds / peer if peer else 0
+        ours, theirs = efficiencies[name] = args.seconds / took, args.seconds / peer if peer else math.nan
         shown, speed = f"{theirs:.1%}" if peer else "-", items * min(case.machines) / took
         print(f"{name:12} {items:6} {took:6.1f} s {ours:10.1%} {shown:>6}  {speed:.1f}", flush=True)
         checks[name] = ours >= case.min_efficiency
