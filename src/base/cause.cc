@@ -38,6 +38,8 @@ std::string to_string(Cause cause) {
       return "bad signing request";
     case Cause::kUnreadableConfig:
       return "unreadable config";
+    case Cause::kNeedsClient:
+      return "needs client";
   }
   return "";
 }

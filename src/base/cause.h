@@ -28,6 +28,7 @@ enum class Cause : uint8_t {
   kRemovedByOperator,
   kBadSigningRequest,
   kUnreadableConfig,  // The native engine cannot read a model's config.json.
+  kNeedsClient,       // lm-eval must build and score the tasks on the researcher's machine.
 };
 
 // The cause's name on the wire, which never changes and is never empty.

@@ -26,6 +26,11 @@ struct Generation {
   uint64_t seed = 0;
   uint32_t repeat = 0;
   std::vector<uint32_t> suppressed_tokens;
+  std::optional<double> min_p, presence_penalty, frequency_penalty;
+  std::string think_end;
+  std::optional<uint32_t> think_end_id;
+
+  [[nodiscard]] bool thinks() const { return !think_end.empty() || think_end_id.has_value(); }
   bool operator==(const Generation&) const = default;
 };
 
@@ -52,13 +57,15 @@ struct Item {
   std::vector<int64_t> labels;    // Where several choices are true: 1 for those, else 0.
   int64_t words = 0, bytes = 0;   // Of a rolling text, as perplexity counts them.
   int64_t examples_bytes = 0;     // Of the description and few-shot examples that begin a context.
+  Json messages;  // The conversation that a chat template made the context of, or null.
 };
 
 // What a model answered to one request.
 struct Response {
   double loglikelihood = 0;
   bool is_greedy = false;
-  std::string text;  // Of a generation, not yet cut at the stop strings.
+  std::string text;                       // Of a generation, not yet cut at the stop strings.
+  std::optional<uint32_t> answer_offset;  // As in pb::Response.
 };
 
 // Names the requests of one item: equal digests, equal questions.

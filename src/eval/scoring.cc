@@ -133,6 +133,9 @@ Status check_scoring_metrics(const Scoring& scoring) {
 Result<Scoring> read_scoring(const Json& json) {
   Scoring scoring;
   MUSTER_TRY(scoring.output, get_enumerator<Output>(json, "output", kOutputNames));
+  if (scoring.output == Output::kUnscored && json.contains("external")) {
+    MUSTER_TRY(scoring.external, get_enumerator<Output>(json, "external", kOutputNames));
+  }
   if (scoring.output == Output::kUnscored && get_or_null(json, "metrics").empty()) return scoring;
   MUSTER_TRY(const Json* metrics, get_short_list(json, "metrics", kMaxScoringMetrics));
   for (const Json& entry : *metrics) {
@@ -148,6 +151,12 @@ Result<Scoring> read_scoring(const Json& json) {
 }  // namespace
 
 std::string_view to_string(Output output) { return kOutputNames.at(static_cast<size_t>(output)); }
+
+std::optional<Output> to_output(std::string_view name) {
+  const auto* found = std::ranges::find(kOutputNames, name);
+  if (found == kOutputNames.end()) return std::nullopt;
+  return static_cast<Output>(found - kOutputNames.begin());
+}
 
 std::string Metric::key() const { return filter.name == "none" ? name : name + "," + filter.name; }
 
@@ -168,6 +177,9 @@ const Metric* Scoring::main() const {
 }
 
 Json to_json(const Scoring& scoring) {
+  if (scoring.external) {
+    return {{"output", to_string(scoring.output)}, {"external", to_string(*scoring.external)}};
+  }
   Json metrics = Json::array();
   for (const Metric& metric : scoring.metrics) {
     const Filter& filter = metric.filter;

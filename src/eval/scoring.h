@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@ enum class Output : uint8_t { kMultipleChoice, kLoglikelihood, kRolling, kGenera
 
 // "multiple_choice", "loglikelihood", "loglikelihood_rolling", "generate_until" or "unscored".
 std::string_view to_string(Output output);
+std::optional<Output> to_output(std::string_view name);
 
 // How an item's responses become one value.
 enum class Measure : uint8_t {
@@ -71,6 +73,8 @@ struct Scoring {
   std::vector<Metric> metrics;
   ExactMatch exact_match;
   std::string irt_scenario;  // With Aggregation::kGpIrt: "mmlu", "arc", ...
+  // With kUnscored: the output type of a task that lm-eval scores when the job ends.
+  std::optional<Output> external;
 
   // Null for kUnscored.
   [[nodiscard]] const Metric* main() const;

@@ -28,6 +28,7 @@ struct TaskData {
   // For Aggregation::kGpIrt. Not stored in pages. Without it the estimate is left out.
   std::shared_ptr<const IrtParameters> irt;
   std::string irt_error;  // Why `irt` could not be loaded, if that was tried.
+  bool gated = false;     // As in pb::TaskResult.
 };
 
 }  // namespace muster::eval

@@ -47,6 +47,7 @@ struct Evaluate {
   std::shared_ptr<const FrozenTasks> tasks;
   std::shared_ptr<const SettledResponses> responses;
   std::vector<std::string> groups;  // As in pb::JobRequest.
+  pb::JobRow row;
 };
 // Have the weights on this machine and in the engine; the one loaded before is dropped. The events
 // that answer it name the model by load_key() (wire/model/model_needs.h).
@@ -127,6 +128,7 @@ struct Resumed {};
 struct ModelPinned {
   uint64_t call = 0;
   Result<pb::ModelPin> model;
+  std::optional<pb::ResolvedTasks> tasks;
 };
 // An answer that an earlier job settled for the same model and requests.
 struct ReusableAnswer {
@@ -143,6 +145,7 @@ struct RequestsFrozen {
 struct Evaluated {
   pb::JobKey run;
   Result<pb::JobResult> metrics;
+  std::vector<pb::ItemScores> items;  // Of the tasks whose items cannot be judged one by one.
 };
 // Something to tell about a LoadModel that is under way.
 struct ModelLoading {

@@ -15,6 +15,7 @@
 #include "wire/generation_limits.h"
 #include "wire/join.h"
 #include "wire/most_asked.h"
+#include "wire/results/score_limits.h"
 
 namespace muster::wire {
 namespace {
@@ -36,7 +37,7 @@ constexpr size_t kTokens = 1000, kUses = 1000;
 constexpr size_t kSharedFiles = 256;                // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
 constexpr size_t kDrafts = 16;                      // Of one item: one per vote at most.
-constexpr size_t kMetrics = 8, kGroups = 64, kGenKwargs = 4096, kKinds = 8;
+constexpr size_t kMetrics = kMaxMetrics, kGroups = 64, kGenKwargs = 4096, kKinds = 8;
 constexpr size_t kFeatures = 128;
 
 constexpr Bound name(const char* field) { return {field, kName}; }
@@ -74,6 +75,7 @@ const std::vector<Bound> kListedBounds = {
     list("ItemRequests.drafts", kDrafts),
     list("Draft.token_ids", kMaxGeneratedTokens),
     {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
+    {"Generation.think_end", kClass},
     list("Generation.end_tokens", kMaxEndTokens),
     list("Generation.suppressed_tokens", kMaxSuppressedTokens),
     // Jobs.
@@ -84,6 +86,17 @@ const std::vector<Bound> kListedBounds = {
     list("JobRequest.kinds", kKinds),
     {"JobRequest.gen_kwargs", kGenKwargs},
     names("JobRequest.groups", kGroups),
+    {"JobRequest.think_end_token", kClass},
+    list("JobRequest.features", kFeatures),
+    name("LmEvalOptions.version"),
+    {"LmEvalOptions.selection", kBinary, kItems},
+    name("LmEvalOptions.template_name"),
+    {"LmEvalOptions.system_instruction", 8192},
+    {"LmEvalOptions.template_args", kGenKwargs},
+    name("ResolvedTasks.version"),
+    names("ResolvedTasks.tasks", kTasks),
+    names("ResolvedTasks.groups", kGroups),
+    list("ResolvedTasks.kinds", kKinds),
     {"ModelPin.name", kModel},
     {"ModelPin.path", kPath},
     name("ModelPin.commit"),
@@ -111,7 +124,9 @@ const std::vector<Bound> kListedBounds = {
     name("SharedFile.digest"),
     list("SharedWeights.files", kSharedFiles),
     names("SharedWeights.owners", kItems),
-    name("Metric.name"),
+    {"Metric.name", kMaxMetricKeyBytes},
+    names("TaskResult.filters", kMaxFilters),
+    {"ItemResult.answers", kMaxAnswerBytes, kMaxFilters},
     name("TaskResult.task"),
     name("TaskResult.version"),
     list("TaskResult.metrics", kMetrics),

@@ -73,7 +73,7 @@ double true_mass(const Item& item, const std::vector<Response>& responses) {
 
 Result<double> exact_match_value(const Scoring& scoring, const Metric& metric, const Item& item,
                                  const Response& response) {
-  const std::string text = cut_at_stops(response.text, item.requests.front().generation.until);
+  const std::string text = answer_text(item.requests.front().generation, response);
   MUSTER_TRY(const std::string answer, apply_filter(metric.filter, text));
   for (const std::string& target : accepted_answers(metric.measure, item.target)) {
     MUSTER_TRY(const bool matches, is_exact_match(scoring.exact_match, answer, target));
@@ -235,6 +235,14 @@ std::string cut_at_stops(std::string text, const std::vector<std::string>& until
     if (!stop.empty()) text.resize(std::min(text.size(), text.find(stop)));
   }
   return text;
+}
+
+std::string answer_text(const Generation& generation, const Response& response) {
+  if (!generation.thinks()) return cut_at_stops(response.text, generation.until);
+  if (!response.answer_offset) return "";
+  const size_t first = response.text.find_first_not_of(" \t\n\r\f\v", *response.answer_offset);
+  if (first == std::string::npos) return "";
+  return cut_at_stops(response.text.substr(first), generation.until);
 }
 
 std::string filtered(const Filter& filter, const std::string& text) {

@@ -15,6 +15,10 @@ Status check_item(const Scoring& scoring, const Item& item);
 // The generated text up to the first stop string, as lm-eval cuts it.
 std::string cut_at_stops(std::string text, const std::vector<std::string>& until);
 
+// The part of a generated text that is scored: what follows the thinking, up to the first stop
+// string. It is empty if the thinking never ended.
+std::string answer_text(const Generation& generation, const Response& response);
+
 // What the filter takes from text that was cut at the stop strings; "[invalid]" without a match.
 std::string filtered(const Filter& filter, const std::string& text);
 

@@ -92,10 +92,11 @@ Status check_page_requests(const PackedRequests& requests) {
 
 size_t unpacked_memory(const pb::PageItem& item) {
   const auto begins_value = [](char c) { return c == ',' || c == '[' || c == '{'; };
-  const auto values = static_cast<size_t>(std::ranges::count_if(item.doc(), begins_value));
+  const auto values = static_cast<size_t>(std::ranges::count_if(item.doc(), begins_value) +
+                                          std::ranges::count_if(item.messages(), begins_value));
   const auto numbers = static_cast<size_t>(item.lengths_size()) + item.labels_size();
-  size_t bytes = item.doc().size() + item.target().size() + values * kMemoryPerValue +
-                 numbers * sizeof(int64_t);
+  size_t bytes = item.doc().size() + item.messages().size() + item.target().size() +
+                 values * kMemoryPerValue + numbers * sizeof(int64_t);
   size_t context = 0;
   for (const pb::Request& request : item.requests()) {
     if (request.has_context()) context = request.context().size();
@@ -125,6 +126,10 @@ pb::PageItem to_page_item(const eval::Item& item) {
   out.set_words(item.words);
   out.set_bytes(item.bytes);
   out.set_examples_bytes(item.examples_bytes);
+  if (!item.messages.is_null()) {
+    out.set_messages(item.messages.dump(-1, ' ', false, Json::error_handler_t::replace));
+    if (out.ByteSizeLong() > kMaxPageItemBytes) out.clear_messages();  // It is only shown.
+  }
   return out;
 }
 
@@ -148,6 +153,9 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
                  .words = item.words(),
                  .bytes = item.bytes(),
                  .examples_bytes = item.examples_bytes()};
+  if (!item.messages().empty()) {
+    MUSTER_TRY(out.messages, parse_json(item.messages(), kMostPageBytes));
+  }
   if (item.doc().empty()) return out;
   MUSTER_TRY(out.doc, parse_json(item.doc(), kMostPageBytes));
   return out;

@@ -102,6 +102,7 @@ class JobPacker {
     entry.set_documents(task.documents);
     entry.set_note(task.note);
     entry.set_alias(task.alias);
+    entry.set_gated(task.gated);
     entry.set_scoring(text(eval::to_json(task.scoring)));
     entry.set_config(text(task.config));
   }
@@ -172,7 +173,8 @@ Result<eval::TaskData> task_without_items(const pb::ManifestTask& entry) {
                       .documents = entry.documents(),
                       .note = entry.note(),
                       .scoring = *std::move(scoring),
-                      .alias = entry.alias()};
+                      .alias = entry.alias(),
+                      .gated = entry.gated()};
   task.config = *std::move(config);
   return task;
 }
