@@ -26,6 +26,8 @@ std::string to_string(Cause cause) {
       return "yielding";
     case Cause::kUnloadedWhenIdle:
       return "unloaded when idle";
+    case Cause::kGpuFault:
+      return "gpu fault";
     case Cause::kNoServer:
       return "no server";
     case Cause::kWrongClock:

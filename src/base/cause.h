@@ -22,6 +22,7 @@ enum class Cause : uint8_t {
   kTooFewVoters,  // The job is in its --quorum_wait.
   kYielding,      // The machine gives way to its owner, which is no fault.
   kUnloadedWhenIdle,
+  kGpuFault,  // A card is lost, or lacks the memory for a single request.
   kNoServer,
   kWrongClock,
   kUnreadableToken,

@@ -6,9 +6,28 @@
 #include <string_view>
 #include <vector>
 
-#include "base/transformers_engine.h"
-
 namespace muster {
+
+// The end of a message about another machine that lacks the transformers engine.
+inline constexpr char kInstallTransformersEngine[] =
+    "install it with the wheel's extra [transformers], or in a checkout with "
+    "'./dev setup transformers'";
+
+// The program muster-engine-transformers, or an empty path if it is not installed.
+std::filesystem::path find_transformers_engine();
+
+// "it does not work with torch 2.4.1; run: pip install ...", if the engine was not found because of
+// such versions. Otherwise empty.
+std::string transformers_engine_conflict();
+
+// The end of a message about this machine's missing engine: that conflict, or how to install it.
+std::string transformers_engine_advice();
+
+inline constexpr char kInstallVllmEngine[] =
+    "install the wheel's extra [vllm] in an environment of its own, and set MUSTER_VLLM_ENGINE to "
+    "its muster-engine-vllm";
+std::filesystem::path find_vllm_engine();
+std::string vllm_engine_advice();
 
 // A program that runs models for a worker. CONTRIBUTING.md shows how to add one.
 struct EngineSpec {
@@ -20,6 +39,10 @@ struct EngineSpec {
   bool uses_gpus = false;
   bool maps_files = false;     // As in pb::Engine.
   uint64_t working_bytes = 0;  // As in pb::Engine.
+  // It reads only safetensors, runs on a CPU only if --engine names it, and is the last choice for
+  // a job that does not generate.
+  bool is_for_generation = false;
+  const char* packed_methods = "";  // As in pb::Engine, separated by spaces.
 
   [[nodiscard]] bool is_native() const { return find_program == nullptr; }
   [[nodiscard]] bool is_installed() const { return is_native() || !find_program().empty(); }
@@ -28,6 +51,14 @@ struct EngineSpec {
 // In the order in which a worker tries them. The last one reads the most models.
 inline constexpr EngineSpec kEngines[] = {
     {.name = "native", .maps_files = true, .working_bytes = uint64_t{512} << 20},
+    {.name = "vllm",
+     .find_program = find_vllm_engine,
+     .install_advice = kInstallVllmEngine,
+     .local_advice = vllm_engine_advice,
+     .uses_gpus = true,
+     .working_bytes = 1'000'000'000,
+     .is_for_generation = true,
+     .packed_methods = "awq compressed-tensors fp8 gptq mxfp4"},
     {.name = "transformers",
      .find_program = find_transformers_engine,
      .install_advice = kInstallTransformersEngine,

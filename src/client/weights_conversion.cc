@@ -10,7 +10,7 @@
 
 #include "base/child_process.h"
 #include "base/disk/file_system.h"
-#include "base/transformers_engine.h"
+#include "base/engines.h"
 #include "host/model/model_directory.h"
 
 namespace muster::client {

@@ -188,6 +188,7 @@ void Driver::watch_line(Instant now, const Event& event) {
   }
   if (!std::holds_alternative<roles::LineUp>(event)) return;
   line_up_ = true;
+  sent_abilities_.reset();
   beat_due_ = now + roles::kHeartbeatEvery;
 }
 
@@ -208,6 +209,10 @@ void Driver::beat(Instant now) {
   beat_due_ = now + roles::kHeartbeatEvery;
   pb::Envelope envelope = wire::envelope_to_server();
   envelope.mutable_heartbeat()->set_leaving(static_cast<bool>(may_leave_));
+  const auto abilities = ports_.engine != nullptr ? ports_.engine->changed_abilities() : nullptr;
+  if (abilities && std::exchange(sent_abilities_, abilities) != abilities) {
+    *envelope.mutable_heartbeat()->mutable_abilities() = *abilities;
+  }
   ports_.net->send(std::move(envelope));
 }
 

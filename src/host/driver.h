@@ -84,7 +84,8 @@ class Driver {
   std::deque<Pending> queue_;
   Measures counted_;  // Of the roles' counts alone.
   bool line_up_ = false;
-  std::function<void()> may_leave_;  // Set while it is leaving.
+  std::shared_ptr<const pb::Abilities> sent_abilities_;  // On this connection.
+  std::function<void()> may_leave_;                      // Set while it is leaving.
   bool checks_ = false;
   Instant beat_due_{};
 };

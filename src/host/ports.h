@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include "roles/role.h"
 
 namespace muster::host {
@@ -52,6 +54,8 @@ class Engine {
   virtual void unload() = 0;
   virtual void score(pb::Role owner, const roles::ScoreItems& score) = 0;  // Scoring, ItemScored
   virtual void stop_scoring(const roles::StopScoring& stop) = 0;
+  // What the machine can run now: a new object after each change, and null before the first.
+  virtual std::shared_ptr<const pb::Abilities> changed_abilities() { return nullptr; }
 };
 
 class Prefetcher {

@@ -156,7 +156,8 @@ struct ModelLoading {
 struct ModelLoaded {
   std::string commit;
   Result<std::string> numeric_class;
-  std::string note;  // What whoever compares its scores should know; empty: nothing.
+  std::string note;      // What whoever compares its scores should know; empty: nothing.
+  uint32_t engines = 1;  // As in pb::Ready.
 };
 struct Scoring {  // A ScoreItem is under way and has moved on.
   uint64_t id = 0;

@@ -16,6 +16,7 @@ constexpr size_t kMaxEnvelopeBytes = 1u << 20;
 // Two of the bounds below that others keep to.
 constexpr size_t kMostLeaseItems = 64;
 constexpr size_t kMostClasses = 8;  // Numeric classes of a job.
+constexpr size_t kMaxCards = 16;    // GPUs of one worker.
 constexpr size_t kMaxTimelineRows = 64, kMaxTimelineSlots = 128;
 constexpr size_t kMaxNotes = 12, kMaxTextBytes = 500;
 

@@ -48,7 +48,8 @@ Result<std::vector<EngineSpec>> chosen_engines(const std::string& engine,
   }
   std::vector<EngineSpec> engines;
   for (const EngineSpec& spec : kEngines) {
-    if (spec.is_installed() && suits_device(spec)) engines.push_back(spec);
+    if (!spec.is_for_generation && spec.is_installed() && suits_device(spec))
+      engines.push_back(spec);
   }
   if (engines.empty()) engines.push_back(kNativeEngine);  // It reports what is missing.
   return engines;

@@ -11,7 +11,7 @@
 #include "apps/doctor/checks.h"
 #include "base/byte_size.h"
 #include "base/disk/file_system.h"
-#include "base/transformers_engine.h"
+#include "base/engines.h"
 #include "engine/cores/gpus.h"
 #include "engine/cores/usable_memory.h"
 #include "host/engine_program.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "base/transformers_engine.h"
+#include "base/engines.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/duration.h"
 #include "cli/local/local_pool.h"

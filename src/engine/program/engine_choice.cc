@@ -6,7 +6,6 @@
 #include "base/cause.h"
 #include "base/engines.h"
 #include "base/printable.h"
-#include "base/transformers_engine.h"
 #include "engine/cores/gpus.h"
 
 namespace muster::engine {

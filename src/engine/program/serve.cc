@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "base/engines.h"
 #include "base/frame.h"
 #include "base/model_options.h"
 #include "base/printable.h"
-#include "base/transformers_engine.h"
 #include "engine/cores/core_share.h"
 #include "engine/model/self_check.h"
 #include "engine/program/loaded_model.h"

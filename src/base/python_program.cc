@@ -1,9 +1,11 @@
-#include "base/transformers_engine.h"
+#include "base/python_program.h"
 
 #include <unistd.h>
 
 #include <chrono>
 #include <cstdlib>
+#include <map>
+#include <mutex>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -14,7 +16,6 @@
 namespace muster {
 namespace {
 
-constexpr char kTransformersProgram[] = "muster-engine-transformers";
 constexpr size_t kMaxConflictBytes = 500;
 
 bool is_executable_file(const std::filesystem::path& path) {
@@ -22,25 +23,20 @@ bool is_executable_file(const std::filesystem::path& path) {
   return std::filesystem::is_regular_file(path, error) && ::access(path.c_str(), X_OK) == 0;
 }
 
-struct EngineSearch {
-  std::filesystem::path program;
-  std::string conflict;
-};
-
-EngineSearch search_installations() {
+FoundProgram search_installations(const PythonProgram& wanted) {
   std::error_code error;
   const auto bin = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
   std::vector<std::filesystem::path> folders = {
-      bin, bin.parent_path() / "lib/muster/transformers/bin",
-      bin.parent_path().parent_path() / "deps/transformers/bin"};
+      bin, bin.parent_path() / "lib/muster" / wanted.environment / "bin",
+      bin.parent_path().parent_path() / "deps" / wanted.environment / "bin"};
   const char* search_path = std::getenv("PATH");
   std::istringstream entries(search_path == nullptr ? "" : search_path);
   for (std::string entry; std::getline(entries, entry, ':');) {
     if (entry.starts_with('/')) folders.emplace_back(entry);
   }
-  EngineSearch search;
+  FoundProgram search;
   for (const auto& folder : folders) {
-    const auto program = folder / kTransformersProgram;
+    const auto program = folder / wanted.program;
     if (!is_executable_file(program)) continue;
     // pip creates the program whatever packages its environment has. One that cannot answer, such
     // as an earlier release's, reports its faults when it is used.
@@ -54,23 +50,17 @@ EngineSearch search_installations() {
   return search;
 }
 
-EngineSearch search_for_engine() {
-  if (const char* named = std::getenv("MUSTER_TRANSFORMERS_ENGINE")) {
-    return {is_executable_file(named) ? named : "", ""};
-  }
-  static const EngineSearch installed = search_installations();
-  return installed;
-}
-
 }  // namespace
 
-std::filesystem::path find_transformers_engine() { return search_for_engine().program; }
-
-std::string transformers_engine_conflict() { return search_for_engine().conflict; }
-
-std::string transformers_engine_advice() {
-  const std::string conflict = transformers_engine_conflict();
-  return conflict.empty() ? kInstallTransformersEngine : conflict;
+FoundProgram find_python_program(const PythonProgram& wanted) {
+  if (const char* named = std::getenv(wanted.variable)) {
+    return {is_executable_file(named) ? named : "", ""};
+  }
+  static std::mutex mutex;
+  static std::map<std::string, FoundProgram> found;
+  const std::lock_guard lock(mutex);
+  if (!found.contains(wanted.program)) found[wanted.program] = search_installations(wanted);
+  return found.at(wanted.program);
 }
 
 }  // namespace muster
