@@ -156,8 +156,10 @@ struct ModelLoading {
 struct ModelLoaded {
   std::string commit;
   Result<std::string> numeric_class;
-  std::string note;      // What whoever compares its scores should know; empty: nothing.
-  uint32_t engines = 1;  // As in pb::Ready.
+  std::string note;        // What whoever compares its scores should know; empty: nothing.
+  uint32_t engines = 1;    // As in pb::Ready.
+  std::string fallback{};  // As in pb::Ready.
+  bool depends_on_generation = false;  // Jobs with and without generation get different engines.
 };
 struct Scoring {  // A ScoreItem is under way and has moved on.
   uint64_t id = 0;

@@ -334,6 +334,7 @@ const std::vector<Bound> kListedBounds = {
     {"Ready.numeric_class", kClass},
     list("Ready.leases", kItems),
     text("Ready.note"),
+    text("Ready.fallback"),
     list("HeldLease.items", kMostLeaseItems),
     list("Grant.items", kMostLeaseItems),
     binary("Grant.batch_key"),
