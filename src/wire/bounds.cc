@@ -77,7 +77,6 @@ const std::vector<Bound> kListedBounds = {
     list("ItemRequests.requests", kTasks),
     list("ItemRequests.drafts", kDrafts),
     list("ItemRequests.prefix", kMaxGeneratedTokens),
-    binary("ItemRequests.text_digest"),
     {"Draft.numeric_class", kClass},
     list("Draft.token_ids", kMaxGeneratedTokens),
     {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
