@@ -10,7 +10,7 @@ import transformers
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.requests import Decoding, Generate, parse_protocol_request
-from muster.engine.generation import continuation
+from muster.engine.generation import stop_rule
 from muster.engine.generation.choice import Choice, gumbel_noise
 
 GREEDY = Decoding()
@@ -21,6 +21,8 @@ SETTINGS = [
     Decoding(temperature=0.7, top_k=6, noise_seed=6),
     Decoding(temperature=1.5, top_p=0.6, noise_seed=7),
     Decoding(temperature=0.8, top_k=9, top_p=0.8, repetition_penalty=1.3, noise_seed=2**63 - 1),
+    Decoding(temperature=0.9, min_p=0.2, noise_seed=8),
+    Decoding(temperature=1.2, top_k=9, top_p=0.9, min_p=0.1, presence_penalty=1.5, frequency_penalty=-0.3),
 ]
 
 
@@ -64,6 +66,7 @@ def test_samples_follow_the_distribution_of_transformers(decoding):
         transformers.TemperatureLogitsWarper(decoding.temperature),
         transformers.TopKLogitsWarper(decoding.top_k or len(logits)),
         transformers.TopPLogitsWarper(decoding.top_p),
+        transformers.MinPLogitsWarper(decoding.min_p),
     ]
     scores = transformers.LogitsProcessorList(processors)(torch.tensor([seen]), torch.tensor(logits)[None])
     expected = draws * scores[0].softmax(-1).numpy()
@@ -143,7 +146,7 @@ def test_generation_ends_by_each_rule_and_a_draft_must_too(engine, monkeypatch):
         assert answer.text.endswith(letter)
         assert ask(engine, drafts=[expected], **arguments).draft == 0
 
-    monkeypatch.setattr(continuation, "_MAX_TEXT_BYTES", 10)
+    monkeypatch.setattr(stop_rule, "_MAX_TEXT_BYTES", 10)
     answer = ask(engine, decoding, [whole.token_ids], count=40)
     sizes = [len(decode(answer.token_ids[:count], skip_special_tokens=True).encode()) for count in (-1, None)]
     assert sizes[0] < 10 <= sizes[1] and answer.draft == -1

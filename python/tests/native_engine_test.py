@@ -62,7 +62,8 @@ def reference(engine, requests):
         if isinstance(result, Score):
             expected.append([value, result.is_greedy, result.tokens, pytest.approx(result.margin, abs=1e-3)])
         else:
-            expected.append(dataclasses.asdict(result) | {"loglikelihood": value, "token_ids": list(result.token_ids)})
+            fields = {name: getattr(result, name) for name in ("text", "tokens", "draft", "is_greedy")}
+            expected.append(fields | {"loglikelihood": value, "token_ids": list(result.token_ids)})
     return expected
 
 

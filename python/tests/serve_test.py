@@ -38,6 +38,8 @@ def test_answers_all_three_kinds(worker, llama):
         assert got == pytest.approx([score.loglikelihood, score.is_greedy, score.tokens, score.margin], abs=1e-3)
     expected = {"text": generation.text, "tokens": generation.tokens, "token_ids": list(generation.token_ids)}
     expected["loglikelihood"] = pytest.approx(generation.loglikelihood, abs=1e-3)
+    expected["logprobs"] = pytest.approx(list(generation.logprobs), abs=1e-3)
+    expected |= {"ending": generation.ending, "text_offset": 0, "repairable": []}
     expected["is_greedy"] = True
     assert answer["results"][2] == expected | {"draft": -1}
     worker.score({8: [generate | {"drafts": [[2**32 - 1], expected["token_ids"]]}]})

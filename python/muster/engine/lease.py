@@ -4,10 +4,9 @@ import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
-from muster.engine.base.errors import Code, EngineError, as_engine_error
+from muster.engine.base.errors import NOT_FINITE, Code, EngineError, as_engine_error
 from muster.engine.base.requests import Generation, PoolGeneration, Request, Result
 from muster.engine.engine import Engine, Output, Task
-from muster.engine.scoring.network import NOT_FINITE
 from muster.engine.scoring.sequences import summarize
 
 

@@ -8,7 +8,7 @@ from typing import Any, NoReturn
 
 from muster.engine.base.errors import Code, EngineError, as_engine_error, printable
 from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
-from muster.engine.base.requests import KINDS, Request, Result, Score, parse_protocol_request
+from muster.engine.base.requests import KINDS, Request, parse_protocol_request, to_protocol
 from muster.engine.channel import Channel
 from muster.engine.cores import set_process_name
 from muster.engine.engine import Engine
@@ -45,10 +45,6 @@ def _parse_options(message: Mapping[str, object]) -> Options:
         if getattr(options, name) not in choices:
             raise EngineError(Code.INVALID_ARGUMENT, f"load: '{name}' must be one of {', '.join(choices)}")
     return options
-
-
-def _to_protocol(result: Result) -> object:
-    return dataclasses.astuple(result) if isinstance(result, Score) else dataclasses.asdict(result)
 
 
 class _Session:
@@ -153,7 +149,7 @@ class _Session:
             error = answer.outcome if answer.request is None else answer.outcome.within(f"request {answer.request}")
             self._send_failure(answer.item, error)
             return
-        results = [_to_protocol(result) for result in answer.outcome]
+        results = [to_protocol(result) for result in answer.outcome]
         cut_to = self._engine.description.max_length if self._engine and answer.is_cut else 0
         fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to}
         try:

@@ -4,6 +4,8 @@ import enum
 import sys
 import unicodedata
 
+NOT_FINITE = "the model gave a number that is not finite; check its weights, and avoid dtype=float16"
+
 
 class Code(enum.Enum):
     """Why something failed. UNSUPPORTED and DATA_LOSS mean that it would fail on any machine."""

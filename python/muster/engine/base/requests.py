@@ -1,13 +1,18 @@
 """The three kinds of request, and their results."""
 
+import math
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from typing import Literal
 
 from muster.engine.base.errors import Code, EngineError
 
 KINDS = ("loglikelihood", "rolling", "generate")
 _DEFAULT_MAX_GEN_TOKS = 256
+_MAX_PENALTY = 2
+
+Ending = Literal["end_token", "stop_string", "limit", "context", "segment"]
 
 
 @dataclass(frozen=True)
@@ -32,6 +37,24 @@ class Decoding:
     end_tokens: tuple[int, ...] = ()
     noise_seed: int = 0
     suppressed_tokens: tuple[int, ...] = ()
+    min_p: float = 0.0
+    presence_penalty: float = 0.0
+    frequency_penalty: float = 0.0
+    think_end: str | int | None = None  # A string or a token id.
+
+    @property
+    def has_penalty(self) -> bool:
+        return (self.repetition_penalty, self.presence_penalty, self.frequency_penalty) != (1, 0, 0)
+
+
+@dataclass(frozen=True)
+class CheckLimits:
+    """The protocol's `check`. All but `block` are in tolerances. By default there is no budget and no repair."""
+
+    block: int = 1
+    base: float = math.inf
+    per_token: float = 0.0
+    refute: float = 1.0
 
 
 @dataclass(frozen=True)
@@ -43,6 +66,10 @@ class Generate:
     max_gen_toks: int
     decoding: Decoding | None = None
     drafts: tuple[tuple[int, ...], ...] = ()
+    check: CheckLimits = field(default_factory=CheckLimits)
+    prefix: tuple[int, ...] = ()
+    segment_tokens: int = sys.maxsize
+    fit_context: bool = False
 
 
 @dataclass(frozen=True)
@@ -65,10 +92,7 @@ class Generation:
 
 @dataclass(frozen=True)
 class PoolGeneration:
-    """`text` is not cut at the stop strings. `draft` is the index of the accepted draft, or -1.
-
-    `is_greedy` is false if that draft has a token that this engine would not have chosen itself.
-    """
+    """docs/internals/engine-protocol.md defines the fields."""
 
     text: str
     tokens: int
@@ -76,10 +100,23 @@ class PoolGeneration:
     loglikelihood: float
     draft: int
     is_greedy: bool
+    logprobs: tuple[float, ...] = field(compare=False)  # Comparing their sum is enough.
+    ending: Ending
+    text_offset: int
+    answer_offset: int | None
+    repairable: tuple[int, ...]
 
 
 Request = Loglikelihood | Rolling | Generate
 Result = Score | Generation | PoolGeneration
+
+
+def to_protocol(result: Result) -> object:
+    """A result of a `scores` message."""
+    if isinstance(result, Score):
+        return list(vars(result).values())
+    fields = {name: value for name, value in vars(result).items() if value is not None}
+    return {name: list(value) if isinstance(value, tuple) else value for name, value in fields.items()}
 
 
 def as_text(value: object, name: str) -> str:
@@ -117,17 +154,26 @@ def parse_generate_request(value: object) -> Generate:
     return Generate(as_text(fields.get("context"), "context"), stops, budget)
 
 
-def _number(fields: Mapping[str, object], name: str, default: float, high: float = sys.float_info.max) -> float:
+def _number(
+    fields: Mapping[str, object], name: str, default: float, high: float = sys.float_info.max, low: float = 0
+) -> float:
     value = fields.get(name, default)
-    if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value <= high:
-        raise EngineError(Code.DATA_LOSS, f"'{name}' must be a number from 0 to {high:g}")
+    if isinstance(value, bool) or not isinstance(value, int | float) or not low <= value <= high:
+        raise EngineError(Code.DATA_LOSS, f"'{name}' must be a number from {low:g} to {high:g}")
     return float(value)
 
 
-def _whole_number(fields: Mapping[str, object], name: str) -> int:
-    value = fields.get(name, 0)
-    if type(value) is not int or not 0 <= value < 1 << 63:
-        raise EngineError(Code.DATA_LOSS, f"'{name}' must be a whole number from 0 to 2^63 - 1")
+def _whole_number(fields: Mapping[str, object], name: str, default: int = 0, low: int = 0) -> int:
+    value = fields.get(name, default)
+    if type(value) is not int or not low <= value < 1 << 63:
+        raise EngineError(Code.DATA_LOSS, f"'{name}' must be a whole number from {low} to 2^63 - 1")
+    return value
+
+
+def _flag(fields: Mapping[str, object], name: str) -> bool:
+    value = fields.get(name, False)
+    if not isinstance(value, bool):
+        raise EngineError(Code.DATA_LOSS, f"'{name}' must be true or false")
     return value
 
 
@@ -137,10 +183,23 @@ def _token_ids(value: object, name: str) -> tuple[int, ...]:
     return tuple(value)
 
 
+def _parse_think_end(fields: Mapping[str, object]) -> str | int | None:
+    text = as_text(fields.get("think_end", ""), "think_end")
+    return _whole_number(fields, "think_end_id") if "think_end_id" in fields else text or None
+
+
+def _parse_check(fields: object) -> CheckLimits:
+    if not isinstance(fields, dict):
+        raise EngineError(Code.DATA_LOSS, "'check' must be an object")
+    return CheckLimits(
+        _whole_number(fields, "block", 1, low=1),
+        _number(fields, "base", math.inf, high=math.inf),
+        _number(fields, "per_token", 0),
+        _number(fields, "refute", 1, low=1),
+    )
+
+
 def _parse_decoding(fields: Mapping[str, object]) -> Decoding:
-    samples = fields.get("do_sample", False)
-    if not isinstance(samples, bool):
-        raise EngineError(Code.DATA_LOSS, "'do_sample' must be true or false")
     penalty = _number(fields, "repetition_penalty", 1)
     if not penalty:
         raise EngineError(Code.DATA_LOSS, "'repetition_penalty' must be above 0")
@@ -148,14 +207,18 @@ def _parse_decoding(fields: Mapping[str, object]) -> Decoding:
         repetition_penalty=penalty,
         end_tokens=_token_ids(fields.get("end_tokens", []), "end_tokens"),
         suppressed_tokens=_token_ids(fields.get("suppressed_tokens", []), "suppressed_tokens"),
+        presence_penalty=_number(fields, "presence_penalty", 0, _MAX_PENALTY, -_MAX_PENALTY),
+        frequency_penalty=_number(fields, "frequency_penalty", 0, _MAX_PENALTY, -_MAX_PENALTY),
+        think_end=_parse_think_end(fields),
     )
-    if not samples:
+    if not _flag(fields, "do_sample"):
         return greedy
     return replace(
         greedy,
         temperature=_number(fields, "temperature", 1),
         top_k=_whole_number(fields, "top_k"),
         top_p=_number(fields, "top_p", 1, high=1),
+        min_p=_number(fields, "min_p", 0, high=1),
         noise_seed=_whole_number(fields, "noise_seed"),
     )
 
@@ -164,8 +227,16 @@ def _parse_pool_generate_request(fields: Mapping[str, object]) -> Generate:
     drafts = fields.get("drafts", [])
     if not isinstance(drafts, list):
         raise EngineError(Code.DATA_LOSS, "'drafts' must be a list")
-    checked = tuple(_token_ids(draft, "a draft") for draft in drafts)
-    return replace(parse_generate_request(fields), decoding=_parse_decoding(fields), drafts=checked)
+    # `draft_classes` does not matter here, because no class of this engine is exact.
+    return replace(
+        parse_generate_request(fields),
+        decoding=_parse_decoding(fields),
+        drafts=tuple(_token_ids(draft, "a draft") for draft in drafts),
+        check=_parse_check(fields.get("check", {})),
+        prefix=_token_ids(fields.get("prefix", []), "prefix"),
+        segment_tokens=_whole_number(fields, "segment_tokens", sys.maxsize, low=1),
+        fit_context=_flag(fields, "fit_context"),
+    )
 
 
 def parse_protocol_request(value: object) -> Request:

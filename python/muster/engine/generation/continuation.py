@@ -1,94 +1,147 @@
-"""The tokens that follow one prompt of the pool, and the rule that ends them."""
+"""The tokens that follow one prompt of the pool. The caller runs the model and supplies the logits."""
 
 import math
-from typing import Any
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
 
 import torch
 
-from muster.engine.base.errors import Code, EngineError
+from muster.engine.base.errors import NOT_FINITE, Code, EngineError
 from muster.engine.base.requests import Decoding, PoolGeneration
-from muster.engine.generation.choice import Choice
-from muster.engine.generation.stop_strings import StopStrings
+from muster.engine.generation.draft_check import DraftCheck, relative_slack
+from muster.engine.generation.sampling import History, block_rows, choose
+from muster.engine.generation.stop_rule import StopRule
 from muster.engine.scoring.encoding import Prompt
-from muster.engine.scoring.network import NOT_FINITE
-from muster.engine.scoring.sequences import Tokens
 
-# The text must fit into a record.
-_MAX_TEXT_BYTES = 48 << 10
-_MAX_BYTES_PER_TOKEN = 64
-_JOINT_BYTES = 4  # In context, a token can decode to this much more than alone, for example by a leading space.
+
+class _Token(NamedTuple):
+    id: int
+    logprob: float
+    is_best: bool = True
 
 
 class Continuation:
-    """Receives the logits of one position after the other until it has ended.
+    """Checks the drafts of one segment, and generates what is still missing.
 
-    Without a draft it chooses its tokens. With one it takes the draft's, and ends at the first that is not allowed.
+    1. While `draft` is not None, pass the logits that predict its tokens to `check`.
+    2. Until `has_ended`, pass the logits after `prompt.tokens` and `tokens` to `advance`. After a repair, `tokens`
+       starts with a part of a draft.
+
+    `tolerance` is in logits, and matters only for drafts.
     """
 
-    def __init__(self, tokenizer: Any, prompt: Prompt, draft: Tokens | None = None, tolerance: float = 0.0) -> None:
+    def __init__(self, tokenizer: Any, prompt: Prompt, vocabulary: int, tolerance: float = 0.0) -> None:
         self.prompt = prompt
         self.tokens: list[int] = []
+        self.draft: tuple[int, ...] | None = None
         self.has_ended = False
-        self._tokenizer = tokenizer
-        self._decoding = prompt.decoding or Decoding()
-        self._draft = draft
+        self._vocabulary = vocabulary
         self._tolerance = tolerance
-        self._stops = StopStrings(tokenizer, prompt.stops)
-        self._end_tokens = {tokenizer.eos_token_id, *self._decoding.end_tokens}
-        self._seen = set(prompt.tokens)
-        self._loglikelihood = 0.0
-        self._max_bytes = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * prompt.max_new_tokens)
-        self._bytes_bound = 0  # Spares decoding the whole text at every token.
-        self._is_complete = False
-        self._is_greedy = True
+        self._stop_rule = StopRule(tokenizer, prompt)
+        self._history = self._new_history()
+        self._taken: list[_Token] = []
+        self._accepted = -1
+        self._repairs: dict[int, list[_Token]] = {}  # What each repairable draft would keep.
+        self._start_draft(0)
 
-    @property
-    def confirms_draft(self) -> bool:
-        return self._is_complete and tuple(self.tokens) == self._draft
+    def check(self, logits: torch.Tensor) -> bool:
+        """Takes the logits of the draft's next positions, of shape (positions, vocabulary).
 
-    def step(self, logits: torch.Tensor) -> None:
-        """`logits` has the shape (vocabulary,)."""
-        logits = logits.float()
-        normalizer = float(logits.logsumexp(-1))
-        if not math.isfinite(normalizer) and self._draft is None:
+        Returns False once this draft is decided, which can be before its end.
+        """
+        for block in logits.split(block_rows(logits)):
+            self._check_block(block)
+            if self._verdict.is_decided:
+                self._finish_draft()
+                return False
+        return True
+
+    def result(self) -> PoolGeneration:
+        if self._stop_rule.ending is None:
             raise EngineError(Code.FAILED, NOT_FINITE)
-        # A draft can cause an overflow that the model's own text would not, so it is only rejected.
-        token = self._next_token(logits) if math.isfinite(normalizer) else None
-        if token is None:
-            self.has_ended = True
-            return
-        self.tokens.append(token)
-        self._seen.add(token)
-        self._loglikelihood += float(logits[token]) - normalizer
-        self._bytes_bound += len(self._decode([token])) + _JOINT_BYTES
-        self.has_ended = self._is_complete = self._meets_stop_rule()
-
-    def result(self, draft: int) -> PoolGeneration:
-        text = self._decode(self.tokens)[: self._max_bytes].decode(errors="ignore")
-        # A model can spell the end token with ordinary tokens. lm-eval cuts there, and only the engine knows it.
-        end = self._tokenizer.eos_token_id
-        if end is not None and (end_text := self._tokenizer.decode(end)):
-            text = text.partition(end_text)[0]
-        return PoolGeneration(text, len(self.tokens), tuple(self.tokens), self._loglikelihood, draft, self._is_greedy)
-
-    def _next_token(self, logits: torch.Tensor) -> int | None:
-        position = len(self.tokens)
-        choice = Choice(self._decoding, logits.cpu().double().numpy(), position, self._seen)
-        if self._draft is None:
-            return choice.best()
-        if position < len(self._draft) and choice.allows(self._draft[position], self._tolerance):
-            self._is_greedy = self._is_greedy and self._draft[position] == choice.best()
-            return self._draft[position]
-        return None
-
-    def _meets_stop_rule(self) -> bool:
-        return (
-            len(self.tokens) == self.prompt.max_new_tokens
-            or self.tokens[-1] in self._end_tokens
-            or self._stops.end(self.tokens)
-            or (self._bytes_bound >= self._max_bytes and len(self._decode(self.tokens)) >= self._max_bytes)
+        text_offset, text, answer_offset = self._stop_rule.text()
+        logprobs = tuple(token.logprob for token in self._taken)
+        return PoolGeneration(
+            text=text,
+            tokens=len(self.tokens),
+            token_ids=tuple(self.tokens),
+            loglikelihood=math.fsum(logprobs),
+            draft=self._accepted,
+            is_greedy=all(token.is_best for token in self._taken),
+            logprobs=logprobs,
+            ending=self._stop_rule.ending,
+            text_offset=text_offset,
+            answer_offset=answer_offset,
+            repairable=tuple(self._repairs),
         )
 
-    def _decode(self, tokens: list[int]) -> bytes:
-        text: str = self._tokenizer.decode(tokens, skip_special_tokens=True)
-        return text.encode(errors="replace")
+    def _new_history(self) -> History:
+        return History(self.prompt.decoding or Decoding(), self.prompt.tokens, self.prompt.prefix)
+
+    def _start_draft(self, first: int) -> None:
+        """Skips the drafts that can be refuted without the model. After the last one, starts the repair."""
+        for index, draft in enumerate(self.prompt.drafts[first:], first):
+            if all(0 <= token < self._vocabulary for token in draft) and self._stop_rule.ends_exactly(draft):
+                self.draft, self._draft_index = draft, index
+                self._verdict: DraftCheck = DraftCheck(self.prompt.check, len(draft))
+                self._draft_history = self._new_history()
+                self._checked: list[_Token] = []
+                return
+        self._take(next(iter(self._repairs.values()), []))
+
+    def _check_block(self, logits: torch.Tensor) -> None:
+        done = len(self._checked)
+        tokens, steps = self.prompt.drafts[self._draft_index][done : done + len(logits)], []
+        for token in tokens:
+            steps.append(self._draft_history.step())
+            self._draft_history.append(token)
+        best = choose(steps, logits).tolist()
+        logprobs = _logprobs(logits, torch.tensor(tokens, device=logits.device))
+        for row, token in enumerate(tokens):
+            # A draft can cause an overflow that the model's own text would not, so it is only refuted.
+            slack = 0.0 if math.isfinite(logprobs[row]) else math.inf
+            if not slack and token != best[row]:
+                slack = relative_slack(steps[row].reference(logits[row]), token, self._tolerance, self.prompt.check)
+            self._checked.append(_Token(token, logprobs[row], not slack))
+            self._verdict.add(slack)
+            if self._verdict.is_refuted:
+                return
+
+    def _finish_draft(self) -> None:
+        self.draft = None
+        if not self._verdict.is_refuted and not self._verdict.needs_repair:
+            self._accepted = self._draft_index
+            self._take(self._checked)
+            return
+        if not self._verdict.is_refuted:
+            self._repairs[self._draft_index] = self._checked[: self._verdict.kept]
+        self._start_draft(self._draft_index + 1)
+
+    def _take(self, tokens: Iterable[_Token]) -> None:
+        for token in tokens:
+            self.tokens.append(token.id)
+            if not math.isfinite(token.logprob):
+                self.has_ended = True
+                return
+            self._taken.append(token)
+            self._history.append(token.id)
+            self._stop_rule.append(token.id)
+        self.has_ended = self._stop_rule.ending is not None
+
+
+def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
+    """Appends one token to each row, and returns these tokens. `logits` has the shape (rows, vocabulary).
+
+    A row whose logits are not finite ends, and its `result` raises an EngineError.
+    """
+    chosen = choose([row._history.step() for row in rows], logits)
+    tokens: list[int] = chosen.tolist()
+    for row, token, logprob in zip(rows, tokens, _logprobs(logits, chosen), strict=True):
+        row._take([_Token(token, logprob)])
+    return tokens
+
+
+def _logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> list[float]:
+    normalizers = torch.cat([block.float().logsumexp(1) for block in logits.split(block_rows(logits))])
+    values: list[float] = (logits.gather(1, tokens[:, None])[:, 0].double() - normalizers).tolist()
+    return values

@@ -5,12 +5,12 @@ from typing import Any
 
 import torch
 
-from muster.engine.base.errors import Code, EngineError
+from muster.engine.base.errors import NOT_FINITE, Code, EngineError
 from muster.engine.base.requests import Generation
 from muster.engine.generation.batches import run_batch, to_batches
 from muster.engine.generation.stop_strings import StopStrings
 from muster.engine.scoring.encoding import Prompt
-from muster.engine.scoring.network import NOT_FINITE, Network
+from muster.engine.scoring.network import Network
 
 
 class LocalGenerator:

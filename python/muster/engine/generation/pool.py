@@ -3,6 +3,7 @@
 import contextlib
 import math
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from typing import Any
 
 import torch
@@ -10,7 +11,7 @@ from transformers import GenerationConfig
 
 from muster.engine.base.requests import PoolGeneration
 from muster.engine.generation.batches import run_batch, to_batches
-from muster.engine.generation.continuation import Continuation
+from muster.engine.generation.continuation import Continuation, advance
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.sequences import Tokens
@@ -41,49 +42,47 @@ class PoolGenerator:
 
     def run(self, prompts: list[Prompt], max_tokens: int) -> Iterator[list[tuple[Prompt, PoolGeneration]]]:
         """Yields after the drafts of each prompt, and after each batch of at most `max_tokens` tokens."""
-        unanswered = [prompt for prompt in prompts if not prompt.drafts]
-        for prompt in (prompt for prompt in prompts if prompt.drafts):
-            accepted = self._first_acceptable(prompt)
-            if accepted is None:
-                unanswered.append(prompt)
-            yield [] if accepted is None else [(prompt, accepted)]
-        for batch in to_batches(unanswered, max_tokens, self._max_padded_length):
-            rows = [Continuation(self._tokenizer, prompt) for prompt in batch]
-            self._run_token_by_token(rows)
-            yield [(row.prompt, row.result(draft=-1)) for row in rows]
+        unanswered: dict[Prompt, Continuation] = {}
+        for prompt in prompts:
+            tolerance = self._tolerance() if prompt.drafts else 0.0
+            row = Continuation(self._tokenizer, prompt, self._network.vocabulary, tolerance)
+            while row.draft is not None:
+                self._check(row, row.draft)
+            if not row.has_ended:
+                room = prompt.max_new_tokens - len(row.tokens)
+                unanswered[replace(prompt, tokens=(*prompt.tokens, *row.tokens), max_new_tokens=room)] = row
+            if prompt.drafts:
+                yield [(prompt, row.result())] if row.has_ended else []
+        for batch in to_batches(list(unanswered), max_tokens, self._max_padded_length):
+            rows = [unanswered[prompt] for prompt in batch]
+            self._generate(batch, rows)
+            yield [(row.prompt, row.result()) for row in rows]
 
-    def _first_acceptable(self, prompt: Prompt) -> PoolGeneration | None:
-        for index, draft in enumerate(prompt.drafts):
-            if not 0 < len(draft) <= prompt.max_new_tokens or min(draft) < 0 or max(draft) >= self._network.vocabulary:
-                continue
-            row = Continuation(self._tokenizer, prompt, draft, self._tolerance())
-            tokens = prompt.tokens + draft[:-1]
-            if len(tokens) <= self._max_one_pass_length:
-                self._run_one_pass(row, tokens, len(draft))
-            else:
-                self._run_token_by_token([row])
-            if row.confirms_draft:
-                return row.result(index)
-        return None
+    def _check(self, row: Continuation, draft: Tokens) -> None:
+        tokens = row.prompt.tokens + draft[:-1]
+        if len(tokens) <= self._max_one_pass_length:
+            with self._network.computing():
+                all(row.check(logits[None]) for logits in self._network.last_logits(tokens, len(draft)))
+            return
+        decided: list[bool] = []
 
-    def _run_one_pass(self, row: Continuation, tokens: Tokens, count: int) -> None:
-        with self._network.computing():
-            for logits in self._network.last_logits(tokens, count):
-                row.step(logits)
-                if row.has_ended:
-                    return
-
-    def _run_token_by_token(self, rows: list[Continuation]) -> None:
-        def force_own_tokens(logits: torch.Tensor) -> torch.Tensor:
+        def force_draft(logits: torch.Tensor) -> torch.Tensor:
             forced = torch.full_like(logits, -math.inf)
-            for index, row in enumerate(rows):
-                if not row.has_ended:
-                    row.step(logits[index])
-                forced[index, 0 if row.has_ended else row.tokens[-1]] = 0
+            forced[0, draft[len(decided)]] = 0
+            decided.append(not row.check(logits))
             return forced
 
         with _without_generation_config(self._network.base):
-            prompts = [row.prompt for row in rows]
+            run_batch(self._network, [row.prompt], force_draft, lambda _: decided[-1:])
+
+    def _generate(self, prompts: list[Prompt], rows: list[Continuation]) -> None:
+        def force_own_tokens(logits: torch.Tensor) -> torch.Tensor:
+            running = [index for index, row in enumerate(rows) if not row.has_ended]
+            forced = torch.full_like(logits, -math.inf)
+            forced[running, advance([rows[index] for index in running], logits[running])] = 0
+            return forced
+
+        with _without_generation_config(self._network.base):
             run_batch(self._network, prompts, force_own_tokens, lambda _: [row.has_ended for row in rows])
 
 

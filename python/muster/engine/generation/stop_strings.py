@@ -9,10 +9,10 @@ _LOOKBACK_SLACK = 2  # A stop string may span more generated tokens than its own
 class StopStrings:
     def __init__(self, tokenizer: Any, stops: Iterable[str]) -> None:
         self._tokenizer = tokenizer
-        self._lookbacks = {
+        self.lookbacks = {
             stop: len(tokenizer.encode(stop, add_special_tokens=False)) + _LOOKBACK_SLACK for stop in stops
         }
 
     def end(self, tokens: list[int]) -> bool:
         """Whether the last few tokens, decoded with special tokens, contain a stop string."""
-        return any(stop in self._tokenizer.decode(tokens[-count:]) for stop, count in self._lookbacks.items())
+        return any(stop in self._tokenizer.decode(tokens[-count:]) for stop, count in self.lookbacks.items())

@@ -1,16 +1,16 @@
 """Turns requests into token sequences, with the rules of lm-eval's `hf` backend (docs/scoring.md)."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from muster.engine.base.errors import Code, EngineError
-from muster.engine.base.requests import Decoding, Generate, Loglikelihood, Rolling
+from muster.engine.base.requests import CheckLimits, Decoding, Ending, Generate, Loglikelihood, Rolling
 from muster.engine.scoring.sequences import Sequence, Tokens
 
 
 @dataclass(frozen=True, eq=False)
 class Prompt:
-    """A generation to run. `stops` includes the text of the end token."""
+    """One segment to generate. `tokens` ends with `prefix`, and `stops` includes the text of the end token."""
 
     tokens: Tokens
     stops: tuple[str, ...]
@@ -18,6 +18,26 @@ class Prompt:
     decoding: Decoding | None
     drafts: tuple[Tokens, ...]
     is_cut: bool = False  # The start of the context did not fit.
+    prefix: Tokens = ()  # Generated in earlier segments.
+    max_gen_toks: int | None = None  # For all segments together, if there can be several.
+    last_ending: Ending = "limit"  # The ending after `max_new_tokens`.
+    check: CheckLimits = field(default_factory=CheckLimits)
+
+
+def _room_for_prompt(request: Generate, length: int, max_length: int) -> int:
+    if request.fit_context and length >= max_length:
+        raise EngineError(
+            Code.UNSUPPORTED,
+            f"the prompt has {length} tokens and leaves no room for an answer in the model's context of {max_length}; "
+            "use fewer examples (--num_fewshot) or a larger max_length",
+        )
+    if not request.fit_context and request.max_gen_toks >= max_length:
+        raise EngineError(
+            Code.UNSUPPORTED,
+            f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}, the model's length; "
+            "lower it with --gen_kwargs max_gen_toks=N",
+        )
+    return length if request.fit_context else max_length - request.max_gen_toks
 
 
 class Encoder:
@@ -68,15 +88,31 @@ class Encoder:
         return windows
 
     def prompt(self, request: Generate, max_length: int) -> Prompt:
-        room = max_length - request.max_gen_toks
-        if room < 1:
-            message = f"max_gen_toks is {request.max_gen_toks}; it must be less than {max_length}, the model's length"
-            raise EngineError(Code.UNSUPPORTED, message)
         tokens = self._encode(request.context, self._tokenizer.bos_token) or (self._prefix_token(),)
+        kept = tokens[-_room_for_prompt(request, len(tokens), max_length) :]
+        limits: dict[Ending, int] = {
+            "limit": request.max_gen_toks - len(request.prefix),
+            "context": max_length - len(kept) - len(request.prefix),
+            "segment": request.segment_tokens,
+        }
+        ending = min(limits, key=limits.__getitem__)
+        if limits[ending] < 1 or min(request.prefix, default=0) < 0:
+            raise EngineError(Code.DATA_LOSS, "'prefix' must have known tokens and leave room for another")
         end = self._tokenizer.eos_token_id
         stops = request.until if end is None else (*request.until, self._tokenizer.decode(end))
         stops = tuple(stop for stop in stops if stop)
-        return Prompt(tokens[-room:], stops, request.max_gen_toks, request.decoding, request.drafts, len(tokens) > room)
+        return Prompt(
+            kept + request.prefix,
+            stops,
+            limits[ending],
+            request.decoding,
+            request.drafts,
+            is_cut=len(kept) < len(tokens),
+            prefix=request.prefix,
+            max_gen_toks=request.max_gen_toks,
+            last_ending=ending,
+            check=request.check,
+        )
 
     def _encode(self, text: str, begin_text: str | None) -> Tokens:
         add = self._add_special_tokens and not (begin_text is not None and text.startswith(begin_text))

@@ -11,7 +11,6 @@ import torch
 from muster.engine.scoring.products import fast_products
 from muster.engine.scoring.sequences import Indices, Tokens, TokenScores
 
-NOT_FINITE = "the model gave a number that is not finite; check its weights, and avoid dtype=float16"
 _MAX_LOGITS = 1 << 25  # Elements that the head computes at once.
 _MAX_SOFTMAX = 1 << 21  # Elements that are normalized at once, so that they stay in the CPU's cache.
 _CACHE_NAMES = ("past_key_values", "cache_params", "state", "cache")  # By architecture and transformers version.

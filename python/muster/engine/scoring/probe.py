@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator, Mapping
 import numpy as np
 import torch
 
-from muster.engine.base.errors import Code, EngineError, is_out_of_memory
+from muster.engine.base.errors import NOT_FINITE, Code, EngineError, is_out_of_memory
 from muster.engine.scoring.fork import ForkRunner
 from muster.engine.scoring.limits import LengthLimits
-from muster.engine.scoring.network import NOT_FINITE, Network
+from muster.engine.scoring.network import Network
 from muster.engine.scoring.plain import run_plain
 from muster.engine.scoring.sequences import LOG_PROBABILITY, Passes, Sequence, Tokens, TokenScores, to_branches
 from muster.engine.scoring.tree import TreeRunner

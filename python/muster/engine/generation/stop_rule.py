@@ -1,0 +1,90 @@
+"""Decides where and why a text ends (docs/internals/engine-protocol.md#generation)."""
+
+import copy
+import os
+from typing import Any
+
+from muster.engine.base.requests import Decoding, Ending
+from muster.engine.generation.stop_strings import StopStrings
+from muster.engine.generation.thinking import Thinking
+from muster.engine.scoring.encoding import Prompt
+
+# The text of a segment must fit into a record.
+_MAX_TEXT_BYTES = 48 << 10
+_MAX_BYTES_PER_TOKEN = 64
+_JOINT_BYTES = 4  # In context, a token can decode to this much more than alone, for example by a leading space.
+
+
+class StopRule:
+    """Receives the new tokens of one segment until `ending` is set."""
+
+    def __init__(self, tokenizer: Any, prompt: Prompt) -> None:
+        self.ending: Ending | None = None
+        decoding, end = prompt.decoding or Decoding(), tokenizer.eos_token_id
+        self._tokenizer = tokenizer
+        self._prompt = prompt
+        self._tokens = list(prompt.prefix)
+        self._prefix_text = self._decode(self._tokens)
+        self._end_tokens = {end, *decoding.end_tokens}
+        # A model can spell the end token with ordinary tokens. lm-eval cuts there, and only the engine knows it.
+        self._end_text = "" if end is None else tokenizer.decode(end)
+        self._lookbacks = StopStrings(tokenizer, prompt.stops).lookbacks
+        self._thinking = None if decoding.think_end is None else Thinking(tokenizer, decoding.think_end, self._tokens)
+        self._max_bytes = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * (prompt.max_gen_toks or prompt.max_new_tokens))
+        self._bytes_bound = 0  # Spares decoding the whole text at every token.
+
+    def append(self, token: int) -> None:
+        self._tokens.append(token)
+        if self._thinking:
+            self._thinking.see(self._tokens, len(self._tokens))
+        is_last = len(self._tokens) == len(self._prompt.prefix) + self._prompt.max_new_tokens
+        self._bytes_bound += len(self._decode([token])) + _JOINT_BYTES
+        if is_last or self._bytes_bound >= self._max_bytes:
+            whole = self._decode(self._tokens)
+            self._bytes_bound = len(whole) - _shared_bytes(whole, self._prefix_text)
+        if token in self._end_tokens:
+            self.ending = "end_token"
+        elif any(self._completes(stop, lookback) for stop, lookback in self._lookbacks.items()):
+            self.ending = "stop_string"
+        elif self._bytes_bound >= self._max_bytes:
+            self.ending = "limit"
+        elif is_last:
+            self.ending = self._prompt.last_ending
+
+    def ends_exactly(self, tokens: tuple[int, ...]) -> bool:
+        """Whether the last of these further tokens would be the first to end the segment."""
+        trial = copy.copy(self)
+        trial._tokens, trial._thinking = self._tokens.copy(), copy.copy(self._thinking)
+        for count, token in enumerate(tokens, 1):
+            trial.append(token)
+            if trial.ending:
+                return count == len(tokens)
+        return False
+
+    def text(self) -> tuple[int, str, int | None]:
+        """The protocol's `text_offset`, `text` and `answer_offset`."""
+        whole = self._decode(self._tokens)
+        offset = _shared_bytes(whole, self._prefix_text)
+        whole = _whole_characters(whole[: offset + self._max_bytes])
+        if self._end_text:
+            whole = whole.partition(self._end_text.encode())[0]
+        thought = self._thinking.text(self._tokens) if self._thinking else None
+        answer_offset = None if thought is None else _shared_bytes(whole, thought.encode(errors="replace"))
+        return min(offset, len(whole)), whole[offset:].decode(), answer_offset
+
+    def _completes(self, stop: str, lookback: int) -> bool:
+        if self._thinking and stop != self._end_text:
+            return stop in self._thinking.recent_answer(self._tokens, lookback)
+        return stop in self._tokenizer.decode(self._tokens[-lookback:])
+
+    def _decode(self, tokens: list[int]) -> bytes:
+        text: str = self._tokenizer.decode(tokens, skip_special_tokens=True)
+        return text.encode(errors="replace")
+
+
+def _whole_characters(text: bytes) -> bytes:
+    return text.decode(errors="ignore").encode()
+
+
+def _shared_bytes(text: bytes, start: bytes) -> int:
+    return len(start if text.startswith(start) else _whole_characters(os.path.commonprefix([text, start])))
