@@ -25,11 +25,12 @@ _DETACH_SECONDS = 5
 
 @dataclass
 class Job:
-    """`responses` has one list per item, and `summary` is the `done` event."""
+    """`responses` has one list per item, `summary` is the `done` event, and `documents` has doc_ids by task."""
 
     id: str = ""
     run: int = 0
     responses: dict[int, list[dict[str, Any]]] = field(default_factory=dict)
+    documents: dict[str, set[int]] = field(default_factory=dict)
     summary: dict[str, Any] = field(default_factory=dict)
 
 
@@ -48,6 +49,8 @@ class Client:
     def ask(self, items: list[Item], flags: list[str], title: str) -> Job:
         """Runs one job to its end, with a progress bar. Every item of the result has all its responses."""
         job, messages = Job(), list[str]()
+        for item in items:
+            job.documents.setdefault(item.task, set()).add(item.doc_id)
         with tempfile.TemporaryFile() as lines, tqdm(total=len(items), desc=title, unit="item") as bar:
             lines.writelines(item.line for item in items)
             lines.seek(0)

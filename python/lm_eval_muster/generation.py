@@ -6,11 +6,12 @@ from lm_eval.models.utils import normalize_gen_kwargs
 
 from lm_eval_muster.errors import MusterError
 
-MAX_TOKENS = 4096
 _DEFAULT_MAX_TOKENS = 256
-_SAMPLING = ("temperature", "top_k", "top_p")
+_SAMPLING = ("temperature", "top_k", "top_p", "min_p")
+# With or without sampling. Other backends of lm-eval have them under the same names.
+_ALWAYS = ("repetition_penalty", "presence_penalty", "frequency_penalty", "suppress_tokens")
 # Settings of transformers that the pool does not have, with the value at which they do nothing.
-_NEUTRAL_WHEN_SAMPLING = {"min_p": 0, "typical_p": 1, "epsilon_cutoff": 0, "eta_cutoff": 0, "top_h": None}
+_NEUTRAL_WHEN_SAMPLING = {"typical_p": 1, "epsilon_cutoff": 0, "eta_cutoff": 0, "top_h": None}
 _NEUTRAL = {
     **dict.fromkeys(("num_beams", "num_return_sequences", "encoder_repetition_penalty", "guidance_scale"), 1),
     **dict.fromkeys(("no_repeat_ngram_size", "min_length", "min_new_tokens", "penalty_alpha", "token_healing"), 0),
@@ -23,7 +24,7 @@ def sets_token_limit(gen_kwargs: dict[str, Any]) -> bool:
     return any(gen_kwargs.get(name) is not None for name in _LIMITS)
 
 
-def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
+def pool_settings(gen_kwargs: dict[str, Any], task: str | None) -> dict[str, Any]:
     """The keys of a `generate_until` request. A setting that is left out takes the model's default.
 
     Raises a MusterError for a setting that would change the text and that the pool does not have.
@@ -31,16 +32,13 @@ def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
     try:
         given = {k: v for k, v in normalize_gen_kwargs(gen_kwargs, _DEFAULT_MAX_TOKENS).items() if v is not None}
     except (TypeError, ValueError) as error:
-        raise MusterError(f"the generation settings {gen_kwargs} are malformed: {error}") from None
+        raise MusterError(f"task {task}: the generation settings {gen_kwargs} are malformed: {error}") from None
     until = [stop for stop in given.pop("until") if stop is not None and stop != ""]
     if not all(isinstance(stop, str) for stop in until):
-        raise MusterError(f"the stop strings {until} must all be strings")
+        raise MusterError(f"task {task}: the stop strings {until} must all be strings")
     max_tokens = given.pop("max_gen_toks")
-    if not 1 <= max_tokens <= MAX_TOKENS:
-        raise MusterError(
-            f"max_gen_toks is {max_tokens}, and the pool generates 1 to {MAX_TOKENS} tokens; "
-            f"pass --gen_kwargs max_gen_toks={MAX_TOKENS} or less"
-        )
+    if max_tokens < 1:
+        raise MusterError(f"task {task}: max_gen_toks is {max_tokens} and must be at least 1")
     samples = bool(given.pop("do_sample")) and given.get("temperature") != 0
     settings = {"until": until, "max_tokens": max_tokens, "do_sample": samples}
     if given.get("min_length") == 1:  # It counts the prompt, which has at least one token.
@@ -50,11 +48,11 @@ def pool_settings(gen_kwargs: dict[str, Any]) -> dict[str, Any]:
     for name, value in given.items():
         if not samples and (name in _SAMPLING or name in _NEUTRAL_WHEN_SAMPLING):
             continue
-        if name in _SAMPLING or name == "repetition_penalty":
+        if name in _SAMPLING or name in _ALWAYS:
             settings[name] = value
         elif value != (_NEUTRAL | _NEUTRAL_WHEN_SAMPLING).get(name):
             raise MusterError(
-                f"the pool does not support the generation setting {name}={value}; "
-                "remove it, or run this task with --model hf"
+                f"task {task}: the pool does not support the generation setting {name}={value}; "
+                "remove it, or run this task with lm_eval --model hf"
             )
     return settings

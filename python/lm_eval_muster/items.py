@@ -4,12 +4,13 @@ import collections
 import hashlib
 import itertools
 import json
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from lm_eval_muster.errors import MusterError
 from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.labels import item_labels
 
 MAX_TASKS = 256
 MAX_ITEMS = 1_000_000
@@ -35,6 +36,7 @@ class Item:
     """
 
     task: str
+    doc_id: int
     place: str
     size: int
     line: bytes
@@ -51,48 +53,70 @@ def pool_task_name(name: str | None) -> str:
     return beginning.decode(errors="ignore") + suffix
 
 
-def loglikelihood_items(instances: list[Instance], shorten: Shorten) -> list[Item]:
-    """The items' requests, one item after the other, correspond to `instances`."""
-    items = []
-    for _, group in itertools.groupby(instances, key=lambda one: (one.task_name, one.doc_id)):
-        document = list(group)
-        pairs = [_pair(instance, shorten) for instance in document]
-        items += [_item(document[0], requests) for requests in _pack(pairs)]
-    return items
+@dataclass(frozen=True)
+class ItemBuilder:
+    """`tasks` are lm-eval's tasks by name. They supply the expected answers, and may be missing."""
 
+    tasks: Mapping[str, Any]
+    shorten: Shorten
+    think_end_token: str | int | None = None
 
-def rolling_items(instances: list[Instance]) -> list[Item]:
-    """One item per instance."""
-    for instance in instances:
-        if _size(instance.args[0]) > MAX_TEXT_BYTES:
-            raise _too_large(instance, _size(instance.args[0]))
-    return [_item(one, [{"kind": "loglikelihood_rolling", "text": one.args[0]}]) for one in instances]
+    def loglikelihood(self, instances: list[Instance]) -> list[Item]:
+        """The items' requests, one item after the other, correspond to `instances`."""
+        items = []
+        for _, group in itertools.groupby(instances, key=lambda one: (one.task_name, one.doc_id)):
+            document = list(group)
+            pairs = [_pair(instance, self.shorten) for instance in document]
+            items += [self._item(document[0], requests) for requests in _pack(pairs)]
+        return items
 
+    def rolling(self, instances: list[Instance]) -> list[Item]:
+        """One item per instance."""
+        for instance in instances:
+            if _size(instance.args[0]) > MAX_TEXT_BYTES:
+                raise _too_large(instance, _size(instance.args[0]))
+        return [self._item(one, [{"kind": "loglikelihood_rolling", "text": one.args[0]}]) for one in instances]
 
-def generation_items(instances: list[Instance], seed: int, shorten: Shorten) -> tuple[list[Item], list[int]]:
-    """Returns the items, and the index of each instance's item.
+    def generation(self, instances: list[Instance], seed: int) -> tuple[list[Item], list[int]]:
+        """Returns the items, and the index of each instance's item.
 
-    Greedy repeats of an instance share an item. Equal sampled requests of a task get consecutive repeat numbers.
-    """
-    items: list[Item] = []
-    indices = []
-    repeats: collections.Counter[str] = collections.Counter()
-    for position, instance in enumerate(instances):
+        Greedy repeats of an instance share an item. Equal sampled requests of a task get consecutive repeat numbers.
+        """
+        items: list[Item] = []
+        indices = []
+        repeats: collections.Counter[str] = collections.Counter()
+        for position, instance in enumerate(instances):
+            settings = pool_settings(instance.args[1], instance.task_name)
+            if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
+                stop_bytes = sum(map(_size, settings["until"]))
+                context = _fitting_context(instance, instance.args[0], stop_bytes, self.shorten)
+                request = {"kind": "generate_until", "context": context, **settings}
+                if settings["do_sample"]:
+                    key = json.dumps([instance.task_name, request])
+                    request |= {"seed": seed, "repeat": repeats[key]}
+                    repeats[key] += 1
+                if self.think_end_token is not None:
+                    request["think_end_token"] = self.think_end_token
+                items.append(self._item(instance, [request]))
+            indices.append(len(items) - 1)
+        return items, indices
+
+    def _item(self, instance: Instance, requests: list[dict[str, Any]]) -> Item:
+        task = pool_task_name(instance.task_name)
+        fields: dict[str, Any] = {"task": task, "doc_id": instance.doc_id or 0, "requests": requests}
+        fields |= item_labels(self.tasks.get(instance.task_name), instance, len(requests))
+        doc = _uploadable(instance.doc)
+        if doc:
+            fields["doc"] = instance.doc
         try:
-            settings = pool_settings(instance.args[1])
-        except MusterError as error:
-            raise MusterError(f"task {instance.task_name}: {error}") from None
-        if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
-            stop_bytes = sum(map(_size, settings["until"]))
-            context = _fitting_context(instance, instance.args[0], stop_bytes, shorten)
-            request = {"kind": "generate_until", "context": context, **settings}
-            if settings["do_sample"]:
-                key = json.dumps([instance.task_name, request])
-                request |= {"seed": seed, "repeat": repeats[key]}
-                repeats[key] += 1
-            items.append(_item(instance, [request]))
-        indices.append(len(items) - 1)
-    return items, indices
+            line = _encode(fields) + b"\n"
+        except UnicodeEncodeError:
+            raise MusterError(f"{_place(instance)}: the text is not valid Unicode") from None
+        longest_context = max(_size(request.get("context", "")) for request in requests)
+        memory_bytes = len(line) + len(requests) * (longest_context + _MEMORY_PER_REQUEST)
+        memory_bytes += _MEMORY_PER_VALUE * sum(map(doc.count, b",[{"))
+        memory_bytes += 3 * _MEMORY_PER_VALUE * len(fields.get("messages", ()))
+        return Item(task, fields["doc_id"], _place(instance), len(requests), line, memory_bytes)
 
 
 def split_into_jobs(items: Iterable[Item]) -> Iterator[list[Item]]:
@@ -151,22 +175,6 @@ def _pack(pairs: list[tuple[str, str]]) -> Iterator[list[dict[str, Any]]]:
     yield requests
 
 
-def _item(instance: Instance, requests: list[dict[str, Any]]) -> Item:
-    task = pool_task_name(instance.task_name)
-    fields = {"task": task, "doc_id": instance.doc_id or 0, "requests": requests}
-    doc = _uploadable(instance.doc)
-    if doc:
-        fields["doc"] = instance.doc
-    try:
-        line = _encode(fields) + b"\n"
-    except UnicodeEncodeError:
-        raise MusterError(f"{_place(instance)}: the text is not valid Unicode") from None
-    longest_context = max(_size(request.get("context", "")) for request in requests)
-    memory_bytes = len(line) + len(requests) * (longest_context + _MEMORY_PER_REQUEST)
-    memory_bytes += _MEMORY_PER_VALUE * sum(map(doc.count, b",[{"))
-    return Item(task, _place(instance), len(requests), line, memory_bytes)
-
-
 def _uploadable(doc: object) -> bytes:
     """The document as JSON. Empty if it is too large, too deeply nested or has other values than JSON's."""
     try:
@@ -198,5 +206,5 @@ def _place(instance: Instance) -> str:
 def _too_large(instance: Instance, size_bytes: int) -> MusterError:
     return MusterError(
         f"{_place(instance)}: a request has {size_bytes} bytes of text, and the pool's limit is {MAX_TEXT_BYTES}; "
-        "run this task with --model hf"
+        "run this task with lm_eval --model hf"
     )

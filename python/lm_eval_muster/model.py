@@ -1,5 +1,6 @@
 """The class behind `lm_eval --model muster`."""
 
+import dataclasses
 import json
 from collections.abc import Iterator
 from typing import Any
@@ -11,11 +12,13 @@ from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
+from lm_eval_muster.chat import render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import pool_settings, sets_token_limit
 from lm_eval_muster.items import Instance, Item
-from lm_eval_muster.report import Results, after_evaluation, build_report
+from lm_eval_muster.report import Evaluation, observe_evaluations
+from lm_eval_muster.scores import Results
 from lm_eval_muster.source import ModelSource
 
 _DEFAULT_SEED = 1234
@@ -65,7 +68,9 @@ class MusterLM(LM):  # type: ignore[misc]
             raise MusterError("local=True computes on this machine; remove either it or server=")
         self._seed = _seed_of_lm_eval() if seed is None else seed
         is_id = isinstance(think_end_token, str) and think_end_token.isdecimal()
-        self._think_end_token = int(str(think_end_token)) if is_id else think_end_token
+        self._think_end_token = (
+            int(str(think_end_token)) if is_id else None if think_end_token == "" else think_end_token
+        )
         thinking = {} if enable_thinking is None else {"enable_thinking": enable_thinking}
         self._chat_template_args = (chat_template_args or {}) | thinking
         self._thinks = bool(enable_thinking)
@@ -83,10 +88,11 @@ class MusterLM(LM):  # type: ignore[misc]
         for name in _IGNORED:
             arguments.pop(name, None)
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
+        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token)
         self._jobs: list[Job] = []
         self._reported_jobs = 0
         self._record = CacheRecord({}, self._source.identity)
-        after_evaluation(_report_metrics)
+        observe_evaluations(MusterLM)
 
     def set_cache_hook(self, cache_hook: Any) -> None:
         super().set_cache_hook(cache_hook)
@@ -98,7 +104,7 @@ class MusterLM(LM):  # type: ignore[misc]
         if self._thinks:
             tasks = ", ".join(sorted({str(request.task_name) for request in requests}))
             raise MusterError(f"enable_thinking=True works only for tasks that generate text; run {tasks} without it")
-        responses = self._ask("loglikelihood", items.loglikelihood_items(requests, self._source.shorten))
+        responses = self._ask("loglikelihood", self._builder.loglikelihood(requests))
         results = []
         for response, request in zip(responses, requests, strict=True):
             results.append((float(response["loglikelihood"]), bool(response["is_greedy"])))
@@ -106,7 +112,7 @@ class MusterLM(LM):  # type: ignore[misc]
         return results
 
     def loglikelihood_rolling(self, requests: list[Instance], disable_tqdm: bool = False) -> list[float]:
-        responses = self._ask("loglikelihood_rolling", items.rolling_items(requests))
+        responses = self._ask("loglikelihood_rolling", self._builder.rolling(requests))
         results = []
         for response, request in zip(responses, requests, strict=True):
             results.append(float(response["loglikelihood"]))
@@ -119,9 +125,7 @@ class MusterLM(LM):  # type: ignore[misc]
         parts = {}
         for has_limit in dict.fromkeys(limited):
             own = [request for request, flag in zip(requests, limited, strict=True) if flag == has_limit]
-            parts[has_limit] = (own, *items.generation_items(own, self._seed, self._source.shorten))
-        if isinstance(self._think_end_token, int):
-            _ = self.tokenizer  # If it cannot be loaded, say so before the pool computes.
+            parts[has_limit] = (own, *self._builder.generation(own, self._seed))
         texts = {has_limit: iter(self._generate(*part, has_limit)) for has_limit, part in parts.items()}
         return [next(texts[has_limit]) for has_limit in limited]
 
@@ -129,10 +133,10 @@ class MusterLM(LM):  # type: ignore[misc]
         if not self.tokenizer.chat_template and "chat_template" not in self._chat_template_args:
             raise MusterError(f"{self._source.name} has no chat template; remove --apply_chat_template")
         try:
-            return self._render(chat_history, add_generation_prompt)
-        except jinja2.TemplateError:
-            self._client.show_note("the chat template refused a conversation; trying it without the system message")
-            return self._render([one for one in chat_history if one["role"] != "system"], add_generation_prompt)
+            arguments, note = self._chat_template_args, self._client.show_note
+            return render_prompt(self.tokenizer, chat_history, add_generation_prompt, arguments, note)
+        except jinja2.TemplateError as error:
+            raise MusterError(f"the chat template of {self._source.name} failed: {error}") from error
 
     def chat_template(self, chat_template: bool | str = False) -> str | None:
         template: str | None = TemplateLM.chat_template(self, chat_template)  # It uses only `tokenizer`.
@@ -169,15 +173,20 @@ class MusterLM(LM):  # type: ignore[misc]
             ],
         }
 
-    def report(self, results: Results) -> None:
+    def begin(self, evaluation: Evaluation) -> None:
+        self._builder = dataclasses.replace(self._builder, tasks=evaluation.tasks)
+
+    def report(self, evaluation: Evaluation, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
         if self._is_local:
             return  # Each job had a pool of its own, which is gone.
         jobs, self._reported_jobs = self._jobs[self._reported_jobs :], len(self._jobs)
+        own = {"template_args": self._chat_template_args, "think_end_token": self._think_end_token}
+        settings = {name: value for name, value in (evaluation.settings | own).items() if value is not None}
         for job in jobs:
             try:
-                if report := build_report(results, {task["task"] for task in job.summary["tasks"]}):
-                    self._client.report(job, report)
+                if report := evaluation.report(results, job.documents):
+                    self._client.report(job, report | {"settings": settings})
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
 
@@ -185,7 +194,9 @@ class MusterLM(LM):  # type: ignore[misc]
         responses = list(self._ask("generate_until", asked, *([] if has_limit else ["--prefer_model_limit"])))
         results = []
         for index, request in zip(indices, requests, strict=True):
-            results.append(self._answer_text(responses[index], pool_settings(request.args[1])["until"]))
+            results.append(
+                self._answer_text(responses[index], pool_settings(request.args[1], request.task_name)["until"])
+            )
             self.cache_hook.add_partial("generate_until", request.args, results[-1])
         return results
 
@@ -206,21 +217,12 @@ class MusterLM(LM):  # type: ignore[misc]
                 yield from job.responses.pop(index)
 
     def _answer_text(self, response: Response, until: list[str]) -> str:
-        """Removes the thinking part, and cuts at the stop strings."""
-        text, marker = response["text"], self._think_end_token
-        if isinstance(marker, int):
-            tokens = response["token_ids"]
-            if marker in tokens:
-                text = self.tokenizer.decode(
-                    tokens[len(tokens) - tokens[::-1].index(marker) :], skip_special_tokens=True
-                )
-                until = [*until, self.tokenizer.eos_token or ""]
-            text, marker = text.lstrip(), None
-        return str(postprocess_generated_text(text, until, marker))
-
-    def _render(self, messages: list[dict[str, str]], add_generation_prompt: bool) -> str:
-        ending = {"add_generation_prompt": add_generation_prompt, "continue_final_message": not add_generation_prompt}
-        return str(self.tokenizer.apply_chat_template(messages, tokenize=False, **ending, **self._chat_template_args))
+        """Removes the thinking, and cuts at the stop strings. A text that never leaves its thinking has no answer."""
+        text = response["text"]
+        if self._think_end_token is not None:
+            offset = response.get("answer_offset")
+            text = "" if offset is None else text.encode()[offset:].decode(errors="replace").lstrip()
+        return str(postprocess_generated_text(text, until, None))
 
 
 def _notes_of(job: Job) -> list[str]:
@@ -228,11 +230,6 @@ def _notes_of(job: Job) -> list[str]:
     shared = job.summary.get("note", "")
     own = {task["task"]: task.get("note", "").replace(shared, "").strip("; ") for task in job.summary["tasks"]}
     return ([shared] if shared else []) + [f"{task}: {note}" for task, note in own.items() if note]
-
-
-def _report_metrics(model: object, results: Results) -> None:
-    if isinstance(model, MusterLM):
-        model.report(results)
 
 
 def _take_flags(arguments: dict[str, Any], names: tuple[str, ...]) -> list[str]:

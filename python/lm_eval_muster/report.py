@@ -1,66 +1,72 @@
-"""Extracts the metrics of lm-eval's results for `muster report`."""
+"""Observes lm-eval's evaluations, and builds each job's input of `muster report`."""
 
 import functools
-import math
-import numbers
-from collections.abc import Callable, Iterator, Mapping
+import inspect
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
-import lm_eval
-
 from lm_eval_muster.items import pool_task_name
+from lm_eval_muster.scores import Entry, Results, build_report, task_scores
 
-_MAX_METRICS = 4096
-_NOT_COMPUTED = "bypass"  # The placeholder of --predict_only.
 
-Results = Mapping[str, Any]
+@dataclass(frozen=True)
+class Evaluation:
+    """One call of lm_eval.evaluate. `settings` has keys of the report's `settings`."""
+
+    tasks: Mapping[str, Any]
+    groups: list[Any]
+    settings: dict[str, Any]
+
+    def report(self, results: Results, documents: Mapping[str, set[int]]) -> Entry | None:
+        """`documents` has a job's doc_ids by task. None if its tasks have no metrics."""
+        tasks = [task_scores(task, [results]) for name, task in self.tasks.items() if pool_task_name(name) in documents]
+        report = build_report(tasks, self.groups)
+        for task in tasks:
+            own = [sample for sample in task["samples"] if sample["doc_id"] in documents[task["task"]]]
+            if len(own) < len(task["samples"]):
+                task["note"] = f"the metrics cover {len(task['samples'])} documents, of which this job has {len(own)}"
+                task["metrics"] = [metric | {"is_mean": False} for metric in task["metrics"]]
+                task["samples"] = own
+        return report if any(task["metrics"] for task in tasks) else None
 
 
 @functools.cache
-def after_evaluation(callback: Callable[[Any, Results], None]) -> None:
-    """Makes lm-eval pass the model and the results of each evaluation to `callback`. It has no hook for this."""
+def observe_evaluations(model_class: type[Any]) -> None:
+    """Makes lm-eval call the methods `begin` and `report` of such models. It has no hook for this."""
     from lm_eval import evaluator
 
     evaluate = evaluator.evaluate
 
     @functools.wraps(evaluate)
-    def evaluate_and_call(*args: Any, **kwargs: Any) -> Any:
-        results = evaluate(*args, **kwargs)
-        if results:
-            model = args[0] if args else kwargs["lm"]
-            callback(getattr(model, "lm", model), results)  # --use_cache wraps the model.
+    def observed(*args: Any, **kwargs: Any) -> Any:
+        arguments = inspect.signature(evaluate).bind(*args, **kwargs).arguments
+        model = getattr(arguments["lm"], "lm", arguments["lm"])  # --use_cache wraps the model.
+        if not isinstance(model, model_class):
+            return evaluate(*args, **kwargs)
+        # simple_evaluate merges --gen_kwargs into the tasks and does not pass it on.
+        evaluation = _describe(arguments, sys._getframe(1).f_locals.get("gen_kwargs"))
+        model.begin(evaluation)
+        if results := evaluate(**arguments | {"log_samples": True}):
+            model.report(evaluation, results)
+            if not arguments.get("log_samples", True):
+                del results["samples"]
         return results
 
-    evaluator.evaluate = evaluate_and_call
+    evaluator.evaluate = observed
 
 
-def build_report(results: Results, tasks: set[str]) -> dict[str, object] | None:
-    """The metrics of a job's `tasks` and of the groups that contain them. None if there are none."""
-    children = results.get("group_subtasks", {})
+def _describe(arguments: dict[str, Any], gen_kwargs: object) -> Evaluation:
+    from lm_eval.evaluator_utils import _handle_back_comp
 
-    def concerns_job(name: str) -> bool:
-        return pool_task_name(name) in tasks or any(map(concerns_job, children.get(name, ())))
-
-    metrics = [metric for name in results["results"] if concerns_job(name) for metric in _metrics(results, name)]
-    return {"metrics": metrics[:_MAX_METRICS], "source": f"lm-eval {lm_eval.__version__}"} if metrics else None
-
-
-def _metrics(results: Results, task: str) -> Iterator[dict[str, object]]:
-    values = results["results"][task]
-    for key, value in values.items():
-        metric, has_filter, filter_name = key.partition(",")
-        if not has_filter or metric.endswith("_stderr") or metric == _NOT_COMPUTED or _finite(value) is None:
-            continue
-        direction = results.get("higher_is_better", {}).get(task, {}).get(metric)
-        yield {
-            "task": pool_task_name(task),
-            "metric": metric,
-            "filter": filter_name,
-            "value": _finite(value),
-            "stderr": _finite(values.get(f"{metric}_stderr,{filter_name}")),
-            "higher_is_better": direction if isinstance(direction, bool) else None,
-        }
-
-
-def _finite(value: object) -> float | None:
-    return float(value) if isinstance(value, numbers.Real) and math.isfinite(value) else None
+    loaded = arguments["task_dict"]
+    groups, tasks = (loaded.get("groups", {}), loaded["tasks"]) if "tasks" in loaded else _handle_back_comp(loaded)
+    is_chat = bool(arguments.get("apply_chat_template"))
+    settings = {
+        "apply_chat_template": is_chat,
+        "system_instruction": arguments.get("system_instruction"),
+        "fewshot_as_multiturn": is_chat and bool(arguments.get("fewshot_as_multiturn")),
+        "gen_kwargs": gen_kwargs if isinstance(gen_kwargs, dict) else None,
+    }
+    return Evaluation(tasks, list(groups.values()), settings)

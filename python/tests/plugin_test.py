@@ -7,16 +7,15 @@ import sys
 import sysconfig
 from pathlib import Path
 
+import lm_eval.tasks
 import numpy as np
 import pytest
-import tiny
 from lm_eval.api.instance import Instance
 from lm_eval.api.model import CachingLM
 from worker import ENVIRONMENT
 
 from lm_eval_muster import MusterError, MusterLM, client, items
 from lm_eval_muster.generation import pool_settings
-from lm_eval_muster.report import build_report
 
 TEMPLATE = (
     "{% for m in messages %}{% if m.role == 'system' and strict %}{{ raise_exception('no') }}{% endif %}"
@@ -118,18 +117,21 @@ def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, lla
         ({"temperature": 0.7, "top_k": 5, "top_p": None}, {"do_sample": True, "temperature": 0.7, "top_k": 5}),
         ({"temperature": 1, "top_k": -1, "min_length": 1}, {"do_sample": True, "temperature": 1, "top_k": 0}),
         ({"num_beams": 10}, "num_beams=10"),
-        ({"temperature": 1, "min_p": 0.1}, "min_p=0.1"),
+        ({"temperature": 1, "min_p": 0.1}, {"do_sample": True, "temperature": 1, "min_p": 0.1}),
+        ({"presence_penalty": 1.5, "suppress_tokens": [3]}, {"presence_penalty": 1.5, "suppress_tokens": [3]}),
+        ({"temperature": 1, "typical_p": 0.1}, "typical_p=0.1"),
         ({"max_length": 50}, "max_length=50"),
-        ({"max_gen_toks": 4097}, "--gen_kwargs max_gen_toks=4096"),
+        ({"max_gen_toks": 32768}, {"max_tokens": 32768}),
+        ({"max_gen_toks": 0}, "at least 1"),
         ({"temperature": "warm"}, "malformed"),
     ],
 )
 def test_generation_settings(given, expected):
     if isinstance(expected, str):
         with pytest.raises(MusterError, match=expected):
-            pool_settings(given)
+            pool_settings(given, "quiz")
     else:
-        assert pool_settings(given) == {"until": [], "max_tokens": 256, "do_sample": False} | expected
+        assert pool_settings(given, "quiz") == {"until": [], "max_tokens": 256, "do_sample": False} | expected
 
 
 def test_repeats_are_sampled_anew_with_the_seed_of_lm_eval(muster):
@@ -143,12 +145,13 @@ def test_repeats_are_sampled_anew_with_the_seed_of_lm_eval(muster):
         assert muster.requests[0][0]["seed"] == seed
 
 
-@pytest.mark.parametrize("by_id", [False, True])
-def test_thinking_is_removed_before_the_stop_strings_apply(by_id, muster, llama):
-    text, encode = "a. b| c| d. e", lambda text: tiny.tokenizer().encode(text, add_special_tokens=False)
-    muster.plan(text=text, token_ids=encode(text))
-    lm = MusterLM(str(llama), think_end_token=encode("|")[0] if by_id else "|")
-    assert lm.generate_until([instance("Q", {"until": ["."]})]) == ["d"]
+@pytest.mark.parametrize(("marker", "sent"), [("|", "|"), ("7", 7), (0, 0)])
+def test_only_the_text_after_the_thinking_is_the_answer(marker, sent, muster):
+    for offset, answer in ((len("ééé. b|".encode()), "d"), (None, "")):
+        muster.plan(text="ééé. b| d. e", answer_offset=offset)
+        lm = MusterLM("lab/tiny", think_end_token=marker)
+        assert lm.generate_until([instance("Q", {"until": ["."]})]) == [answer]
+    assert muster.requests[0][0]["think_end_token"] == sent
 
 
 def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):
@@ -283,24 +286,27 @@ def test_cache_keeps_the_jobs_before_a_failure(muster, monkeypatch):
     assert [call["lines"][0]["doc_id"] for call in muster.calls] == [0, 1, 1]
 
 
-def test_report_has_the_finite_metrics_of_a_jobs_tasks_and_groups():
-    values = {"alias": "x", "acc,none": np.float32(0.5), "acc_stderr,none": "N/A", "f1,none": float("nan")}
-    results = {
-        "results": {"a": values | {"acc_stderr,none": 0.1}, "b": values, "inner": values, "outer": values},
-        "group_subtasks": {"outer": ["inner", "b"], "inner": ["a"]},
-        "higher_is_better": {"a": {"acc": True}},
-    }
-    metrics = build_report(results, {"a"})["metrics"]
-    assert [(one["task"], one["stderr"]) for one in metrics] == [("a", 0.1), ("inner", None), ("outer", None)]
-    assert metrics[0] == {
-        "task": "a",
-        "metric": "acc",
-        "filter": "none",
-        "value": 0.5,
-        "stderr": 0.1,
-        "higher_is_better": True,
-    }
-    assert build_report(results, {"c"}) is None
+def test_each_job_gets_its_conversations_and_the_scores_of_its_documents(muster, llama):
+    (llama / "chat_template.jinja").write_text(TEMPLATE)
+    muster.plan(text="Paris, I think")
+    manager = lm_eval.tasks.TaskManager(include_path=Path(__file__).with_name("tasks"), include_defaults=False)
+    settings = {"apply_chat_template": True, "system_instruction": "S", "gen_kwargs": {"max_gen_toks": 9}}
+    evaluate = functools.partial(lm_eval.simple_evaluate, "muster", {"pretrained": str(llama)}, task_manager=manager)
+    cache = {"use_cache": str(muster.folder / "cache"), "log_samples": False}
+    assert "samples" not in evaluate(["capitals_text", "capitals_choice"], **settings, log_samples=False)
+    texts, _, (report,), (other,) = (call["lines"] for call in muster.calls)
+    assert texts[0]["target"] == "Paris"
+    assert [one["role"] for one in texts[0]["messages"]] == ["system", *["user", "assistant"] * 2, "user"]
+    assert report["settings"] == settings | {"fewshot_as_multiturn": True, "template_args": {}}
+    (task,) = report["tasks"]
+    assert (task["filters"], task["metrics"][0]["value"], task["metrics"][0]["is_mean"]) == (["first-word"], 0.5, True)
+    assert task["samples"] == [{"doc_id": n, "values": [1 - n], "answers": ["Paris"]} for n in range(2)]
+    assert [task["task"] for task in other["tasks"]] == ["capitals_choice"]
+
+    for limit in (1, 2):  # The second job lacks the cached document.
+        evaluate(["capitals_text"], limit=limit, **cache)
+    (task,) = muster.calls[-1]["lines"][0]["tasks"]
+    assert ([one["doc_id"] for one in task["samples"]], task["metrics"][0]["is_mean"]) == ([1], False)
 
 
 WITHOUT_TORCH = """
@@ -341,7 +347,9 @@ def test_installed_plugin_runs_without_torch_and_detaches_on_an_interrupt(muster
     assert "keeps running" in done.stderr and "Traceback" not in done.stderr
     first, report, second = muster.calls
     assert first["lines"][0]["requests"][0]["context"] == "[user]Which?;[assistant]"
-    assert (report["arguments"], report["lines"][0]["metrics"][0]["value"]) == (["report", "0123abcd", "--run", "1"], 1)
+    assert (first["lines"][0]["gold"], first["lines"][0]["lengths"]) == (0, [1, 2])
+    assert report["arguments"] == ["report", "0123abcd", "--run", "1"]
+    assert report["lines"][0]["tasks"][0]["metrics"][0]["value"] == 1
     assert (second["arguments"], second["lines"]) == (first["arguments"], first["lines"])
     assert not Path(f"/proc/{second['pid']}").exists()
 

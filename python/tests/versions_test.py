@@ -24,7 +24,7 @@ def run_beside(folder, package, version, *arguments):
 
 def test_pip_gets_the_same_ranges_and_keeps_any_pytorch():
     project = tomllib.loads((PROJECT / "pyproject.toml").read_text())["project"]
-    assert project["dependencies"] == list(map(str, versions.PLUGIN))
+    assert [one.replace("[ifeval,math]", "") for one in project["dependencies"]] == list(map(str, versions.PLUGIN))
     engine = ["torch" if needed.package == "torch" else str(needed) for needed in versions.ENGINE]
     assert project["optional-dependencies"]["transformers"] == engine
 

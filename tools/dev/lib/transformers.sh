@@ -10,6 +10,7 @@ transformers_environment() {  # EXTRAS
   run python3 -m venv $DEPS/transformers
   run $DEPS/transformers/bin/python -m pip install -q --no-compile -c python/constraints.txt "./python[$1]"
   run install -m 755 python/launcher.sh $DEPS/transformers/bin/muster-engine-transformers
+  run install -m 755 python/launcher.sh $DEPS/transformers/bin/muster-lm-eval
 }
 
 transformers_pretrained() {

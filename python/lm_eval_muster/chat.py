@@ -1,0 +1,35 @@
+"""Applies a chat template as lm-eval's `hf` backend does."""
+
+from collections.abc import Callable
+from typing import Any
+
+from jinja2.exceptions import SecurityError, TemplateError
+
+Messages = list[dict[str, str]]
+
+
+class Prompt(str):
+    """A rendered conversation. lm-eval passes it on as a request's context, which thus keeps its messages."""
+
+    messages: Messages
+
+
+def render_prompt(
+    tokenizer: Any,
+    messages: Messages,
+    add_generation_prompt: bool,
+    arguments: dict[str, Any],
+    note: Callable[[str], None],
+) -> Prompt:
+    """If the template refuses the conversation, this drops the system message and reports that to `note`."""
+    ending = {"add_generation_prompt": add_generation_prompt, "continue_final_message": not add_generation_prompt}
+    try:
+        prompt = Prompt(tokenizer.apply_chat_template(messages, tokenize=False, **ending, **arguments))
+    except TemplateError as error:
+        others = [message for message in messages if message["role"] != "system"]
+        if isinstance(error, SecurityError) or len(others) in (0, len(messages)):
+            raise
+        note("the chat template refused a conversation, so it was rendered without the system message")
+        return render_prompt(tokenizer, others, add_generation_prompt, arguments, note)
+    prompt.messages = messages
+    return prompt

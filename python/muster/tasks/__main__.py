@@ -1,0 +1,5 @@
+import sys
+
+from muster.tasks.cli import main
+
+sys.exit(main())

@@ -1,0 +1,68 @@
+"""Reads answers.jsonl, and matches its responses with a task's rebuilt requests."""
+
+import itertools
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from lm_eval_muster.generation import pool_settings
+from muster.tasks.errors import Code, TaskError
+
+Line = dict[str, Any]
+# For each instance of a task, one result per repeat, in the form in which lm-eval's models return it.
+Round = list[list[Any]]
+
+
+def lines_by_task(path: Path) -> Iterator[tuple[str, list[Line]]]:
+    with path.open("rb") as file:
+        for name, lines in itertools.groupby(map(json.loads, filter(bytes.strip, file)), key=lambda line: line["task"]):
+            yield name, list(lines)
+
+
+def match_rounds(name: str, instances: list[Any], lines: list[Line]) -> list[Round]:
+    """Fails unless the lines have exactly the documents and requests of the instances."""
+    documents = {instance.doc_id: instance.doc for instance in instances}
+    for line in lines:
+        if line.get("doc") and line["doc"] != json.loads(json.dumps(documents.get(line["doc_id"]), default=str)):
+            raise _changed(name, line["doc_id"])
+    counts = [_response_count(instance) for instance in instances]
+    return [
+        _round(name, instances, counts, lines, index) for index in range(max(len(line["rounds"]) for line in lines))
+    ]
+
+
+def _round(name: str, instances: list[Any], counts: list[int], lines: list[Line], index: int) -> Round:
+    # In a task with several kinds of requests, only the generating items have more than one round.
+    responses = ((line["doc_id"], one) for line in lines for one in line["rounds"][index % len(line["rounds"])])
+    results = []
+    for instance, count in zip(instances, counts, strict=True):
+        own = [response for doc_id, response in itertools.islice(responses, count) if doc_id == instance.doc_id]
+        if len(own) != count:
+            raise _changed(name, instance.doc_id)
+        results.append([_result(instance.request_type, one) for one in own] * ((instance.repeats or 1) // count))
+    if surplus := next(responses, None):
+        raise _changed(name, surplus[0])
+    return results
+
+
+def _response_count(instance: Any) -> int:
+    """Repeats without sampling share one response."""
+    samples = (
+        instance.request_type == "generate_until" and pool_settings(instance.args[1], instance.task_name)["do_sample"]
+    )
+    return (instance.repeats or 1) if samples else 1
+
+
+def _result(kind: str, response: dict[str, Any]) -> object:
+    if kind == "generate_until":
+        return response["text"]
+    value = float(response["loglikelihood"])
+    return (value, bool(response["is_greedy"])) if kind == "loglikelihood" else value
+
+
+def _changed(name: str, doc_id: int) -> TaskError:
+    message = (
+        f"task {name}: document {doc_id} changed after the job's requests were built; run the job again with --force"
+    )
+    return TaskError(Code.FAILED, message)

@@ -1,0 +1,91 @@
+"""The step `build`: writes the tasks' requests as items."""
+
+import itertools
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from lm_eval_muster import items
+from lm_eval_muster.scores import describe_task
+from muster.tasks import sandbox
+from muster.tasks.errors import Code, TaskError, failures_of, python_command
+from muster.tasks.request import Request
+from muster.tasks.selection import Selection
+from muster.tasks.template import ChatTemplate
+
+_MAX_SETTING_CHARACTERS = 4096
+_MAX_TEMPLATE_BYTES = 32 << 10
+_MAX_FILE_BYTES = 1 << 30  # More than any job can hold.
+
+
+def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, Any]]:
+    """Returns the description of each task."""
+    selection = Selection(request, scratch)
+    template = ChatTemplate(request) if request.apply_chat_template else None
+    tasks, _ = selection.load()
+    descriptions: list[dict[str, Any]] = []
+    with items_file.open("wb") as output:
+        for name, task in tasks.items():
+            with failures_of(f"task {name}"):
+                selection.build_requests(task, template)
+                output.writelines(item.line for item in _items(task, request.sampling_seed))
+                if output.tell() > _MAX_FILE_BYTES:
+                    raise TaskError(
+                        Code.INVALID, "the requests exceed 1 GiB; split the tasks into jobs, or add --limit"
+                    )
+                if "punkt_tab" in selection.code[name].words:
+                    _check_sentence_data(name, task)
+                notes = selection.notes[name] + (template.take_notes() if template else [])
+                if selection.code[name].executes_answers and not sandbox.is_isolated():
+                    notes.append(
+                        "generated code runs without isolation, because bubblewrap is missing or does not work"
+                    )
+                gated = selection.data.is_gated(task.DATASET_PATH or "")
+                descriptions.append(
+                    describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
+                )
+                task.instances.clear()
+    if template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
+        descriptions[0]["config"]["chat_template"] = template.text
+    return descriptions
+
+
+def _items(task: Any, seed: int) -> Iterator[items.Item]:
+    """In the order of the task's instances."""
+    builder = items.ItemBuilder({task.config.task: task}, shorten=lambda *_: None)
+    for kind, run in itertools.groupby(task.instances, key=lambda instance: instance.request_type):
+        if kind == "generate_until":
+            yield from builder.generation([one for one in run for _ in range(one.repeats or 1)], seed)[0]
+        else:
+            yield from (builder.loglikelihood if kind == "loglikelihood" else builder.rolling)(list(run))
+
+
+def _check_sentence_data(name: str, task: Any) -> None:
+    """IFEval ignores a failed download of NLTK's data, and would fail only after the pool has generated all texts."""
+    import nltk
+
+    try:
+        nltk.data.find("tokenizers/punkt_tab")
+    except LookupError:
+        try:
+            for instance in task.instances:  # Only some documents need it.
+                task.process_results(instance.doc, ["An answer."])
+        except LookupError as error:
+            message = f"task {name} needs NLTK's data punkt_tab; run: {python_command('nltk.downloader', 'punkt_tab')}"
+            raise TaskError(Code.UNSUPPORTED, message, needs_client=True) from error
+
+
+def _config(task: Any) -> dict[str, Any]:
+    """The settings for results files, without long values, and without paths or addresses of this process."""
+    config = task.dump_config()
+    metadata = config.get("metadata") or {}
+    config["metadata"] = {key: metadata[key] for key in metadata if key not in ("config_source", "pretrained")}
+    texts = {key: json.dumps(value, default=_name_of, skipkeys=True) for key, value in config.items()}
+    return {
+        key: json.loads(text, parse_constant=str) for key, text in texts.items() if len(text) <= _MAX_SETTING_CHARACTERS
+    }
+
+
+def _name_of(value: object) -> str:
+    return getattr(value, "__name__", type(value).__name__)

@@ -1,0 +1,58 @@
+"""The command line: muster-lm-eval STEP FOLDER."""
+
+import argparse
+import json
+import os
+import sys
+import tempfile
+import traceback
+from pathlib import Path
+from typing import Any
+
+from muster import versions
+from muster.tasks import process
+from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.request import read_request
+
+_EXIT_UNSUPPORTED = 78
+
+
+def main() -> int:
+    if sys.argv[1:] == ["check"]:  # The wheel installs this script even without the extra.
+        print(conflict := versions.conflict(versions.PLUGIN), end="\n" if conflict else "")
+        return _EXIT_UNSUPPORTED if versions.unmet(versions.PLUGIN, "lm-eval") else 0
+    parser = argparse.ArgumentParser("muster-lm-eval", description="Builds and scores lm-eval's tasks for muster.")
+    parser.add_argument("step", choices=("list", "resolve", "build", "score", "render"))
+    parser.add_argument("folder", type=Path, help="holds request.json and receives reply.json")
+    arguments = parser.parse_args()
+    if not arguments.folder.is_dir():
+        parser.error(f"{arguments.folder} is not a directory")
+    if os.environ.get("PYTHONHASHSEED") != "0":  # Some tasks list a set. Building and scoring need the same order.
+        os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], os.environ | {"PYTHONHASHSEED": "0"})
+    process.prepare()
+    return run(arguments.step, arguments.folder.absolute())
+
+
+def run(step: str, folder: Path) -> int:
+    """Writes the reply and returns the exit code. A step changes the state of the process, so it can run only one."""
+    reply: dict[str, Any]
+    stock_only = False
+    try:
+        request = read_request(folder / "request.json")
+        stock_only = request.stock_only
+        if problem := versions.unmet(versions.PLUGIN, "lm-eval"):
+            raise TaskError(Code.UNSUPPORTED, f"cannot run lm-eval: {problem}", needs_client=True)
+        with (
+            tempfile.TemporaryDirectory(dir=folder, ignore_cleanup_errors=True) as scratch,
+            failures_of("lm-eval"),
+            process.memory_limit(request.memory_bytes),
+        ):
+            from muster.tasks.steps import STEPS
+
+            reply = STEPS[step](request, folder, Path(scratch))
+    except TaskError as error:
+        traceback.print_exc()
+        needs_client = error.needs_client and stock_only
+        reply = {"error": {"code": error.code, "message": str(error), "needs_client": needs_client}}
+    (folder / "reply.json").write_bytes(json.dumps(reply, ensure_ascii=False, allow_nan=False).encode(errors="replace"))
+    return int("error" in reply)

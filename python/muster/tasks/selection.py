@@ -1,0 +1,134 @@
+"""The tasks of a request: decides whether they may run here, and loads them as `lm_eval.simple_evaluate` does."""
+
+import functools
+import os
+import random
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import lm_eval.utils
+import numpy as np
+from lm_eval.defaults import DEFAULT_OTHER_SEED, DEFAULT_RANDOM_SEED
+from lm_eval.evaluator_utils import get_sample_size
+from lm_eval.tasks._yaml_loader import load_yaml
+
+from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.items import pool_task_name
+from muster.tasks import code_eval, guards, process, tiny
+from muster.tasks.catalog import Catalog, PlannedTask
+from muster.tasks.data import DataSets, is_offline
+from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.request import Request
+from muster.tasks.task_code import TaskCode, inspect_task
+
+
+class Selection:
+    """Creating it runs no code of a task. All dictionaries have the pool's names of the tasks as keys."""
+
+    def __init__(self, request: Request, scratch: Path) -> None:
+        self._request = request
+        self._catalog = Catalog(request)
+        plan = self._catalog.plan()
+        self.tasks: dict[str, PlannedTask] = {pool_task_name(name): task for name, task in plan["tasks"].items()}
+        self.groups = [pool_task_name(name) for name in plan["groups"]]
+        self.code: dict[str, TaskCode] = {}
+        self.notes: dict[str, list[str]] = {name: [] for name in self.tasks}
+        self.data = DataSets(request, scratch)
+        for name, task in self.tasks.items():
+            with failures_of(f"task {name}"):
+                self.code[name] = inspect_task(task.settings)
+                self._admit(name, task, self.code[name])
+        self._prepare_libraries()
+
+    def check_requirements(self) -> None:
+        """Imports the tasks' code, and on a coordinator also checks that their data is readable."""
+        for name, task in self.tasks.items():
+            if self._request.stock_only:
+                self.data.check_access(task.settings.get("dataset_path") or "")
+            if os.path.isfile(source := task.settings["metadata"].get("config_source", "")):
+                with failures_of(f"task {name}"):
+                    load_yaml(source, resolve_func=True)
+
+    def load(self) -> tuple[dict[str, Any], list[Any]]:
+        """Returns lm-eval's tasks and groups."""
+        request = self._request
+        random.seed(DEFAULT_RANDOM_SEED)
+        np.random.seed(DEFAULT_OTHER_SEED)
+        loaded = self._catalog.load(self._adjust)
+        for task in loaded["tasks"].values():
+            if request.gen_kwargs and task.get_config("output_type") == "generate_until":
+                task.set_config("generation_kwargs", request.gen_kwargs, update=True)
+            default = task.get_config("num_fewshot")
+            keeps_default = request.num_fewshot < 0 or default == 0
+            task.set_config("num_fewshot", (default or 0) if keeps_default else request.num_fewshot)
+            task.set_fewshot_seed(request.fewshot_seed)
+        return {pool_task_name(name): task for name, task in loaded["tasks"].items()}, list(loaded["groups"].values())
+
+    def build_requests(self, task: Any, template: Callable[..., str] | None) -> None:
+        """Fills `task.instances`."""
+        task.build_all_requests(
+            limit=get_sample_size(task, self._request.limit or None),
+            system_instruction=self._request.system_instruction or None,
+            apply_chat_template=template is not None,
+            fewshot_as_multiturn=self._request.fewshot_as_multiturn,
+            chat_template=template,
+        )
+
+    def _admit(self, name: str, task: PlannedTask, code: TaskCode) -> None:
+        request, settings = self._request, task.settings
+        if settings.get("doc_to_image") or settings.get("doc_to_audio"):
+            raise TaskError(Code.UNSUPPORTED, f"task {name} has images or audio, and muster evaluates only text")
+        if request.template_args.get("enable_thinking") and task.kinds == ["loglikelihood"]:
+            message = f"enable_thinking=True works only for tasks that generate text; run {name} without it"
+            raise TaskError(Code.INVALID, message)
+        if code.executes_answers and request.stock_only:
+            message = f"task {name} executes generated code, which a coordinator never does"
+            raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
+        if code.executes_answers and not request.confirm_run_unsafe_code:
+            message = f"task {name} executes generated code on this machine; add --confirm_run_unsafe_code to allow it"
+            raise TaskError(Code.INVALID, message)
+        if code.calls_out and request.stock_only:
+            message = f"task {name} loads further code or models or contacts a service, which a coordinator never does"
+            raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
+        if task.kinds == ["generate_until"]:
+            pool_settings((settings.get("generation_kwargs") or {}) | request.gen_kwargs, name)
+
+    def _prepare_libraries(self) -> None:
+        words = {word for code in self.code.values() for word in code.words}
+        if any((code.calls_out and not code.uses_only_code_eval) for code in self.code.values()):
+            process.allow_torch()
+        self.data.install()
+        lm_eval.utils.env.from_string = functools.cache(lm_eval.utils.env.from_string)  # It is called per document.
+        if any(map(tiny.is_tiny, self.tasks)):
+            tiny.replace_package()
+        if self._request.stock_only:
+            guards.forbid_hub_metrics()
+        if "transformers" in words:
+            guards.forbid_tokenizer_code()
+        if "code_eval" in words:
+            code_eval.install()
+        if "punkt_tab" in words and is_offline():
+            import nltk
+
+            nltk.download = lambda *_, **__: False
+
+    def _adjust(self, config: dict[str, Any]) -> dict[str, Any]:
+        if not tiny.is_tiny(name := config["task"]):
+            return config
+        self.notes[name] = [tiny.NOTE]
+        if config["dataset_path"] == tiny.HELLASWAG and tiny.is_bundled(tiny.HELLASWAG, self._request.bundle):
+            config = config | self._hellaswag_examples(name)
+        return tiny.with_plain_means(config)
+
+    def _hellaswag_examples(self, name: str) -> dict[str, Any]:
+        """Settings that add the few-shot examples to the bundled rows, or that do without them."""
+        if self._request.num_fewshot != 0:
+            try:
+                splits = {"train": self.data.training_split(tiny.HELLASWAG), **self.data.load(tiny.HELLASWAG)}
+                return {"custom_dataset": lambda **_: splits}
+            except TaskError:
+                if self._request.num_fewshot > 0:
+                    raise
+                self.notes[name].append("run 0-shot, because the few-shot examples are unavailable")
+        return {"training_split": None, "num_fewshot": 0}

@@ -1,0 +1,63 @@
+"""The steps of the protocol. Each takes the request, the parent's folder and a temporary directory.
+
+The steps import their modules when they run: lm-eval's tasks and transformers each take about a second to load.
+"""
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import lm_eval
+
+from muster.tasks.request import Request
+from muster.tasks.template import ChatTemplate
+
+Reply = dict[str, Any]
+
+
+def _list(request: Request, folder: Path, scratch: Path) -> Reply:
+    from muster.tasks.catalog import Catalog
+
+    return {"version": lm_eval.__version__, **Catalog(request).names()}
+
+
+def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
+    from muster.tasks.selection import Selection
+
+    selection = Selection(request, scratch)
+    if request.apply_chat_template:
+        ChatTemplate(request)
+    selection.check_requirements()
+    return {
+        "version": lm_eval.__version__,
+        "tasks": list(selection.tasks),
+        "groups": selection.groups,
+        "kinds": sorted({kind for task in selection.tasks.values() for kind in task.kinds}),
+    }
+
+
+def _build(request: Request, folder: Path, scratch: Path) -> Reply:
+    from muster.tasks.building import build
+
+    return {"version": lm_eval.__version__, "tasks": build(request, folder / "items.jsonl", scratch)}
+
+
+def _score(request: Request, folder: Path, scratch: Path) -> Reply:
+    from muster.tasks.scoring import score
+
+    return score(request, folder / "answers.jsonl", scratch)
+
+
+def _render(request: Request, folder: Path, scratch: Path) -> Reply:
+    template = ChatTemplate(request)
+    prompts = [template(messages, messages[-1]["role"] != "assistant") for messages in request.conversations]
+    return {"version": lm_eval.__version__, "prompts": prompts, "note": "; ".join(template.take_notes())}
+
+
+STEPS: dict[str, Callable[[Request, Path, Path], Reply]] = {
+    "list": _list,
+    "resolve": _resolve,
+    "build": _build,
+    "score": _score,
+    "render": _render,
+}

@@ -1,0 +1,86 @@
+"""Finds out what a task's Python code does, without running it.
+
+lm-eval's flag `unsafe_code` is incomplete: some tasks without it evaluate generated text, call a web service, or load
+code from the Hub. This reads lm-eval's own source, which is not hostile. It is no defence against code that is.
+"""
+
+import ast
+import functools
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from muster.tasks.index_cache import STOCK_FOLDER
+
+# swipl is the Prolog interpreter, to which slr_bench passes generated rules.
+_EXECUTES = {"eval", "exec", "parse_expr", "sympify", "subprocess", "os.system", "os.popen", "swipl"}
+_CONNECTS = {"requests", "httpx", "aiohttp", "urllib", "socket", "openai", "anthropic", "evaluate", "unitxt"}
+_LOADS_MODELS = {"torch", "transformers", "bert_score", "bleurt", "comet", "sentence_transformers", "spacy"}
+_ARGUMENTS = {"code_eval", "swipl", "punkt_tab"}
+
+
+@dataclass(frozen=True)
+class TaskCode:
+    words: frozenset[str]  # The packages that it imports, and the calls and first arguments listed above.
+    executes_answers: bool
+    calls_out: bool  # It contacts a service, or loads further code or a model.
+    is_stock: bool
+
+    @property
+    def uses_only_code_eval(self) -> bool:
+        """Whether the metric `code_eval` is the only way in which it runs generated code."""
+        return "code_eval" in self.words and not self.words & _EXECUTES
+
+
+def inspect_task(settings: dict[str, Any]) -> TaskCode:
+    """`settings` are those of a PlannedTask."""
+    pending, seen, words = list(_modules(settings)), set(), set()
+    while pending:
+        if (path := pending.pop()) not in seen:
+            seen.add(path)
+            own_words, imported = _scan(path)
+            words |= own_words
+            pending += imported
+    is_stock = Path(settings["metadata"].get("config_source", STOCK_FOLDER)).is_relative_to(STOCK_FOLDER)
+    is_marked = settings.get("unsafe_code", False) is not False or "code_eval" in words
+    has_hub_metric = any(metric.get("hf_evaluate") for metric in settings.get("metric_list") or ())
+    return TaskCode(
+        frozenset(words),
+        executes_answers=is_marked or (is_stock and bool(words & _EXECUTES)),
+        calls_out=has_hub_metric or bool(words & (_CONNECTS | _LOADS_MODELS)),
+        is_stock=is_stock,
+    )
+
+
+def _modules(value: object) -> Iterator[Path]:
+    """The files that the `!function`s in a setting refer to."""
+    if isinstance(value, dict | list):
+        for child in value.values() if isinstance(value, dict) else value:
+            yield from _modules(child)
+    elif isinstance(value, str) and value.startswith("/") and "\n" not in value:
+        yield from _files_of(Path(value).stem, Path(value).parent)
+
+
+def _files_of(module: str, folder: Path) -> list[Path]:
+    if module.startswith("lm_eval.tasks."):
+        module, folder = module.removeprefix("lm_eval.tasks."), STOCK_FOLDER
+    stem = folder / module.strip(".").replace(".", "/")
+    return [path for path in (Path(f"{stem}.py"), stem / "__init__.py") if len(module) < 200 and path.is_file()]
+
+
+@functools.cache
+def _scan(path: Path) -> tuple[set[str], list[Path]]:
+    """A file's words, and the files of tasks that it imports."""
+    words, modules = set(), []
+    for node in ast.walk(ast.parse(path.read_bytes(), str(path))):
+        if isinstance(node, ast.Import):
+            modules += [alias.name for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            modules += [node.module or "", *(f"{node.module or ''}.{alias.name}" for alias in node.names)]
+            words |= {alias.name for alias in node.names} & _EXECUTES
+        elif isinstance(node, ast.Call):
+            words |= {ast.unparse(node.func).removeprefix("sympy.")} & _EXECUTES
+            words |= {str(first.value) for first in node.args[:1] if isinstance(first, ast.Constant)} & _ARGUMENTS
+    words |= {module.partition(".")[0] for module in modules}
+    return words, [file for module in modules for file in _files_of(module, path.parent)]

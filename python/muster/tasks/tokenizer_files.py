@@ -1,0 +1,109 @@
+"""Reads a model's chat template and special tokens as plain data.
+
+AutoTokenizer would pass the model's settings to a class of the model's choice, and some settings name files to open.
+"""
+
+import json
+import os
+import re
+from pathlib import Path
+from typing import Any
+
+from muster.tasks.errors import Code, TaskError
+from muster.tasks.hub import is_refusal
+from muster.tasks.request import TokenizerSource
+
+_MAX_FILE_BYTES = 32 << 20
+_RELATIVE_PATH = re.compile(r"\w[\w.+=-]*(/\w[\w.+=-]*)*")
+
+
+class TokenizerFiles:
+    """With `hub_only`, the name never means a directory of this machine."""
+
+    def __init__(self, source: TokenizerSource, hub_only: bool) -> None:
+        self._source = source
+        self._is_directory = not hub_only and os.path.isdir(source.name)
+        parts = (source.name, source.revision or "main", source.subfolder.rstrip("/") or "top")
+        if not self._is_directory and not all(map(_RELATIVE_PATH.fullmatch, parts)):
+            message = f"cannot read the chat template of '{source.name}': invalid repository, revision or subfolder"
+            raise TaskError(Code.INVALID, message, needs_client=True)
+        self._settings = self._object("tokenizer_config.json")
+
+    def template(self, name: str) -> str:
+        """Empty if the model has no template of this name."""
+        if not re.fullmatch(r"\w[\w.-]*", name):
+            return ""
+        file = "chat_template.jinja" if name == "default" else f"additional_chat_templates/{name}.jinja"
+        found: Any = self._text(file) or self._settings.get("chat_template")
+        if isinstance(found, list):
+            found = {entry.get("name"): entry.get("template") for entry in found if isinstance(entry, dict)}
+        if isinstance(found, dict):
+            found = found.get(name)
+        elif name != "default" and found is self._settings.get("chat_template"):
+            return ""
+        return found if isinstance(found, str) else ""
+
+    def special_tokens(self) -> dict[str, str | None]:
+        """By names such as `bos_token`. None: the model declares that it has no such token."""
+        settings = self._settings
+        if "added_tokens_decoder" not in settings:
+            settings = settings | self._object("special_tokens_map.json")
+        named = {name: value for name, value in settings.items() if name.endswith("_token")}
+        for key in ("model_specific_special_tokens", "extra_special_tokens"):
+            if isinstance(settings.get(key), dict):
+                named |= {name: value for name, value in settings[key].items() if name.endswith("_token")}
+        texts = {name: value.get("content") if isinstance(value, dict) else value for name, value in named.items()}
+        return {name: text for name, text in texts.items() if isinstance(text, str | None)}
+
+    def _object(self, file: str) -> dict[str, Any]:
+        try:
+            value = json.loads(self._text(file) or "{}")
+        except (ValueError, RecursionError):
+            value = None
+        if not isinstance(value, dict):
+            raise TaskError(Code.INVALID, f"{file} of {self._source.name} is not a JSON object")
+        return value
+
+    def _text(self, file: str) -> str:
+        source = self._source
+        path = Path(source.name, source.subfolder, file) if self._is_directory else self._download(file)
+        if path is None or not path.is_file():
+            return ""
+        self._check_size(file, path.stat().st_size)
+        try:
+            return path.read_text(encoding="utf-8")
+        except UnicodeDecodeError:
+            raise TaskError(Code.INVALID, f"{file} of {source.name} is not UTF-8") from None
+
+    def _check_size(self, file: str, size_bytes: int) -> None:
+        if size_bytes > _MAX_FILE_BYTES:
+            raise TaskError(Code.INVALID, f"{file} of {self._source.name} is larger than {_MAX_FILE_BYTES >> 20} MiB")
+
+    def _download(self, file: str) -> Path | None:
+        import huggingface_hub as hub
+        from huggingface_hub.errors import EntryNotFoundError, LocalEntryNotFoundError
+
+        name, revision = self._source.name, self._source.revision or "main"
+        path = str(Path(self._source.subfolder, file))
+        cached = hub.try_to_load_from_cache(name, path, revision=revision)
+        if hub.constants.HF_HUB_OFFLINE and cached is None and file == "tokenizer_config.json":
+            message = f"{file} of {name} is not in the Hugging Face cache, and HF_HUB_OFFLINE is set"
+            raise TaskError(Code.NOT_FOUND, message, needs_client=True)
+        if hub.constants.HF_HUB_OFFLINE or (cached is not None and re.fullmatch(r"[0-9a-f]{40}", revision)):
+            return Path(cached) if isinstance(cached, str) else None
+        try:
+            if cached is None:
+                self._check_size(
+                    file, hub.get_hf_file_metadata(hub.hf_hub_url(name, path, revision=revision)).size or 0
+                )
+            return Path(hub.hf_hub_download(name, path, revision=revision))
+        except TaskError:
+            raise
+        except Exception as error:
+            if isinstance(error, EntryNotFoundError) and not isinstance(error, LocalEntryNotFoundError):
+                return None
+            if is_refusal(error) or isinstance(error, hub.errors.HFValidationError):
+                message = f"cannot read the chat template of {name}: the model is gated or missing; check HF_TOKEN"
+                raise TaskError(Code.NOT_FOUND, message, needs_client=True) from error
+            message = f"cannot read the chat template of {name}: the Hugging Face Hub does not answer"
+            raise TaskError(Code.TRY_LATER, message, needs_client=True) from error
