@@ -13,7 +13,8 @@ import torch
 import transformers
 from worker import Worker
 
-from muster.engine.base.requests import Score, parse_generate_request, parse_protocol_request
+from muster.engine import commands
+from muster.engine.base.requests import Score, parse_generate_request, parse_protocol_request, to_protocol
 
 ENGINE = Path(os.environ.get("MUSTER_BIN", tiny.ROOT / "build/release/bin")) / "muster-engine"
 SAMPLES = {"do_sample": True}
@@ -29,6 +30,9 @@ SETTINGS = [
     SAMPLES | {"end_tokens": [*range(100, 130), 2**40], "noise_seed": 1},
     {"suppressed_tokens": [*range(200), 2**40]},
     SAMPLES | {"suppressed_tokens": [*range(255)], "top_k": 9, "top_p": 0.8},
+    {"presence_penalty": -1.5, "frequency_penalty": 0.4},
+    SAMPLES | {"temperature": 0.6, "min_p": 0.3, "top_p": 0.9},
+    SAMPLES | {"top_k": 20, "top_p": 0.95, "min_p": 0.4, "presence_penalty": 1.5, "repetition_penalty": 1.1},
     {"context": ""},
     {"context": "<s>" + "It is cut from the left. " * 30},
 ]
@@ -62,8 +66,8 @@ def reference(engine, requests):
         if isinstance(result, Score):
             expected.append([value, result.is_greedy, result.tokens, pytest.approx(result.margin, abs=1e-3)])
         else:
-            fields = {name: getattr(result, name) for name in ("text", "tokens", "draft", "is_greedy")}
-            expected.append(fields | {"loglikelihood": value, "token_ids": list(result.token_ids)})
+            logprobs = pytest.approx(list(result.logprobs), abs=2e-4)
+            expected.append(to_protocol(result) | {"loglikelihood": value, "logprobs": logprobs})
     return expected
 
 
@@ -173,6 +177,19 @@ def test_the_generate_command_follows_the_generation_config(llama, tmp_path):
     tiny.edit_json(llama / "generation_config.json", no_repeat_ngram_size=2)
     refused = subprocess.run(command, capture_output=True, text=True, check=False)
     assert refused.returncode == 78 and "no_repeat_ngram_size" in refused.stderr
+
+
+def test_the_generate_command_takes_settings_from_its_lines(llama, tmp_path):
+    tiny.edit_json(llama / "generation_config.json", repetition_penalty=1.5, eos_token_id=[100, 101])
+    letters = {"suppressed_tokens": [*range(68), *range(72, 260)], "until": ["a"]}  # Leaves a to d.
+    thinking = [SAMPLES | letters | {"think_end": marker, "max_gen_toks": 60} for marker in ("c", "x")]
+    (tmp_path / "in").write_text("".join(json.dumps(generation(**one)) + "\n" for one in [*SETTINGS, *thinking]))
+    command = [ENGINE, "generate", "--engine", "native", "--model", llama, "--requests", tmp_path / "in"]
+    subprocess.run([*command, "--output", tmp_path / "native"], check=True)
+    commands.generate(tiny.Options(llama, device="cpu", threads=1), tmp_path / "in", tmp_path / "other")
+    ours, theirs = ([*map(json.loads, (tmp_path / name).read_bytes().splitlines())] for name in ("native", "other"))
+    assert ours == theirs and ours[0] != ours[3]
+    assert set(ours[-2]["text"]) <= set("bd") and ours[-2]["tokens"] < 60 and ours[-1] == {"text": "", "tokens": 60}
 
 
 def plain_float32_scores(directory, pairs):

@@ -149,6 +149,8 @@ def decode(data, at):
         more, at = int.from_bytes(data[at:at + size], "big"), at + size
     if major == 0:
         return more, at
+    if major == 1:
+        return -1 - more, at
     if major == 3:
         return data[at:at + more].decode(), at + more
     if major == 4:
@@ -173,7 +175,7 @@ def encode(value):
     if isinstance(value, bool):
         return b"\xf5" if value else b"\xf4"
     if isinstance(value, int):
-        return head(0, value)
+        return head(0, value) if value >= 0 else head(1, -1 - value)
     if isinstance(value, float):
         return b"\xfb" + struct.pack(">d", value)
     if isinstance(value, str):
@@ -226,6 +228,19 @@ def hold_back(message, worker):
     return words
 
 
+def result_of(request, score):
+    """A generated text is "a" repeated to the token limit, one segment at a time."""
+    if isinstance(request, list) or request["kind"] != "generate":
+        return [score, False, 1, 1.0]
+    done = len(request.get("prefix", []))
+    rest = request["max_gen_toks"] - done
+    count = min(rest, request.get("segment_tokens", rest))
+    ids, drafts = [1] * count, request.get("drafts", [])
+    return {"text": "a" * count, "text_offset": done, "tokens": count, "token_ids": ids, "logprobs": [score] * count,
+            "loglikelihood": score * count, "ending": "limit" if count == rest else "segment", "is_greedy": True,
+            "draft": drafts.index(ids) if ids in drafts else -1, "repairable": []}
+
+
 def answer(message, words):
     if words == "refuse" or (is_there("native") and "--engine" not in sys.argv):
         return {"type": "failed", "id": message["id"], "code": "unsupported", "message": message["model"] + "/config.json: odd"}
@@ -239,7 +254,7 @@ def answer(message, words):
         return {"type": "ready", "id": message["id"], "device": "cpu", "numeric_class": "stand-in", "parameters": 1, "note": told("note"),
                 "tolerance": 0.25, "kinds": kinds}
     return {"type": "scores", "id": message["id"], "model_digest": "0" * 64, "computed_tokens": next(COMPUTED_TOKENS),
-            "results": [[float("nan") if words == "nan" else -1.0, False, 1, 1.0] for _ in message["requests"]]}
+            "results": [result_of(request, float("nan") if words == "nan" else -1.0) for request in message["requests"]]}
 
 
 def pass_answers(engine, worker):

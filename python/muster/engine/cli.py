@@ -58,7 +58,7 @@ def _parser() -> argparse.ArgumentParser:
     commands = parser.add_subparsers(dest="command", required=True)
     for name, summary, paths in (
         ("score", 'Score lines of {"context", "continuation"} or {"text"}', ("model", "requests", "output")),
-        ("generate", 'Continue lines of {"context", "until", "max_gen_toks"}', ("model", "requests", "output")),
+        ("generate", 'Continue lines of {"context", "until", "max_gen_toks", ...}', ("model", "requests", "output")),
         ("info", "Describe a model as JSON", ("model",)),
         ("encode", "Write the token ids of lines of JSON strings", ("model", "texts", "output")),
         ("convert", "Write pickled weights as safetensors into the directory --output", ("weights", "output")),

@@ -8,9 +8,10 @@ from pathlib import Path
 
 from muster.engine.base.errors import EngineError, log
 from muster.engine.base.options import Options
-from muster.engine.base.requests import KINDS, Request, Result, as_text, parse_generate_request, parse_score_request
+from muster.engine.base.requests import KINDS, Request, Result, as_text, parse_score_request
 from muster.engine.cores import CoreShare, set_process_name
 from muster.engine.engine import Engine
+from muster.engine.generate_lines import LineParser, to_line
 from muster.engine.json_lines import read_lines, write_lines
 from muster.engine.lease import Lease
 from muster.engine.model import devices
@@ -26,7 +27,7 @@ def score(options: Options, requests: Path, output: Path) -> None:
 
 
 def generate(options: Options, requests: Path, output: Path) -> None:
-    _answer_file(options, read_lines(requests, parse_generate_request), requests, output)
+    _answer_file(options, read_lines(requests, LineParser(options)), requests, output)
 
 
 def encode(options: Options, texts: Path, output: Path) -> None:
@@ -79,7 +80,7 @@ def _answer_file(options: Options, requests: Mapping[int, Request], source: Path
             _show_progress(len(results), len(numbers))
     if cut:
         log(f"note: {cut} of {len(numbers)} prompts were cut to fit the model")
-    write_lines(output, (dataclasses.asdict(results[number]) for number in numbers))
+    write_lines(output, (dataclasses.asdict(to_line(requests[number], results[number])) for number in numbers))
 
 
 def _show_progress(done: int, total: int) -> None:

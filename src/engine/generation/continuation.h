@@ -2,61 +2,78 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "engine/families/decoder_spec.h"
+#include "engine/generation/draft_check.h"
 #include "engine/generation/request.h"
 #include "engine/generation/stop_rule.h"
+#include "engine/generation/token_counts.h"
 
 namespace muster::engine {
 
-// The tokens that follow one prompt. Each step either checks a whole draft or, once no draft is
-// left, generates one token. A step is: sequences(), see() for each of their outputs, end_step().
+// How closely this engine expects other machines to match it.
+struct Precision {
+  double tolerance = 0;  // In logits.
+  std::string numeric_class = "approximate";
+};
+
+// One segment of the tokens that follow a prompt. Each step either checks a part of a draft or,
+// once no draft is left, generates one token. A step is: sequence(), see() for each of its outputs,
+// end_step().
 class Continuation {
  public:
-  // `tolerance` is in logits, and applies to drafts.
+  // The ids of `prompt` and of the request's prefix must be within the vocabulary.
   Continuation(const GenerateRequest& request, std::vector<TokenId> prompt, StopRule stop_rule,
-               const DecoderSpec& spec, double tolerance);
+               const DecoderSpec& spec, Precision precision);
 
-  // They are valid until end_step().
-  [[nodiscard]] std::vector<Sequence> sequences() const;
-  // `position` is in the sequence. `logits` is empty unless the sequence wants them. Calls for
-  // different positions may run concurrently.
-  void see(size_t position, const Prediction& prediction, std::span<const float> logits);
+  // It is valid until end_step().
+  [[nodiscard]] Sequence sequence() const;
+  // `logits` is empty unless the sequence wants them. Calls for different outputs may run
+  // concurrently.
+  void see(size_t output, const Prediction& prediction, std::span<const float> logits);
   // Returns the outcome if this step was the last.
   std::optional<Result<Generation>> end_step();
 
-  // The prompt, followed by the current draft or the generated tokens.
-  [[nodiscard]] std::span<const TokenId> tokens() const { return tokens_; }
-  // The most tokens that the model will have to hold.
-  [[nodiscard]] size_t max_length() const { return max_length_; }
+  // The prompt and the prefix.
+  [[nodiscard]] std::span<const TokenId> given() const { return std::span(tokens_).first(given_); }
+  // How many positions the next step predicts.
+  [[nodiscard]] size_t outputs() const { return steps_.size() - done_; }
+  [[nodiscard]] size_t max_new_tokens() const { return stop_rule_.max_new_tokens(); }
 
  private:
   struct Step {
     TokenId token = 0;
-    bool is_allowed = false;  // False also if the prediction is not finite.
-    bool is_best = false;
+    double slack = 0;  // In tolerances. Infinite also if the prediction is not finite.
     double log_probability = 0;
   };
   [[nodiscard]] bool checks_draft() const { return draft_ < drafts_.size(); }
-  [[nodiscard]] std::span<const TokenId> new_tokens() const;
   void start_draft(size_t first);
-  [[nodiscard]] Step take_top(size_t position, const Prediction& prediction) const;
-  [[nodiscard]] Step choose(size_t position, const Prediction& prediction,
+  void restart(std::vector<Step> kept);
+  void plan_step();
+  [[nodiscard]] Step take_top(size_t index, const Prediction& prediction) const;
+  [[nodiscard]] Step choose(size_t index, const Prediction& prediction,
                             std::span<const float> logits) const;
+  std::optional<Generation> finish_draft();
   [[nodiscard]] Generation result() const;
 
   Decoding decoding_;
   StopRule stop_rule_;
-  std::vector<std::vector<TokenId>> drafts_;
-  std::vector<TokenId> tokens_;
-  size_t prompt_length_, max_length_, long_rope_after_;
+  CheckLimits limits_;
+  Precision precision_;
+  std::vector<Draft> drafts_;
+  std::vector<TokenId> tokens_;  // The given ones, and then the draft's or the generated ones.
+  size_t prompt_length_, given_, long_rope_after_;
   int64_t vocabulary_;
-  double tolerance_;
+  std::vector<Step> steps_;  // One per new token, up to the end of the current step.
+  size_t done_ = 0;          // New tokens before the current step.
+  TokenCounts counts_;       // Of the tokens before the current step, if a penalty applies.
   size_t draft_ = 0;
-  std::vector<Step> steps_;  // One per new token, including the one that is being generated.
-  size_t max_text_bytes_ = 0;
+  DraftCheck check_;
+  std::vector<size_t> repairable_;
+  std::vector<Step> repair_;  // What is kept of the first repairable draft.
 };
 
 }  // namespace muster::engine

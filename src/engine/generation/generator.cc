@@ -41,22 +41,23 @@ std::vector<Generator::Finished> Generator::step(const std::function<void(int64_
 void Generator::admit() {
   if (waiting_.empty()) return;
   const auto shared_with_previous = [&](size_t index, const Continuation& next) {
-    return index == 0 ? 0 : common_prefix(running_[index - 1].continuation.tokens(), next.tokens());
+    return index == 0 ? 0 : common_prefix(running_[index - 1].continuation.given(), next.given());
   };
-  size_t reserved = 0, new_tokens = running_.size();
+  size_t reserved = 0, new_tokens = 0;
   for (size_t index = 0; index < running_.size(); ++index) {
     const Continuation& row = running_[index].continuation;
-    reserved += row.max_length() + 1 - shared_with_previous(index, row);
+    reserved += row.given().size() + row.max_new_tokens() - shared_with_previous(index, row);
+    new_tokens += row.outputs();
   }
   while (!waiting_.empty()) {
     const Continuation& next = waiting_.front().continuation;
     const size_t shared = shared_with_previous(running_.size(), next);
-    reserved += next.max_length() + 1 - shared;
+    reserved += next.given().size() + next.max_new_tokens() - shared;
     const bool has_room = static_cast<int64_t>(new_tokens) < decoder_->efficient_batch_tokens() &&
                           decoder_->cache_holds(static_cast<int64_t>(running_.size() + 1),
                                                 static_cast<int64_t>(reserved));
     if (!has_room && !running_.empty()) return;
-    new_tokens += next.tokens().size() + 1 - shared;
+    new_tokens += next.given().size() + next.outputs() - shared;
     running_.push_back(std::move(waiting_.front()));
     waiting_.pop_front();
   }
@@ -64,24 +65,18 @@ void Generator::admit() {
 
 std::vector<Status> Generator::predict(const std::function<void()>& progress) {
   std::vector<Sequence> sequences;
-  std::vector<size_t> rows;  // For each sequence, its index in running_.
-  for (size_t row = 0; row < running_.size(); ++row) {
-    for (const Sequence& sequence : running_[row].continuation.sequences()) {
-      sequences.push_back(sequence);
-      rows.push_back(row);
-    }
-  }
+  sequences.reserve(running_.size());
+  for (const Row& row : running_) sequences.push_back(row.continuation.sequence());
   const auto see = [&](size_t sequence, size_t output, const Prediction& prediction,
                        std::span<const float> logits) {
-    const size_t position = static_cast<size_t>(sequences[sequence].first_output) + output;
-    running_[rows[sequence]].continuation.see(position, prediction, logits);
+    running_[sequence].continuation.see(output, prediction, logits);
   };
   const auto results = predict_isolating_faults(*decoder_, sequences, {progress, see});
   std::vector<Status> statuses(running_.size());
   for (size_t sequence = 0; sequence < results.size(); ++sequence) {
     const Predictions& predictions = results[sequence];
     if (!predictions) {
-      statuses[rows[sequence]] = fail(predictions.error());
+      statuses[sequence] = fail(predictions.error());
     } else if (!sequences[sequence].wants_logits) {
       for (size_t output = 0; output < predictions->size(); ++output) {
         see(sequence, output, (*predictions)[output], {});

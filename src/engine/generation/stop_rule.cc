@@ -6,72 +6,131 @@
 namespace muster::engine {
 namespace {
 
-// A pool's text must fit into a record.
+// The text of a segment must fit into a record.
 constexpr size_t kMaxTextBytes = 48 << 10, kMaxBytesPerToken = 64;
 // In context, a token can decode to this much more than alone, for example by a leading space.
 constexpr size_t kJointBytes = 4;
 // A stop string may span more generated tokens than its own encoding has.
 constexpr size_t kLookbackSlack = 2;
 
-void cut_at_character(std::string& text, size_t max_bytes) {
-  if (text.size() <= max_bytes) return;
-  while (max_bytes > 0 && (static_cast<unsigned char>(text[max_bytes]) & 0xc0) == 0x80) --max_bytes;
-  text.resize(max_bytes);
+// The length of the longest start of `text` that has whole characters and at most `bytes`.
+size_t whole_characters(const std::string& text, size_t bytes) {
+  if (text.size() <= bytes) return text.size();
+  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xc0) == 0x80) --bytes;
+  return bytes;
+}
+
+size_t shared_bytes(const std::string& text, const std::string& start) {
+  const auto end = std::mismatch(text.begin(), text.end(), start.begin(), start.end()).first;
+  return whole_characters(text, static_cast<size_t>(end - text.begin()));
+}
+
+void cut_before(std::string& text, const std::string& stop) {
+  if (!stop.empty()) text.resize(std::min(text.size(), text.find(stop)));
 }
 
 }  // namespace
 
-Result<StopRule> StopRule::create(Tokenizer& tokenizer, const GenerateRequest& request) {
+Result<StopRule> StopRule::create(Tokenizer& tokenizer, const GenerateRequest& request,
+                                  int64_t room) {
   MUSTER_TRY_STATUS(tokenizer.can_decode());
   StopRule rule;
   rule.tokenizer_ = &tokenizer;
-  rule.max_tokens_ = static_cast<size_t>(request.max_new_tokens);
-  rule.byte_limit_ = request.is_for_pool
-                         ? std::min(kMaxTextBytes, kMaxBytesPerToken * rule.max_tokens_)
-                         : SIZE_MAX;
+  rule.is_for_pool_ = request.is_for_pool;
+  MUSTER_TRY_STATUS(rule.set_limits(request, room));
   rule.end_tokens_ = request.end_tokens;
-  std::vector<std::string> stops = request.until;
-  if (!request.is_for_pool) rule.cuts_ = stops;
-  // A model can also spell the end token with ordinary tokens.
   if (const TokenId end = tokenizer.end_token(); end >= 0) {
     rule.end_tokens_.push_back(end);
-    stops.push_back(tokenizer.decode(std::span(&end, 1), false));
-    rule.cuts_.push_back(stops.back());
+    rule.end_text_ = tokenizer.decode(std::span(&end, 1), false);
   }
+  std::vector<std::string> stops = request.until;
+  stops.push_back(rule.end_text_);
   std::erase(stops, "");
-  std::erase(rule.cuts_, "");
   for (const std::string& stop : stops) {
     MUSTER_TRY(const auto ids, tokenizer.encode(stop, false));
     rule.stops_.push_back({stop, ids.size() + kLookbackSlack});
   }
+  if (request.think_end.token || !request.think_end.text.empty()) {
+    rule.thinking_.emplace(tokenizer, request.think_end);
+  }
+  for (const TokenId token : request.prefix) rule.push(token);
+  rule.prefix_length_ = request.prefix.size();
+  rule.prefix_text_ = tokenizer.decode(request.prefix, true);
   return rule;
 }
 
-bool StopRule::ends(std::span<const TokenId> tokens, size_t& max_text_bytes) const {
-  const auto is_completed = [&](const Stop& stop) {
-    const auto last = tokens.last(std::min(stop.lookback, tokens.size()));
-    return tokenizer_->decode(last, false).find(stop.text) != std::string::npos;
-  };
-  max_text_bytes += tokenizer_->decode(tokens.last(1), true).size() + kJointBytes;
-  return tokens.size() == max_tokens_ ||
-         std::find(end_tokens_.begin(), end_tokens_.end(), tokens.back()) != end_tokens_.end() ||
-         std::any_of(stops_.begin(), stops_.end(), is_completed) ||
-         (max_text_bytes >= byte_limit_ && tokenizer_->decode(tokens, true).size() >= byte_limit_);
+Status StopRule::set_limits(const GenerateRequest& request, int64_t room) {
+  const int64_t rest = std::min(request.max_new_tokens, room) - std::ssize(request.prefix);
+  if (rest < 1) return fail(Code::kDataLoss, "'prefix' must leave room for another token");
+  max_new_tokens_ = static_cast<size_t>(std::min(rest, request.segment_tokens));
+  if (room < request.max_new_tokens) ending_ = Ending::kContext;
+  if (request.segment_tokens < rest) ending_ = Ending::kSegment;
+  const size_t counted =
+      std::min(kMaxTextBytes / kMaxBytesPerToken, static_cast<size_t>(request.max_new_tokens));
+  byte_limit_ = request.is_for_pool ? kMaxBytesPerToken * counted : SIZE_MAX / 2;
+  return {};
+}
+
+bool StopRule::append(TokenId token) {
+  push(token);
+  const bool is_last = tokens_.size() == prefix_length_ + max_new_tokens_;
+  bytes_bound_ += tokenizer_->decode({&token, 1}, true).size() + kJointBytes;
+  if (is_last || bytes_bound_ >= byte_limit_) {
+    const std::string whole = tokenizer_->decode(tokens_, true);
+    bytes_bound_ = whole.size() - shared_bytes(whole, prefix_text_);
+  }
+  const auto is_completed = [&](const Stop& stop) { return completes(stop); };
+  if (std::find(end_tokens_.begin(), end_tokens_.end(), token) != end_tokens_.end()) {
+    ending_ = Ending::kEndToken;
+  } else if (std::any_of(stops_.begin(), stops_.end(), is_completed)) {
+    ending_ = Ending::kStopString;
+  } else if (bytes_bound_ >= byte_limit_) {
+    ending_ = Ending::kLimit;
+  } else {
+    return is_last;
+  }
+  return true;
 }
 
 bool StopRule::ends_exactly(std::span<const TokenId> tokens) const {
-  size_t max_text_bytes = 0;
-  for (size_t count = 1; count <= tokens.size(); ++count) {
-    if (ends(tokens.first(count), max_text_bytes)) return count == tokens.size();
+  StopRule trial = *this;
+  for (size_t index = 0; index < tokens.size(); ++index) {
+    if (trial.append(tokens[index])) return index + 1 == tokens.size();
   }
   return false;
 }
 
-std::string StopRule::text(std::span<const TokenId> tokens) const {
-  std::string text = tokenizer_->decode(tokens, true);
-  cut_at_character(text, byte_limit_);
-  for (const std::string& cut : cuts_) text.resize(std::min(text.size(), text.find(cut)));
-  return text;
+Generation StopRule::result() const {
+  std::string whole = tokenizer_->decode(tokens_, true);
+  const size_t shared = shared_bytes(whole, prefix_text_);
+  whole.resize(whole_characters(whole, shared + byte_limit_));
+  cut_before(whole, end_text_);
+  const auto appended = std::span(tokens_).subspan(prefix_length_);
+  Generation out{.text_offset = std::min(shared, whole.size()),
+                 .ending = ending_,
+                 .tokens = {appended.begin(), appended.end()}};
+  if (const auto thought = thinking_ ? thinking_->text(tokens_) : std::nullopt) {
+    out.answer_offset = shared_bytes(whole, *thought);
+  }
+  out.text = whole.substr(out.text_offset);
+  if (is_for_pool_) return out;
+  if (thinking_)
+    out.text = without_leading_space(whole.substr(out.answer_offset.value_or(whole.size())));
+  for (const Stop& stop : stops_) cut_before(out.text, stop.text);
+  return out;
+}
+
+void StopRule::push(TokenId token) {
+  tokens_.push_back(token);
+  if (thinking_) thinking_->see(tokens_);
+}
+
+bool StopRule::completes(const Stop& stop) const {
+  const auto last = std::span(tokens_).last(std::min(stop.lookback, tokens_.size()));
+  const std::string text = thinking_ && stop.text != end_text_
+                               ? thinking_->recent_answer(tokens_, stop.lookback)
+                               : tokenizer_->decode(last, false);
+  return text.find(stop.text) != std::string::npos;
 }
 
 }  // namespace muster::engine

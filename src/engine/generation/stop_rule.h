@@ -1,27 +1,33 @@
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "engine/generation/request.h"
+#include "engine/generation/thinking.h"
 #include "engine/tokenizer/tokenizer.h"
 
 namespace muster::engine {
 
-// Where the tokens of one request end, and what their text is (docs/internals/engine-protocol.md).
+// Where the tokens of one segment end, and what their text is (docs/internals/engine-protocol.md).
 class StopRule {
  public:
-  // kUnsupported if the tokenizer cannot decode. The tokenizer must outlive the rule.
-  static Result<StopRule> create(Tokenizer& tokenizer, const GenerateRequest& request);
+  // `room` is how many tokens fit into the model's context after the prompt. kUnsupported if the
+  // tokenizer cannot decode, and kDataLoss if the prefix leaves no room. The tokenizer must outlive
+  // the rule.
+  static Result<StopRule> create(Tokenizer& tokenizer, const GenerateRequest& request,
+                                 int64_t room);
 
-  // Whether the last of these generated tokens ends the text. `max_text_bytes` is the caller's
-  // state: 0 for the first token, and then what the call for the previous token has left in it.
-  [[nodiscard]] bool ends(std::span<const TokenId> tokens, size_t& max_text_bytes) const;
-  // Whether the last token is the first one that ends the text.
+  // Returns whether this token ends the segment.
+  bool append(TokenId token);
+  // Whether the last of these further tokens would be the first to end it.
   [[nodiscard]] bool ends_exactly(std::span<const TokenId> tokens) const;
-  [[nodiscard]] std::string text(std::span<const TokenId> tokens) const;
+  // The fields that depend only on the appended tokens.
+  [[nodiscard]] Generation result() const;
+  [[nodiscard]] size_t max_new_tokens() const { return max_new_tokens_; }
 
  private:
   struct Stop {
@@ -29,12 +35,21 @@ class StopRule {
     size_t lookback;  // In tokens.
   };
   StopRule() = default;
+  Status set_limits(const GenerateRequest& request, int64_t room);
+  void push(TokenId token);
+  [[nodiscard]] bool completes(const Stop& stop) const;
 
   const Tokenizer* tokenizer_ = nullptr;
-  size_t max_tokens_ = 0, byte_limit_ = 0;
+  bool is_for_pool_ = false;
+  size_t prefix_length_ = 0, max_new_tokens_ = 0, byte_limit_ = 0;
   std::vector<TokenId> end_tokens_;
   std::vector<Stop> stops_;
-  std::vector<std::string> cuts_;  // The text is cut at each of these in turn.
+  std::string end_text_;  // A model can also spell the end token with ordinary tokens.
+  std::string prefix_text_;
+  std::optional<Thinking> thinking_;
+  std::vector<TokenId> tokens_;     // The prefix and the appended ones.
+  size_t bytes_bound_ = 0;          // Spares decoding the whole text at every token.
+  Ending ending_ = Ending::kLimit;  // Until the end, the one that follows max_new_tokens_.
 };
 
 }  // namespace muster::engine

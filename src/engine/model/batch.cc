@@ -14,6 +14,7 @@ bool Batch::add(const Sequence& sequence, size_t index) {
   const bool is_long = uses_long_rope(spec_, sequence);
   const int64_t existing = cache_.add(sequence.tokens, is_long, path_);
   if (existing < 0) return false;
+  const int64_t snapshots = cache_.snapshots();
   for (int64_t i = first_to_compute(std::min(existing, sequence.first_output)); i < size; ++i) {
     if (row_of(path_[i]) < 0) {
       add_row({.node = path_[i],
@@ -27,16 +28,24 @@ bool Batch::add(const Sequence& sequence, size_t index) {
     wants_.push_back({index, static_cast<size_t>(i - sequence.first_output), row.last_want});
     row.last_want = static_cast<int32_t>(wants_.size() - 1);
   }
-  // Generation has no targets, and continues from here in its next step.
-  if (layout_.state_size() > 0 && sequence.targets.empty()) {
-    open_ends_.push_back(row_of(path_.back()));
+  if (layout_.state_size() == 0) return true;
+  if (sequence.may_grow || sequence.targets.empty()) open_ends_.push_back(row_of(path_.back()));
+  if (sequence.may_restart && sequence.first_output > 0) {
+    // The cache has room for one more snapshot per sequence, which a branch may have taken.
+    keep_restart(path_[sequence.first_output - 1], cache_.snapshots() == snapshots);
   }
   return true;
 }
 
+void Batch::keep_restart(NodeId node, bool may_add) {
+  if (may_add) snapshot_after(node);
+  restarts_.push_back(node);
+}
+
 void Batch::finish() {
   for (const NodeId node : resumed_) {
-    if (!cache_.is_branch(node)) cache_.drop_snapshot(node);
+    const bool restarts = std::find(restarts_.begin(), restarts_.end(), node) != restarts_.end();
+    if (!restarts && !cache_.is_branch(node)) cache_.drop_snapshot(node);
   }
   for (const int32_t end : open_ends_) {
     const Row& row = rows_[end];

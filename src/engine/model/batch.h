@@ -58,6 +58,7 @@ class Batch {
 
  private:
   [[nodiscard]] int64_t first_to_compute(int64_t first_unknown) const;
+  void keep_restart(NodeId node, bool may_add);
   void add_row(Row row);
   void attach_state(Row& row, NodeId parent);
   std::shared_ptr<Snapshot> new_snapshot();
@@ -73,6 +74,7 @@ class Batch {
   std::vector<std::shared_ptr<Snapshot>> states_;  // One per chain.
   std::vector<std::shared_ptr<Snapshot>> in_use_;  // The cache does not evict these.
   std::vector<NodeId> resumed_;                    // Nodes whose snapshots the batch reads.
+  std::vector<NodeId> restarts_;                   // Nodes whose snapshots outlast the batch.
   std::vector<int32_t> open_ends_;                 // Last rows of sequences that may grow.
 };
 

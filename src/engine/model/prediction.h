@@ -15,6 +15,9 @@ struct Sequence {
   // Empty, or for each output the token whose logit is wanted.
   std::span<const TokenId> targets;
   bool wants_logits = false;  // Observer::logits gets all logits of each output.
+  // Recurrent layers keep their state only where a later call is expected to continue.
+  bool may_grow = false;     // After the last token. A sequence without targets implies it.
+  bool may_restart = false;  // Before the first output, as another sample of a prompt does.
 };
 
 // A summary of the logits at one position. If a logit is NaN or +infinity, log_sum_exp is NaN.

@@ -50,10 +50,11 @@ CommandLine parse_command_line(int argc, char** argv) {
       ->add_option("--requests", command.requests,
                    R"(JSON lines of {"context", "continuation"}, or {"text"} for a whole text)")
       ->required();
-  auto* generate = app.add_subcommand("generate", "Generate text greedily");
+  auto* generate = app.add_subcommand("generate", "Generate text");
   generate
-      ->add_option("--requests", command.requests,
-                   R"(JSON lines of {"context", "until", "max_gen_toks"})")
+      ->add_option(
+          "--requests", command.requests,
+          R"(JSON lines of {"context", "until", "max_gen_toks", "do_sample", "top_p", ...})")
       ->required();
   auto* info = app.add_subcommand("info", "Describe a model as JSON");
   auto* encode = app.add_subcommand("encode", "Convert texts to token ids");

@@ -35,7 +35,7 @@ GenerateRequest sampling(std::string context, int64_t tokens) {
 
 // By item: the responses as JSON text, which keeps all bits, or the failure.
 std::map<int64_t, std::string> answers(LoadedModel& model, std::vector<Item> items) {
-  Scheduler scheduler(model, 1e-4);
+  Scheduler scheduler(model, {.tolerance = 1e-4});
   scheduler.add(std::move(items));
   std::map<int64_t, std::string> texts;
   while (scheduler.has_work()) {
@@ -80,7 +80,7 @@ TEST(Scheduler, AnAnswerDependsOnlyOnItsItem) {
 
 TEST(Scheduler, ScoresBesideGenerationsAndDropsWithdrawnItems) {
   LoadedModel model = load_model(kModel, 0).value();
-  Scheduler scheduler(model, 1e-4);
+  Scheduler scheduler(model, {.tolerance = 1e-4});
   std::vector<int64_t> finished, reported;
   const auto step = [&] {
     for (const Answer& answer : scheduler.step([&](int64_t item) { reported.push_back(item); })) {

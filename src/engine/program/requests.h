@@ -23,7 +23,7 @@ using Response = std::variant<Score, Generation>;
 
 // A line of `muster-engine score`: {"context", "continuation"} or {"text"}.
 Result<Request> parse_score_request(const Json& value);
-// A line of `muster-engine generate`: {"context", "until", "max_gen_toks"}.
+// A line of `muster-engine generate`: {"context", "until", "max_gen_toks"} and decoding settings.
 Result<GenerateRequest> parse_generate_request(const Json& value);
 // A request of a `score` message (docs/internals/engine-protocol.md).
 Result<Request> parse_protocol_request(const Json& value);

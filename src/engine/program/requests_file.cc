@@ -53,15 +53,17 @@ Result<std::vector<Item>> read_score_requests(const Path& path) {
 Result<std::vector<Item>> read_generate_requests(const Path& path, const GenerationConfig& config) {
   return read_requests(path, [&](const Json& line) -> Result<Request> {
     MUSTER_TRY(GenerateRequest request, parse_generate_request(line));
-    request.end_tokens = config.end_tokens;
-    request.decoding.repetition_penalty = config.repetition_penalty;
+    if (!line.contains("end_tokens")) request.end_tokens = config.end_tokens;
+    if (!line.contains("repetition_penalty")) {
+      request.decoding.repetition_penalty = config.repetition_penalty;
+    }
     return request;
   });
 }
 
 Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command) {
   const size_t total = items.size();
-  Scheduler scheduler(model, 0);
+  Scheduler scheduler(model, {});
   scheduler.add(std::move(items));
   CoreShare share(command.threads);
   std::map<int64_t, std::string> lines;

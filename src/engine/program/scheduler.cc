@@ -30,9 +30,9 @@ SortKey sort_key(const Item& item) {
 
 }  // namespace
 
-Scheduler::Scheduler(LoadedModel& model, double tolerance)
+Scheduler::Scheduler(LoadedModel& model, Precision precision)
     : model_(&model),
-      tolerance_(tolerance),
+      precision_(std::move(precision)),
       encoder_(model.tokenizer, model.decoder.spec().max_positions,
                model.decoder.spec().vocabulary),
       generator_(model.decoder) {}
@@ -87,10 +87,18 @@ Status Scheduler::enqueue(RequestId id, const RollingRequest& request, OpenItem&
 }
 
 Status Scheduler::enqueue(RequestId id, const GenerateRequest& request, OpenItem& item) {
-  MUSTER_TRY(auto prompt, encoder_.prompt(request.context, request.max_new_tokens));
-  MUSTER_TRY(auto stop_rule, StopRule::create(model_->tokenizer, request));
-  generator_.add(id, Continuation(request, std::move(prompt.tokens), std::move(stop_rule),
-                                  model_->decoder.spec(), tolerance_));
+  const DecoderSpec& spec = model_->decoder.spec();
+  const auto is_known = [&](TokenId token) { return token >= 0 && token < spec.vocabulary; };
+  if (!std::all_of(request.prefix.begin(), request.prefix.end(), is_known)) {
+    return fail(Code::kDataLoss, "'prefix' must have only tokens of the model's vocabulary");
+  }
+  MUSTER_TRY(auto prompt, request.fits_context
+                              ? encoder_.whole_prompt(request.context)
+                              : encoder_.prompt(request.context, request.max_new_tokens));
+  const int64_t room = spec.max_positions - std::ssize(prompt.tokens);
+  MUSTER_TRY(auto stop_rule, StopRule::create(model_->tokenizer, request, room));
+  generator_.add(
+      id, Continuation(request, std::move(prompt.tokens), std::move(stop_rule), spec, precision_));
   item.is_cut |= prompt.is_cut;
   ++item.missing;
   return {};

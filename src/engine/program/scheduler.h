@@ -32,8 +32,8 @@ class Scheduler {
  public:
   using Progress = std::function<void(int64_t item)>;
 
-  // `tolerance` is in logits, and applies to drafts. The model must outlive the scheduler.
-  Scheduler(LoadedModel& model, double tolerance);
+  // `precision` applies to drafts. The model must outlive the scheduler.
+  Scheduler(LoadedModel& model, Precision precision);
 
   // The items go behind earlier ones, in an order that makes common prefixes adjacent. Their ids
   // must differ from each other and from those of unanswered items.
@@ -67,7 +67,7 @@ class Scheduler {
   void drop_work(int64_t item);
 
   LoadedModel* model_;
-  double tolerance_;
+  Precision precision_;
   Encoder encoder_;
   Generator generator_;
   std::deque<Item> waiting_;  // Not encoded yet.

@@ -115,7 +115,7 @@ class Session {
     const double tolerance =
         model_tolerance(*model_, get_string(message, "dtype").value_or("float32"));
     tokens_at_load_ = model_->decoder.computed_tokens();
-    scheduler_ = std::make_unique<Scheduler>(*model_, tolerance);
+    scheduler_ = std::make_unique<Scheduler>(*model_, Precision{tolerance, check.numeric_class});
     return Json{{"type", "ready"},
                 {"id", id},
                 {"engine", "native"},

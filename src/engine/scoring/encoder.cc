@@ -63,18 +63,35 @@ Result<std::vector<Window>> Encoder::rolling(std::string_view text) {
 
 Result<Window> Encoder::prompt(std::string_view context, int64_t max_new_tokens) {
   if (static_cast<size_t>(max_new_tokens) >= max_positions_) {
-    return fail(Code::kUnsupported, "max_gen_toks is " + std::to_string(max_new_tokens) +
-                                        "; it must be less than " + std::to_string(max_positions_) +
-                                        ", the model's length");
+    return fail(Code::kUnsupported,
+                "max_gen_toks is " + std::to_string(max_new_tokens) + "; it must be less than " +
+                    std::to_string(max_positions_) +
+                    ", the model's length; lower it with --gen_kwargs max_gen_toks=N");
   }
-  MUSTER_TRY(auto ids, tokenizer_->encode_prompt(context));
-  if (ids.empty()) {
-    MUSTER_TRY(const TokenId prefix, prefix_token());
-    ids.push_back(prefix);
-  }
+  MUSTER_TRY(auto ids, encode_prompt(context));
   const bool is_cut = keep_last(ids, max_positions_ - static_cast<size_t>(max_new_tokens));
   MUSTER_TRY_STATUS(check_ids(ids));
   return Window{std::move(ids), {}, is_cut};
+}
+
+Result<Window> Encoder::whole_prompt(std::string_view context) {
+  MUSTER_TRY(auto ids, encode_prompt(context));
+  if (ids.size() >= max_positions_) {
+    return fail(Code::kUnsupported,
+                "the prompt has " + std::to_string(ids.size()) +
+                    " tokens and leaves no room for an answer in the model's context of " +
+                    std::to_string(max_positions_) +
+                    "; use fewer examples (--num_fewshot) or a larger max_length");
+  }
+  MUSTER_TRY_STATUS(check_ids(ids));
+  return Window{std::move(ids), {}};
+}
+
+Result<std::vector<TokenId>> Encoder::encode_prompt(std::string_view context) {
+  MUSTER_TRY(auto ids, tokenizer_->encode_prompt(context));
+  if (!ids.empty()) return ids;
+  MUSTER_TRY(const TokenId prefix, prefix_token());
+  return std::vector{prefix};
 }
 
 Result<Encoder::Pair> Encoder::encode_pair(const std::string& context,

@@ -35,11 +35,14 @@ class Encoder {
   Result<std::vector<Window>> rolling(std::string_view text);
   // The end of the context, with room for `max_new_tokens`. It has no targets.
   Result<Window> prompt(std::string_view context, int64_t max_new_tokens);
+  // The whole context. kUnsupported if it leaves no room for a token.
+  Result<Window> whole_prompt(std::string_view context);
 
  private:
   struct Pair {
     std::vector<TokenId> context, continuation;
   };
+  Result<std::vector<TokenId>> encode_prompt(std::string_view context);
   Result<Pair> encode_pair(const std::string& context, const std::string& continuation);
   Result<Pair> encode_without_context(const std::string& continuation);
   [[nodiscard]] Result<TokenId> prefix_token() const;

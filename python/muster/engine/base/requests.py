@@ -70,6 +70,7 @@ class Generate:
     prefix: tuple[int, ...] = ()
     segment_tokens: int = sys.maxsize
     fit_context: bool = False
+    has_byte_limit: bool = True
 
 
 @dataclass(frozen=True)
@@ -199,7 +200,7 @@ def _parse_check(fields: object) -> CheckLimits:
     )
 
 
-def _parse_decoding(fields: Mapping[str, object]) -> Decoding:
+def parse_decoding(fields: Mapping[str, object]) -> Decoding:
     penalty = _number(fields, "repetition_penalty", 1)
     if not penalty:
         raise EngineError(Code.DATA_LOSS, "'repetition_penalty' must be above 0")
@@ -230,7 +231,7 @@ def _parse_pool_generate_request(fields: Mapping[str, object]) -> Generate:
     # `draft_classes` does not matter here, because no class of this engine is exact.
     return replace(
         parse_generate_request(fields),
-        decoding=_parse_decoding(fields),
+        decoding=parse_decoding(fields),
         drafts=tuple(_token_ids(draft, "a draft") for draft in drafts),
         check=_parse_check(fields.get("check", {})),
         prefix=_token_ids(fields.get("prefix", []), "prefix"),

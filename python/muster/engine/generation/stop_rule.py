@@ -2,6 +2,7 @@
 
 import copy
 import os
+import sys
 from typing import Any
 
 from muster.engine.base.requests import Decoding, Ending
@@ -30,7 +31,8 @@ class StopRule:
         self._end_text = "" if end is None else tokenizer.decode(end)
         self._lookbacks = StopStrings(tokenizer, prompt.stops).lookbacks
         self._thinking = None if decoding.think_end is None else Thinking(tokenizer, decoding.think_end, self._tokens)
-        self._max_bytes = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * (prompt.max_gen_toks or prompt.max_new_tokens))
+        limit = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * (prompt.max_gen_toks or prompt.max_new_tokens))
+        self._max_bytes = limit if prompt.has_byte_limit else sys.maxsize
         self._bytes_bound = 0  # Spares decoding the whole text at every token.
 
     def append(self, token: int) -> None:

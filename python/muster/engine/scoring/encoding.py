@@ -20,6 +20,7 @@ class Prompt:
     is_cut: bool = False  # The start of the context did not fit.
     prefix: Tokens = ()  # Generated in earlier segments.
     max_gen_toks: int | None = None  # For all segments together, if there can be several.
+    has_byte_limit: bool = True
     last_ending: Ending = "limit"  # The ending after `max_new_tokens`.
     check: CheckLimits = field(default_factory=CheckLimits)
 
@@ -110,6 +111,7 @@ class Encoder:
             is_cut=len(kept) < len(tokens),
             prefix=request.prefix,
             max_gen_toks=request.max_gen_toks,
+            has_byte_limit=request.has_byte_limit,
             last_ending=ending,
             check=request.check,
         )
