@@ -33,7 +33,7 @@ def prompts(count: int) -> list[str]:
 
 def timed(engine: Engine, request: Generate) -> tuple[PoolGeneration, float]:
     began = time.process_time()
-    (answer,) = (output for batch in engine.compute(engine.tasks(request)) for output in batch.values())
+    (answer,) = engine.compute(engine.tasks(request)).values()
     assert isinstance(answer, PoolGeneration)
     return answer, time.process_time() - began
 

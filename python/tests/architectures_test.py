@@ -1,10 +1,12 @@
-"""Tiny random models of many architectures give the scores of a plain forward pass."""
+"""Tiny random models of many architectures give the scores and texts of a plain forward pass."""
+
+from dataclasses import replace
 
 import pytest
 import tiny
 import transformers
 
-from muster.engine.base.requests import Loglikelihood
+from muster.engine.base.requests import Decoding, Generate, Loglikelihood
 from muster.engine.scoring.probe import FORKS_IN_16_BITS
 
 EXAMPLES = "Q: Which river is longest? A: The Nile, by most counts. Q: Which sea is saltiest? A: The Dead Sea. Q: "
@@ -17,6 +19,12 @@ LEASES = [
     + [Loglikelihood("Hi", " there")],
     [Loglikelihood(EXAMPLES + "Who is it? A:", " Me"), Loglikelihood(SHORT + " it", " sank")],
 ]
+# One text crosses the window, one starts beyond it, and they end at different steps.
+TEXTS = [
+    Generate(context, (), count, Decoding(temperature=1.0, noise_seed=count))
+    for context, count in ((EXAMPLES, 5), (EXAMPLES[: tiny.WINDOW - 4], 9), ("Hi", 7))
+]
+UNBATCHED = {"minimax", "recurrent_gemma", "rwkv"}  # They do not keep their state in transformers' standard cache.
 
 MIXED = {"layer_types": ["sliding_attention", "full_attention"]}
 LINEAR = {"layer_types": ["linear_attention", "full_attention"]}
@@ -100,10 +108,18 @@ CASES = [
 def check(made, directory, tokenizer_directory):
     made.save_pretrained(directory)
     engine = tiny.load(directory, tokenizer=tokenizer_directory)
-    engine.batch_tokens = 48
+    tiny.set_pass_size(engine, 48)
     for requests in LEASES:
         tiny.assert_equals_plain(engine, made, requests)
     return engine
+
+
+def check_texts(engine, made):
+    answers = tiny.results(engine, TEXTS)
+    drafts = [replace(request, drafts=(answer.token_ids,)) for request, answer in zip(TEXTS, answers, strict=True)]
+    for request, answer, checked in zip(TEXTS, answers, tiny.results(engine, drafts), strict=True):
+        tiny.assert_text_equals_plain(engine, made, request, answer)
+        assert (checked.draft, checked.logprobs) == (0, pytest.approx(answer.logprobs, abs=1e-3))
 
 
 def sharing(engine):
@@ -111,8 +127,12 @@ def sharing(engine):
 
 
 @pytest.mark.parametrize(("model_type", "expected", "fields"), CASES, ids=[f"{c[0]}-{c[1]}" for c in CASES])
-def test_equals_plain_pass(model_type, expected, fields, tmp_path, tokenizer_directory):
-    engine = check(tiny.model(model_type, **fields), tmp_path, tokenizer_directory)
+def test_equals_plain_pass(model_type, expected, fields, tmp_path, tokenizer_directory, capsys):
+    made = tiny.model(model_type, **fields)
+    engine = check(made, tmp_path, tokenizer_directory)
+    check_texts(engine, made)
+    assert (engine._probe.footprint is None) == (model_type in UNBATCHED)
+    assert "failed" not in capsys.readouterr().err
     assert sharing(engine) == expected
     assert engine.note == ""
 
@@ -129,7 +149,10 @@ def test_multimodal_wrapper(wrapper, text, fields, vision, tmp_path, tokenizer_d
     config = transformers.CONFIG_MAPPING[wrapper](
         text_config=tiny.config(text, **fields), vision_config=tiny.config(vision, image_size=32, patch_size=2)
     )
-    engine = check(tiny.from_config(config, transformers.AutoModelForImageTextToText), tmp_path, tokenizer_directory)
+    made = tiny.from_config(config, transformers.AutoModelForImageTextToText)
+    engine = check(made, tmp_path, tokenizer_directory)
+    check_texts(engine, made)
+    assert engine._probe.footprint
     assert engine.description.max_length == 512
 
 

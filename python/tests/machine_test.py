@@ -65,7 +65,7 @@ def test_placement():
     assert devices.gpu_placement(10 * GB, [16 * GB, 24 * GB]) == {"device_map": {"": 1}}
     spread = devices.gpu_placement(30 * GB, [16 * GB, 24 * GB])
     assert (spread["device_map"], list(spread["max_memory"])) == ("auto", [0, 1])
-    with pytest.raises(EngineError, match=r"need 40\.0 GB, the GPUs have room for 34\.7 GB"):
+    with pytest.raises(EngineError, match=r"need 40\.0 GB, the GPUs have room for 33\.6 GB"):
         devices.gpu_placement(40 * GB, [16 * GB, 24 * GB])
 
 
@@ -101,5 +101,5 @@ def test_model_spread_over_two_gpus(llama, monkeypatch):
     device_map |= {"model.layers.1": 1, "model.norm": 1, "lm_head": 1}
     monkeypatch.setattr(devices, "gpu_placement", lambda *_: {"device_map": device_map})
     engine = tiny.load(llama, device="cuda")
-    engine.batch_tokens = 16
+    tiny.set_pass_size(engine, 16)
     tiny.assert_equals_plain(engine, tiny.model("llama"), REQUESTS)

@@ -22,23 +22,11 @@ def item(question):
     return [Loglikelihood(f"{EXAMPLES}{question} =", choice) for choice in (" ten", " eleven", " many")]
 
 
-def watch_inputs(engine, react=lambda ids: None):
-    """Returns a list that collects the input of each forward pass."""
-    inputs = []
-
-    def record(module, arguments):
-        react(arguments[0])
-        inputs.append(arguments[0])
-
-    engine._network.embeddings.register_forward_pre_hook(record)
-    return inputs
-
-
 @pytest.mark.parametrize(("model_type", "fields"), [("llama", {}), ("mistral", {}), HYBRID])
 def test_prefixes_are_computed_once_across_leases(model_type, fields, tmp_path):
     engine = tiny.load(tiny.save(tiny.model(model_type, **fields), tmp_path))
     tiny.answers(engine, [[Loglikelihood("warm up " * 20, c) for c in (" the", " checks")]])
-    inputs = watch_inputs(engine)
+    inputs = tiny.watch_inputs(engine)
     tiny.answers(engine, [item("5 + 5"), item("7 + 4")])
     assert len(EXAMPLES) < sum(ids.numel() for ids in inputs) < 1.5 * len(EXAMPLES)
     inputs.clear()
@@ -52,6 +40,9 @@ def test_head_sees_only_scored_positions_in_blocks(llama, monkeypatch):
     engine._network.model.lm_head.register_forward_hook(lambda module, inputs, output: rows.append(output.shape[1]))
     tiny.assert_equals_plain(engine, tiny.model("llama"), [Loglikelihood(EXAMPLES + "=", "0123456789")])
     assert rows == [4, 4, 2]
+    inputs = tiny.watch_inputs(engine)
+    tiny.assert_equals_plain(engine, tiny.model("llama"), [Loglikelihood("=", EXAMPLES)])
+    assert len(inputs) == 1
 
 
 @pytest.mark.parametrize(("model_type", "fields"), [("gpt2", {"n_positions": 160}), ("mistral", {}), HYBRID])
@@ -59,7 +50,8 @@ def test_random_overlapping_requests(model_type, fields, tmp_path):
     made, chance = tiny.model(model_type, **fields), random.Random(1)
     engine = tiny.load(tiny.save(made, tmp_path))
     pieces = ["a", "b", "ab" * 9, "c" * 35, "dab" * 12]
-    for engine.batch_tokens in (7, 33, 100, 384):
+    for tokens in (7, 33, 100, 384):
+        tiny.set_pass_size(engine, tokens)
         texts = ["".join(chance.choices(pieces, k=chance.randint(2, 4))) for _ in range(16)]
         cuts = [chance.choice([len(text) - 1, chance.randint(1, len(text) - 1)]) for text in texts]
         requests = [Loglikelihood(text[:cut], text[cut:]) for text, cut in zip(texts, cuts, strict=True)]
@@ -93,15 +85,20 @@ def test_prefix_cache_evicts_the_least_recently_used():
     assert [cache.find(tokens)[1] for tokens in ((1,), (4,), (7,), (9,))] == ["a", None, "c", None]
 
 
-def test_out_of_memory_halves_the_batch(llama):
+def test_out_of_memory_halves_the_batch_until_memory_returns(llama):
     def allocate(ids):
-        if ids.numel() > 50:
+        if is_short and ids.numel() > 50:
             torch.empty(1 << 60, dtype=torch.uint8)
 
     engine = tiny.load(llama)
-    watch_inputs(engine, allocate)
+    is_short = True
+    inputs = tiny.watch_inputs(engine, allocate)
     tiny.assert_equals_plain(engine, tiny.model("llama"), item("5 + 5"))
-    assert engine.batch_tokens == 48
+    assert engine.batch_tokens.value == 48
+    is_short = False
+    for number in range(25):
+        tiny.results(engine, [Loglikelihood(f"{number}{EXAMPLES}=", "?")])
+    assert inputs[-1].numel() > len(EXAMPLES)
 
 
 @pytest.mark.parametrize("error", [torch.OutOfMemoryError("CUDA out of memory"), IndexError("no such position")])
@@ -111,11 +108,11 @@ def test_failure_in_a_batch_fails_only_its_item(error, llama):
             raise error
 
     engine = tiny.load(llama)
-    watch_inputs(engine, fail_on_tilde)
+    tiny.watch_inputs(engine, fail_on_tilde)
     good, bad, also_good = tiny.answers(engine, [[Loglikelihood(context, "!")] for context in "a~c"])
     assert bad.code is Code.FAILED
     assert [good[0].tokens, also_good[0].tokens] == [1, 1]
-    assert (engine.scorer.packs, engine.batch_tokens) == (True, 384)
+    assert (engine.scorer.packs, engine.batch_tokens.value) == (True, 384)
 
 
 def test_nan_does_not_spread_to_other_items(llama):
@@ -139,9 +136,9 @@ def test_greedy_continuation_has_its_smallest_lead_as_margin(tmp_path):
 def test_batched_generation_equals_single(llama):
     engine = tiny.load(llama)
     requests = [Generate(EXAMPLES[:length], tuple("abcdefghijklmnopqrstuvwxyz"), 30) for length in (1, 9, 40, 41)]
-    inputs = watch_inputs(engine)
+    inputs = tiny.watch_inputs(engine)
     together = tiny.results(engine, requests)
-    assert len(inputs[0]) == len(requests)
+    assert max(map(len, inputs)) > 2
     assert together == [tiny.results(engine, [request])[0] for request in requests]
     assert len({generation.tokens for generation in together}) > 1
 

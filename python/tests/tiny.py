@@ -11,6 +11,7 @@ import transformers
 
 from muster.engine.base.options import Options
 from muster.engine.engine import Engine
+from muster.engine.generation.choice import Choice
 from muster.engine.lease import Lease
 
 ROOT = Path(__file__).parents[2]
@@ -108,6 +109,35 @@ def edit_json(path, **fields):
 
 def load(directory, **options):
     return Engine(Options(directory, **{"device": "cpu", "threads": 1} | options))
+
+
+def set_pass_size(engine, tokens):
+    engine.batch_tokens.maximum = tokens
+    engine.batch_tokens.reset()
+
+
+def watch_inputs(engine, react=lambda ids: None):
+    """Returns a list that collects the input of each forward pass. The checks that run only once come first."""
+    inputs = []
+
+    def record(module, arguments):
+        react(arguments[0])
+        inputs.append(arguments[0])
+
+    engine.tolerance()
+    assert engine._probe.allows_padding and engine._probe.allows_fork and engine._probe.allows_cache_of(500)
+    engine._network.embeddings.register_forward_pre_hook(record)
+    return inputs
+
+
+def assert_text_equals_plain(engine, made, request, answer):
+    """Each token and its log-probability are those of one forward pass over the whole text."""
+    prompt, tokens = engine.tasks(request)[0].tokens, answer.token_ids
+    with torch.no_grad():
+        logits = made(torch.tensor([prompt + tokens[:-1]]), use_cache=False).logits[0, -len(tokens) :].double()
+    for at, token in enumerate(tokens):
+        assert abs(answer.logprobs[at] - logits[at].log_softmax(-1)[token]) < 1e-3, (request, at)
+        assert Choice(request.decoding, logits[at].numpy(), len(request.prefix) + at, ()).allows(token, 1e-3)
 
 
 def answers(engine, items):

@@ -72,6 +72,7 @@ def _parser() -> argparse.ArgumentParser:
         _add_options(command)
     installed = commands.add_parser("installed", help="Print as JSON which of these Python packages are installed")
     installed.add_argument("packages", nargs="+")
+    commands.add_parser("cards", help="Print as JSON which GPUs PyTorch can use")
     commands.add_parser("check", help="Exit with code 78 if packages are missing or unsuitable; print any conflict")
     return parser
 
@@ -107,12 +108,19 @@ def _dispatch(arguments: argparse.Namespace) -> None:
         gc.enable()
         convert(arguments.weights, arguments.output)
         return
+    if arguments.command == "cards":
+        from muster.engine.model.cards import list_cards
+
+        gc.enable()
+        print(json.dumps(list_cards()))
+        return
     from muster.engine import commands, serve
+    from muster.engine.engine import Engine
 
     gc.freeze()
     gc.enable()
     if arguments.command == "serve":
-        serve.serve(arguments.fd, arguments.safetensors_only)
+        serve.serve(arguments.fd, arguments.safetensors_only, Engine)
         return
     options = Options(**{field.name: getattr(arguments, field.name) for field in dataclasses.fields(Options)})
     if arguments.command == "info":

@@ -4,23 +4,17 @@ import contextlib
 import math
 import os
 import time
-from collections.abc import Iterator
 from pathlib import Path
+
+from muster.engine.base.cgroups import groups, kernel_text
 
 _AT_WORK, _WAITING = "muster-scoring", "muster-engine"
 _RECOUNT_SECONDS = 1.0
 
 
-def _kernel_text(path: Path) -> str:
-    try:
-        return path.read_text(errors="replace")
-    except OSError:
-        return ""
-
-
 def _quota(group: Path) -> float:
     """The cores that one cgroup of version 1 or 2 may use; infinite without a limit."""
-    words = " ".join(_kernel_text(group / name) for name in ("cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"))
+    words = " ".join(kernel_text(group / name) for name in ("cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us"))
     try:
         quota, period = map(int, words.split())
     except ValueError:
@@ -28,19 +22,9 @@ def _quota(group: Path) -> float:
     return quota / period if quota > 0 and period > 0 else math.inf
 
 
-def _cpu_groups(cgroups: str, root: Path) -> Iterator[Path]:
-    for line in cgroups.splitlines():
-        controllers, _, name = line.partition(":")[2].partition(":")
-        if controllers and "cpu" not in controllers.split(","):
-            continue
-        group = Path(name.lstrip("/"))
-        for mount in (controllers, "cpu") if controllers else ("",):
-            yield from (root / mount / ancestor for ancestor in (group, *group.parents))
-
-
 def cores_within(affinity: int, cgroups: str, root: Path) -> int:
     """Limits `affinity` cores by the quotas of the groups in `cgroups` (as in /proc/self/cgroup) and their parents."""
-    return max(1, math.ceil(min([affinity, *map(_quota, _cpu_groups(cgroups, root))])))
+    return max(1, math.ceil(min([affinity, *map(_quota, groups("cpu", cgroups, root))])))
 
 
 def _core_mask(process: int) -> set[int]:
@@ -64,7 +48,7 @@ class CoreShare:
     def __init__(self, threads: int, proc: Path = Path("/proc")) -> None:
         self._threads = threads
         self._proc = proc
-        self._cgroups = _kernel_text(proc / "self/cgroup")
+        self._cgroups = kernel_text(proc / "self/cgroup")
         affinity = len(os.sched_getaffinity(0))
         self._cores = cores_within(affinity, self._cgroups, Path("/sys/fs/cgroup"))
         self._has_quota = self._cores < affinity
@@ -83,6 +67,6 @@ class CoreShare:
         return max(1, math.floor(self._cores * self._share + 0.5))
 
     def _competes(self, process: Path) -> bool:
-        if process.name == str(os.getpid()) or _kernel_text(process / "comm") != _AT_WORK + "\n":
+        if process.name == str(os.getpid()) or kernel_text(process / "comm") != _AT_WORK + "\n":
             return False
-        return not self._has_quota or _kernel_text(process / "cgroup") == self._cgroups
+        return not self._has_quota or kernel_text(process / "cgroup") == self._cgroups

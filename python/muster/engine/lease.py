@@ -1,12 +1,13 @@
 """Answers a set of items, one batch at a time."""
 
+import itertools
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
+from muster.engine.backend import Backend, Output, Task
 from muster.engine.base.errors import NOT_FINITE, Code, EngineError, as_engine_error
 from muster.engine.base.requests import Generation, PoolGeneration, Request, Result
-from muster.engine.engine import Engine, Output, Task
 from muster.engine.scoring.sequences import summarize
 
 
@@ -21,15 +22,16 @@ class Answer:
 
 
 class Lease:
-    """The unanswered items of one `score` message. A failing item does not affect the others."""
+    """The unanswered items of consecutive `score` messages. A failing item does not affect the others."""
 
     def __init__(self, items: Mapping[int, list[Request]]) -> None:
-        self._items = dict(items)
+        self._items: dict[int, list[Request]] = {}
+        self._arrivals: list[list[int]] = []  # The items that are not encoded yet, by message.
         self._tasks: dict[int, list[list[Task]]] = {}  # By item and request.
-        self._owners: dict[Task, int] = {}
+        self._owners: dict[Task, int] = {}  # Of the tasks that the engine has.
         self._outputs: dict[Task, Output] = {}
-        self._batches: Iterator[dict[Task, Output]] | None = None
-        self._one_at_a_time = False  # Set after a failure, to find the item that caused it.
+        self._engine: Backend | None = None
+        self.extend(items)
 
     @property
     def is_finished(self) -> bool:
@@ -39,51 +41,72 @@ class Lease:
     def first_item(self) -> int:
         return next(iter(self._items))
 
+    def extend(self, items: Mapping[int, list[Request]]) -> None:
+        self.withdraw(items)
+        self._items.update(items)
+        self._arrivals.append(list(items))
+
     def withdraw(self, items: Iterable[int]) -> None:
-        """Drops these items. The rest is planned again; finished sequences are kept."""
+        unfinished = []
         for item in items:
-            if self._items.pop(item, None) is not None:
-                self._batches = None
+            self._items.pop(item, None)
+            for task in itertools.chain.from_iterable(self._tasks.pop(item, [])):
+                self._outputs.pop(task, None)
+                if self._owners.pop(task, None) is not None:
+                    unfinished.append(task)
+        if self._engine and unfinished:
+            self._engine.drop(unfinished)
 
     def fail_all(self, error: EngineError) -> list[Answer]:
-        return [self._close(Answer(item, error)) for item in list(self._items)]
+        items = list(self._items)
+        self.withdraw(items)
+        return [Answer(item, error) for item in items]
 
-    def step(self, engine: Engine) -> list[Answer]:
-        """Encodes the items on the first call, and computes one batch on each later call. Returns the new answers."""
-        if not self._tasks:
-            answers = [self._encode(engine, item) for item in list(self._items)]
-            return [answer for answer in answers if answer is not None]
-        if self._batches is None:
-            items = [self.first_item] if self._one_at_a_time else self._items
-            self._batches = engine.compute([task for item in items for task in self._unfinished(item)])
+    def step(self, engine: Backend) -> list[Answer]:
+        """Gives the engine the items of a new message, or else computes one batch. Returns the new answers."""
+        self._engine = engine
+        answers: list[Answer] = []
         try:
-            outputs = next(self._batches)
-        except StopIteration:
-            self._batches = None
-            return []
+            for answer in self._submit(engine) if self._arrivals else self._compute(engine):
+                answers.append(answer)
+                self.withdraw([answer.item])
         except Exception as error:
-            return self._after_failure(as_engine_error(error))
-        self._outputs.update(outputs)
-        touched = dict.fromkeys(self._owners[task] for task in outputs)
-        return [self._close(self._answer(item)) for item in touched if not self._unfinished(item)]
+            answers += self.fail_all(as_engine_error(error))
+        return answers
 
-    def _encode(self, engine: Engine, item: int) -> Answer | None:
+    def _submit(self, engine: Backend) -> Iterator[Answer]:
+        owners: dict[Task, int] = {}
+        for item in self._arrivals.pop(0):
+            if item not in self._items or item in self._tasks:
+                continue
+            if answer := self._encode(engine, item):
+                yield answer
+            else:
+                owners |= dict.fromkeys(self._unfinished(item), item)
+        self._owners |= owners
+        engine.add(list(owners))
+
+    def _compute(self, engine: Backend) -> Iterator[Answer]:
+        outcomes = [(self._owners.pop(task), task, outcome) for task, outcome in engine.step().items()]
+        for item, task, outcome in outcomes:
+            if item not in self._items:
+                continue
+            if isinstance(outcome, EngineError):
+                yield Answer(item, outcome)
+                continue
+            self._outputs[task] = outcome
+            if not self._unfinished(item):
+                yield self._answer(item)
+
+    def _encode(self, engine: Backend, item: int) -> Answer | None:
         self._tasks[item] = []
         for index, request in enumerate(self._items[item]):
             try:
                 tasks = engine.tasks(request)
             except Exception as error:
-                return self._close(Answer(item, as_engine_error(error, Code.UNSUPPORTED), index))
+                return Answer(item, as_engine_error(error, Code.UNSUPPORTED), index)
             self._tasks[item].append(tasks)
-            self._owners.update(dict.fromkeys(tasks, item))
-        return None if self._unfinished(item) else self._close(self._answer(item))
-
-    def _after_failure(self, error: EngineError) -> list[Answer]:
-        self._batches = None
-        if self._one_at_a_time or len(self._items) == 1:
-            return [self._close(Answer(self.first_item, error))]
-        self._one_at_a_time = True
-        return []
+        return None if self._unfinished(item) else self._answer(item)
 
     def _unfinished(self, item: int) -> list[Task]:
         return [task for tasks in self._tasks[item] for task in tasks if task not in self._outputs]
@@ -100,7 +123,3 @@ class Lease:
                 return Answer(item, EngineError(Code.FAILED, NOT_FINITE), index)
             results.append(score)
         return Answer(item, results, is_cut=any(task.is_cut for tasks in self._tasks[item] for task in tasks))
-
-    def _close(self, answer: Answer) -> Answer:
-        del self._items[answer.item]
-        return answer

@@ -2,19 +2,21 @@
 
 import collections
 import dataclasses
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, NoReturn
 
+from muster.engine.backend import Backend
 from muster.engine.base.errors import Code, EngineError, as_engine_error, printable
 from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
 from muster.engine.base.requests import KINDS, Request, parse_protocol_request, to_protocol
 from muster.engine.channel import Channel
 from muster.engine.cores import set_process_name
-from muster.engine.engine import Engine
 from muster.engine.lease import Answer, Lease
 from muster.engine.model import devices
 from muster.engine.progress import Progress
+
+Loader = Callable[[Options, Callable[[], None]], Backend]
 
 _LOAD_FIELDS = {"model": Path, "device": str, "dtype": str, "threads": int, "safetensors_only": bool} | {
     option.name: option.metadata["kind"] for option in MODEL_OPTIONS
@@ -22,9 +24,9 @@ _LOAD_FIELDS = {"model": Path, "device": str, "dtype": str, "threads": int, "saf
 _ZERO_IS_ABSENT = {option.name for option in MODEL_OPTIONS if option.metadata["least"] > 0}
 
 
-def serve(fd: int, safetensors_only: bool) -> NoReturn:
+def serve(fd: int, safetensors_only: bool, load: Loader) -> NoReturn:
     """Runs until the socket closes, which ends the process, or until the worker breaks the protocol."""
-    _Session(Channel(fd), safetensors_only).run()
+    _Session(Channel(fd), safetensors_only, load).run()
 
 
 def _parse_options(message: Mapping[str, object]) -> Options:
@@ -48,14 +50,15 @@ def _parse_options(message: Mapping[str, object]) -> Options:
 
 
 class _Session:
-    """Works through loads and leases in order of arrival. Withdrawals take effect between batches."""
+    """Works through loads and leases in order of arrival. New leases and withdrawals take effect between batches."""
 
-    def __init__(self, channel: Channel, safetensors_only: bool) -> None:
+    def __init__(self, channel: Channel, safetensors_only: bool, load: Loader) -> None:
         self._channel = channel
+        self._loader = load
         self._safetensors_only = safetensors_only
         self._progress = Progress(lambda item: channel.send({"type": "progress", "id": item}))
         self._queue: collections.deque[Lease | dict[str, Any]] = collections.deque()
-        self._engine: Engine | None = None
+        self._engine: Backend | None = None
         self._digest = ""
 
     def run(self) -> NoReturn:
@@ -72,7 +75,10 @@ class _Session:
             case {"type": "load", "id": int()} if isinstance(message, dict):
                 self._queue.append(message)
             case {"type": "score", "items": list(items)}:
-                self._queue.append(Lease(self._parse_items(items)))
+                if self._queue and isinstance(last := self._queue[-1], Lease):
+                    last.extend(self._parse_items(items))
+                else:
+                    self._queue.append(Lease(self._parse_items(items)))
             case {"type": "withdraw", "ids": list(ids)} if all(isinstance(item, int) for item in ids):
                 for work in self._queue:
                     if isinstance(work, Lease):
@@ -109,7 +115,7 @@ class _Session:
             options = _parse_options(message)
             if self._safetensors_only:
                 options = dataclasses.replace(options, safetensors_only=True)
-            engine = Engine(options, self._progress.tick)
+            engine = self._loader(options, self._progress.tick)
             self._digest = engine.digest()
             tolerance = engine.tolerance()
         except Exception as error:
@@ -120,13 +126,13 @@ class _Session:
             {
                 "type": "ready",
                 "id": message["id"],
-                "engine": "transformers",
+                "engine": engine.name,
                 "device": engine.device,
                 "dtype": engine.description.dtype,
-                "numeric_class": devices.numeric_class(engine.description.dtype, engine.device),
+                "numeric_class": engine.numeric_class,
                 "kinds": KINDS,
                 "parameters": engine.description.parameters,
-                "memory_bytes": engine.description.memory_bytes,
+                "memory_bytes": engine.memory_bytes,
                 "tolerance": tolerance,
                 "note": printable(engine.note),
             }
@@ -158,4 +164,5 @@ class _Session:
             self._send_failure(answer.item, too_large)
 
     def _send_failure(self, number: int, error: EngineError) -> None:
-        self._channel.send({"type": "failed", "id": number, "code": error.code.value, "message": printable(str(error))})
+        fields = {"type": "failed", "id": number, "code": error.code.value, "message": printable(str(error))}
+        self._channel.send(fields | ({"cause": error.cause} if error.cause else {}))

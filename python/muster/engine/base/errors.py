@@ -23,7 +23,9 @@ class Code(enum.Enum):
 
 
 class EngineError(Exception):
-    """A failure with a message for the user."""
+    """A failure with a message for the user. `cause` is the protocol's, or empty."""
+
+    cause = ""
 
     def __init__(self, code: Code, message: str) -> None:
         super().__init__(message)
@@ -31,7 +33,18 @@ class EngineError(Exception):
 
     def within(self, place: object) -> "EngineError":
         """Returns the same error with `place` before its message."""
-        return EngineError(self.code, f"{place}: {self}")
+        error = EngineError(self.code, f"{place}: {self}")
+        error.cause = self.cause
+        return error
+
+
+class GpuFault(EngineError):
+    """The card is lost or too full. The worker gives the items to another card or engine."""
+
+    cause = "gpu fault"
+
+    def __init__(self, message: str) -> None:
+        super().__init__(Code.FAILED, message)
 
 
 def is_out_of_memory(error: BaseException) -> bool:
@@ -50,7 +63,7 @@ def as_engine_error(error: Exception, otherwise: Code = Code.FAILED) -> EngineEr
         code = Code.NOT_FOUND if isinstance(error, FileNotFoundError) else Code.DISK
         return EngineError(code, f"{error.filename}: {error.strerror}" if error.filename else str(error))
     text = " ".join(str(error).split())[:500]
-    is_gpu_fault = any(word in text for word in ("CUDA", "CUBLAS", "cuDNN"))
+    is_gpu_fault = any(word in text for word in ("CUDA", "CUBLAS", "cuDNN", "HIP"))
     return EngineError(Code.FAILED if is_gpu_fault else otherwise, f"{type(error).__name__}: {text}")
 
 

@@ -22,6 +22,8 @@ _MAX_FLOAT32_PARAMETERS = 1_000_000_000
 _DEFAULT_MAX_LENGTH = 2048
 _UNLIMITED_LENGTH = int(1e30)  # A tokenizer's model_max_length if it has none.
 _WORKING_BYTES = 1 << 30
+# Computing with these formats takes kernels from the Hub, which the engine never runs.
+_DEQUANTIZED_METHODS = ("fp8", "mxfp4")
 _STORED_DTYPES = {"F32": "float32", "BF16": "bfloat16", "F16": "float16"}
 
 
@@ -41,10 +43,17 @@ class Description:
 
     @property
     def is_quantized(self) -> bool:
-        return _quantization(self.config) is not None
+        return quantization_of(self.config) is not None
+
+    @property
+    def is_dequantized(self) -> bool:
+        """Whether transformers unpacks the weights at load."""
+        return self.is_quantized and quantization_of(self.config).get("quant_method") in _DEQUANTIZED_METHODS
 
     @property
     def weight_bytes(self) -> int:
+        if self.is_quantized and not self.is_dequantized:
+            return self.checkpoint.size_bytes
         return self.parameters * (4 if self.dtype == "float32" else 2)
 
     @property
@@ -69,7 +78,7 @@ def describe(options: Options) -> Description:
     except Exception as error:
         raise as_engine_error(error, Code.UNSUPPORTED).within(f"{directory}: cannot use the configuration") from error
     checkpoint = open_checkpoint(options)
-    if checkpoint.packed_weight and _quantization(config) is None:
+    if checkpoint.packed_weight and quantization_of(config) is None:
         raise EngineError(
             Code.UNSUPPORTED,
             f"{directory}: {checkpoint.packed_weight} is quantized, but config.json has no quantization_config, "
@@ -112,7 +121,7 @@ def _load_config(options: Options) -> Any:
     config = transformers.AutoConfig.from_pretrained(
         directory, gguf_file=options.gguf_file, trust_remote_code=False, local_files_only=True
     )
-    quantization = _quantization(config)
+    quantization = quantization_of(config)
     if quantization is not None and not AutoHfQuantizer.supports_quant_method(quantization):
         # transformers would read the quantized numbers as if they were the weights.
         raise EngineError(Code.UNSUPPORTED, f"{directory}: transformers does not know this quantization_config")
@@ -138,7 +147,7 @@ def _check_config_file(path: Path) -> None:
             raise EngineError(Code.UNSUPPORTED, f"{path}: {key} is not supported; remove it")
 
 
-def _quantization(config: Any) -> Any:
+def quantization_of(config: Any) -> Any:
     return getattr(config, "quantization_config", None) or getattr(
         config.get_text_config(), "quantization_config", None
     )

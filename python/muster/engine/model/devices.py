@@ -1,17 +1,18 @@
 """Finds the GPUs, and decides which of them hold a model."""
 
 import gc
-import warnings
+from collections.abc import Collection
 from typing import Any
 
 import torch
 import transformers
 
+from muster.engine.base.cgroups import free_memory
 from muster.engine.base.errors import Code, EngineError
+from muster.engine.model import cards
 
-_GPU_RESERVE_BYTES = 1 << 30  # On each GPU, for activations and the KV cache.
-_GPU_USABLE_SHARE = 0.92
-_CPU_CACHE_BYTES = 256 << 20
+_MAX_CPU_CACHE_BYTES = 1 << 30
+_GPU_CACHE_SHARE = 0.7  # Of the free memory. The rest is for activations and logits.
 
 
 def has_gpu() -> bool:
@@ -19,28 +20,24 @@ def has_gpu() -> bool:
 
 
 def free_gpu_bytes() -> list[int]:
-    """The free memory of each GPU. Raises an EngineError if there is none, or if one cannot compute."""
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        if not has_gpu():
-            # PyTorch explains an outdated or broken driver in a warning.
-            reason = str(caught[0].message) if caught else "PyTorch finds no GPU"
-            raise EngineError(Code.FAILED, f"{reason}; see nvidia-smi, and give a container --gpus=all")
-    try:
-        for index in range(torch.cuda.device_count()):
-            torch.ones(2, device=f"cuda:{index}").sum().item()
-        return [torch.cuda.mem_get_info(index)[0] for index in range(torch.cuda.device_count())]
-    except RuntimeError as error:
-        raise EngineError(Code.FAILED, f"a GPU does not work: {str(error).splitlines()[0]}") from error
+    """The free memory of each GPU, or 0 if it cannot compute. Raises an EngineError if none can."""
+    found = cards.list_cards()
+    if all(card["problem"] for card in found["cards"]):
+        reason = "; ".join(f"{card['name']}: {card['problem']}" for card in found["cards"])
+        advice = f"{found['problem']}; see nvidia-smi, and give a container --gpus=all"
+        raise EngineError(Code.FAILED, reason or advice)
+    return [card["free_bytes"] for card in found["cards"]]
 
 
 def gpu_placement(weight_bytes: int, free_bytes: list[int]) -> dict[str, Any]:
-    """Arguments for from_pretrained: the emptiest GPU if the weights fit there, else all GPUs and never the CPU."""
-    usable = [max(0, int(free * _GPU_USABLE_SHARE) - _GPU_RESERVE_BYTES) for free in free_bytes]
+    """Arguments for from_pretrained: the emptiest GPU if the weights fit there, else all GPUs that have room."""
+    usable = [cards.room(free) for free in free_bytes]
     if weight_bytes <= max(usable):
         return {"device_map": {"": usable.index(max(usable))}}
     if weight_bytes <= sum(usable):
-        return {"device_map": "auto", "max_memory": dict(enumerate(usable))}
+        # Layers cannot be divided, so a card may exceed its room by half of its reserve.
+        limits = {index: (room + free_bytes[index]) // 2 for index, room in enumerate(usable) if room}
+        return {"device_map": "auto", "max_memory": limits}
     raise EngineError(
         Code.FAILED, f"the weights need {weight_bytes / 1e9:.1f} GB, the GPUs have room for {sum(usable) / 1e9:.1f} GB"
     )
@@ -54,9 +51,15 @@ def use_full_precision() -> None:
     torch.backends.cuda.matmul.allow_fp16_reduced_precision_reduction = False
 
 
-def cache_bytes(device: torch.device) -> int:
-    """The memory for prefixes that are kept between leases."""
-    return _CPU_CACHE_BYTES if device.type == "cpu" else torch.cuda.mem_get_info(device)[0] // 4
+def cache_bytes(used: Collection[torch.device], held: int = 0) -> int:
+    """The memory for the model's cache on the `used` devices, if that cache already has `held` bytes."""
+    if all(device.type == "cpu" for device in used):
+        free = free_memory()
+        return _MAX_CPU_CACHE_BYTES if free is None else min(_MAX_CPU_CACHE_BYTES, (free + held) // 2)
+    # Each layer's cache is on that layer's card, so the fullest card sets the limit.
+    cuda = torch.cuda
+    least = min(cuda.mem_get_info(one)[0] + cuda.memory_reserved(one) - cuda.memory_allocated(one) for one in used)
+    return int(_GPU_CACHE_SHARE * (least * len(used) + held))
 
 
 def release_memory() -> None:

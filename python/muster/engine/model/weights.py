@@ -1,5 +1,6 @@
 """Loads a model's weights and its adapter onto a device."""
 
+import copy
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -9,7 +10,7 @@ from muster.engine.base.errors import Code, EngineError, as_engine_error
 from muster.engine.base.options import Options
 from muster.engine.model import devices
 from muster.engine.model.adapter import apply_adapter
-from muster.engine.model.description import Description, head_note
+from muster.engine.model.description import Description, head_note, quantization_of
 from muster.engine.model.unused_tensors import unused_in_gguf, unused_notes
 
 _SLACK_PARAMETERS = 100_000_000
@@ -21,6 +22,7 @@ class LoadedModel:
 
     model: Any
     notes: list[str]
+    device: str
     log_lines: list[str] = field(default_factory=list)
 
 
@@ -31,8 +33,7 @@ def load_model(options: Options, description: Description) -> LoadedModel:
     if options.device == "cpu":
         return _load(options, description, {})
     try:
-        size = description.checkpoint.size_bytes if description.is_quantized else description.weight_bytes
-        loaded = _load(options, description, devices.gpu_placement(size, devices.free_gpu_bytes()))
+        loaded = _load(options, description, devices.gpu_placement(description.weight_bytes, devices.free_gpu_bytes()))
         used = sorted({parameter.device.index for parameter in loaded.model.parameters()})
         loaded.log_lines.append("computing on " + ", ".join(map(torch.cuda.get_device_name, used)))
         return loaded
@@ -44,7 +45,7 @@ def load_model(options: Options, description: Description) -> LoadedModel:
         reason = str(error)
     devices.release_memory()
     loaded = _load(options, description, {})
-    loaded.log_lines.append(f"computing on the CPU: {reason}")
+    (loaded.notes if devices.has_gpu() else loaded.log_lines).append(f"computing on the CPU: {reason}")
     return loaded
 
 
@@ -63,7 +64,7 @@ def _load(options: Options, description: Description, placement: dict[str, Any])
     try:
         model, report = description.auto_class.from_pretrained(
             options.model_directory,
-            config=description.config,
+            config=_loadable_config(description),
             dtype=getattr(torch, description.dtype),
             gguf_file=options.gguf_file,
             trust_remote_code=False,
@@ -92,7 +93,15 @@ def _load(options: Options, description: Description, placement: dict[str, Any])
         except Exception as error:
             raise as_engine_error(error, Code.UNSUPPORTED).within(options.peft) from error
         notes = adapter_notes + notes
-    return LoadedModel(model, notes)
+    return LoadedModel(model, notes, "cuda" if placement else "cpu")
+
+
+def _loadable_config(description: Description) -> Any:
+    """A copy, because transformers changes it, and a failed load may be repeated on the CPU."""
+    config = copy.deepcopy(description.config)
+    if description.is_dequantized:
+        quantization_of(config)["dequantize"] = True
+    return config
 
 
 def _check_report(report: dict[str, Any]) -> None:

@@ -20,11 +20,13 @@ class LengthLimits:
     input: the longest input.
     window: the smallest attention window.
     stable: up to here, the result for a token does not depend on how long the input is.
+    padded: below this, it does not depend on padding or on the other rows of a batch either.
     """
 
     input: int
     window: int = sys.maxsize
     stable: int = sys.maxsize
+    padded: int = sys.maxsize
 
     @property
     def packed(self) -> int:
@@ -47,7 +49,9 @@ def length_limits(model: Any, max_length: int) -> LengthLimits:
         if adapter.is_prompt_learning or getattr(adapter, "alora_invocation_tokens", None):
             stable.append(0)  # Such an adapter needs to see each input as a whole.
     longest = min(max_length, _learned_positions(model))
-    return LengthLimits(longest, min(windows, default=sys.maxsize), min(stable, default=sys.maxsize))
+    # Llama 4 scales a query by its column in the cache.
+    padded = stable + [value for key, value in _settings(config) if key == "floor_scale" and _is_length(value)]
+    return LengthLimits(longest, *(min(lengths, default=sys.maxsize) for lengths in (windows, stable, padded)))
 
 
 def _learned_positions(model: Any) -> int:

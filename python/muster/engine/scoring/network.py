@@ -2,7 +2,7 @@
 
 import contextlib
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import numpy as np
@@ -35,6 +35,12 @@ class Network:
         self.kind: str = base.config.get_text_config().model_type
         self.selects_rows = False
         self._head = base.get_output_embeddings()
+        self._bodies = [
+            module
+            for module in base.modules()
+            if self.embeddings in module.modules() and self._head not in module.modules()
+        ]
+        self._body_outputs: dict[torch.nn.Module, Any] = {}
         for layers in base.modules():
             for layer in layers if isinstance(layers, torch.nn.ModuleList) else ():
                 if layer is not None:
@@ -65,12 +71,23 @@ class Network:
                     begin += len(logits)
         return scores, output.get(self.cache_name)
 
+    def logits(self, inputs: list[Any], rows: Sequence[int], **arguments: Any) -> Iterator[torch.Tensor]:
+        """Runs a batch at once. The logits of `rows` follow on demand, in blocks of shape (rows, vocabulary)."""
+        with self.computing():
+            ids = torch.tensor(inputs, device=self.device)
+            _, blocks = self._forward(ids, torch.tensor(rows), {"use_cache": False} | arguments)
+        return blocks if rows else iter(())
+
     def last_logits(self, tokens: Tokens, count: int) -> Iterator[torch.Tensor]:
-        """The logits of each of the last `count` positions, from one pass. Consume them within `computing()`."""
-        ids = torch.tensor([tokens], device=self.device)
-        _, blocks = self._forward(ids, torch.arange(len(tokens) - count, len(tokens)), {"use_cache": False})
-        for block in blocks:
-            yield from block
+        """The logits of the last `count` positions, in blocks, from one pass."""
+        return self.logits([tokens], range(len(tokens) - count, len(tokens)))
+
+    def plain_logits(self, tokens: Tokens) -> torch.Tensor:
+        """The logits of all positions, without any shortcut."""
+        with self.computing():
+            output = self.model(input_ids=torch.tensor([tokens], device=self.device), use_cache=False, return_dict=True)
+        logits: torch.Tensor = output.logits[0, -len(tokens) :]
+        return logits
 
     def _forward(
         self, ids: torch.Tensor, rows: torch.Tensor, arguments: dict[str, Any]
@@ -99,8 +116,11 @@ class Network:
         return output, logits()
 
     def _apply_head(self, hidden: torch.Tensor, token: torch.Tensor) -> torch.Tensor:
-        """A pass over one token is the only general way to reach the code that follows the head."""
-        logits: torch.Tensor = self._with_head_input(lambda _: hidden, token, {"use_cache": False}).logits[0]
+        """Only the model's `forward` reaches the code that follows the head. Its layers run in the first call only."""
+        with self.computing(), contextlib.ExitStack() as stack:
+            for body in self._bodies:
+                stack.enter_context(_replaying(body, self._body_outputs))
+            logits: torch.Tensor = self._with_head_input(lambda _: hidden, token, {"use_cache": False}).logits[0]
         return logits
 
     def _with_head_input(
@@ -108,6 +128,23 @@ class Network:
     ) -> Any:
         with self._head.register_forward_pre_hook(lambda _, inputs: (replace(inputs[0])[None], *inputs[1:])):
             return self.model(input_ids=ids, return_dict=True, **arguments)
+
+
+@contextlib.contextmanager
+def _replaying(module: torch.nn.Module, outputs: dict[torch.nn.Module, Any]) -> Iterator[None]:
+    """Makes the module return its entry of `outputs`, which its first call computes."""
+    forward = module.forward
+
+    def replay(*arguments: Any, **keywords: Any) -> Any:
+        if module not in outputs:
+            outputs[module] = forward(*arguments, **keywords)
+        return outputs[module]
+
+    module.forward = replay
+    try:
+        yield
+    finally:
+        module.forward = forward
 
 
 def _token_scores(logits: torch.Tensor, row_indices: Indices, target_ids: Indices) -> TokenScores:

@@ -19,10 +19,7 @@ class PrefixCache(Generic[_State]):
         self._max_bytes = max_bytes
         self._can_cut = can_cut
         self._entries: OrderedDict[Tokens, tuple[_State, int]] = OrderedDict()
-
-    @property
-    def size_bytes(self) -> int:
-        return sum(size for _, size in self._entries.values())
+        self.size_bytes = 0
 
     def find(self, tokens: Tokens) -> tuple[int, _State | None]:
         """Returns how many of `tokens` the best entry covers, and its state; (0, None) if there is none."""
@@ -33,20 +30,34 @@ class PrefixCache(Generic[_State]):
         self._entries.move_to_end(best)
         return length, self._entries[best][0]
 
+    def overlap(self, tokens: Tokens) -> int:
+        """The longest prefix that `tokens` has in common with any entry."""
+        before = max((key for key in self._entries if key < tokens), default=())
+        after = min((key for key in self._entries if key >= tokens), default=())
+        return max(common_length(before, tokens), common_length(after, tokens))
+
     def add(self, tokens: Tokens, state: _State, size_bytes: int) -> None:
-        if size_bytes > self._max_bytes:
+        if size_bytes > self._max_bytes or tokens in self._entries:
             return
         if self._can_cut:
             # Items with the same few-shot examples need only one entry.
             for key in [key for key in self._entries if 2 * common_length(key, tokens) > len(key)]:
-                del self._entries[key]
+                self.size_bytes -= self._entries.pop(key)[1]
         self._entries[tokens] = (state, size_bytes)
+        self.size_bytes += size_bytes
+        self.resize(self._max_bytes)
+
+    def resize(self, max_bytes: int) -> None:
+        self._max_bytes = max_bytes
         while self.size_bytes > self._max_bytes or len(self._entries) > _MAX_ENTRIES:
-            self._entries.popitem(last=False)
+            _, (_, size_bytes) = self._entries.popitem(last=False)
+            self.size_bytes -= size_bytes
 
     def clear(self) -> None:
         self._entries.clear()
+        self.size_bytes = 0
 
     def _usable(self, key: Tokens, tokens: Tokens) -> int:
-        length = common_length(key, tokens)
-        return length if self._can_cut or length == len(key) else 0
+        if self._can_cut:
+            return common_length(key, tokens)
+        return len(key) if tokens[: len(key)] == key else 0

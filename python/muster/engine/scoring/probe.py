@@ -5,15 +5,19 @@ import functools
 import itertools
 import math
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 
 import numpy as np
 import torch
 
 from muster.engine.base.errors import NOT_FINITE, Code, EngineError, is_out_of_memory
-from muster.engine.scoring.fork import ForkRunner
+from muster.engine.scoring.fork import ForkRunner, PassLimits
+from muster.engine.scoring.forked_scores import run_forked
 from muster.engine.scoring.limits import LengthLimits
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.plain import run_plain
+from muster.engine.scoring.prefix_cache import PrefixCache
+from muster.engine.scoring.rows import EMPTY, Footprint, Rows, State
 from muster.engine.scoring.sequences import LOG_PROBABILITY, Passes, Sequence, Tokens, TokenScores, to_branches
 from muster.engine.scoring.tree import TreeRunner
 
@@ -63,6 +67,9 @@ FORKS_IN_16_BITS = frozenset(
     "bamba bloom falcon falcon_h1 granitemoehybrid lfm2 mamba2 mistral mpt nemotron_h qwen3_5_moe_text "
     "qwen3_5_text qwen3_next rwkv".split()
 )
+_BATCHES_IN_16_BITS = FORKS_IN_16_BITS | {"falcon_mamba", "jamba", "mamba"}  # These continue only token by token.
+_STEPS = 3  # Of the check of batches, between two changes of the rows.
+_BEYOND_WINDOW = 16  # Tokens by which a check exceeds the window.
 _MIN_TOLERANCE = 1e-4
 # Calibrated on honest variants; see docs/internals/transformers-engine.md.
 _TOLERANCE_FACTOR_32_BITS, _TOLERANCE_FACTOR_16_BITS = 11.0, 7.0
@@ -82,6 +89,11 @@ def difference(first: Scores, second: Scores) -> float:
     return math.sqrt(np.mean(differences**2))
 
 
+def probe_tokens(text: Tokens, vocabulary: int, count: int) -> Tokens:
+    """Repeats or cuts `text` to `count` tokens that the model knows."""
+    return tuple(itertools.islice(itertools.cycle(token % vocabulary for token in text or range(count)), count))
+
+
 def _whole(text: Tokens) -> Sequence:
     return Sequence(text[:-1], text[1:])
 
@@ -93,10 +105,9 @@ class Probe:
     """
 
     def __init__(self, network: Network, text: Tokens, limits: LengthLimits) -> None:
-        self._network = network
-        self._limits = limits
-        tokens = itertools.cycle(token % network.vocabulary for token in text or range(_TOLERANCE_TOKENS))
-        self._text = tuple(itertools.islice(tokens, _TOLERANCE_TOKENS + 1))
+        self.network = network
+        self.limits = limits
+        self._text = probe_tokens(text, network.vocabulary, _TOLERANCE_TOKENS + 1)
         half = self._half = max(1, min(_HALF_LENGTH, limits.input // 2, (limits.stable or limits.input) // 2))
         # Two inputs with a common first half, and a shorter, unrelated one.
         self._first = _whole(self._text[: 2 * half + 1])
@@ -114,42 +125,108 @@ class Probe:
         """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
         noise = self._short_noise
         if parameters <= _LARGE_MODEL_PARAMETERS:  # A longer text is more precise, but slows the load of a large model.
-            noise = self._noise(self._alone([_whole(self._text[: self._limits.input + 1])]))
-        factor = _TOLERANCE_FACTOR_32_BITS if self._network.dtype == torch.float32 else _TOLERANCE_FACTOR_16_BITS
+            noise = self._noise(self._alone([_whole(self._text[: self.limits.input + 1])]))
+        factor = _TOLERANCE_FACTOR_32_BITS if self.network.dtype == torch.float32 else _TOLERANCE_FACTOR_16_BITS
         return max(_MIN_TOLERANCE, factor * noise)
 
     @functools.cached_property
     def allows_padding(self) -> bool:
         branches = to_branches([self._first, self._short], merge_prefixes=False)
-        passes = run_plain(self._network, branches, 4 * self._half)
+        passes = run_plain(self.network, branches, 4 * self._half)
         return self.is_causal and self._agrees(lambda: collect(passes), self._expected, self._threshold)
 
     @functools.cached_property
     def allows_tree(self) -> bool:
-        if "position_ids" not in self._network.arguments or self._limits.packed < 3 * self._half:
+        if "position_ids" not in self.network.arguments or self.limits.packed < 3 * self._half:
             return False
-        if getattr(self._network.model, "_is_stateful", False):
+        if getattr(self.network.model, "_is_stateful", False):
             return False
         # Three passes, so that one of them holds parts of two branches and continues from a cache.
-        runner = TreeRunner(self._network, self._limits.packed, cache_bytes=0)
+        runner = TreeRunner(self.network, self.limits.packed, cache_bytes=0)
         passes = runner.run(to_branches(list(self._expected)), math.ceil(1.5 * self._half))
         return self.confirms(lambda: collect(passes), self._expected)
 
     @functools.cached_property
+    def footprint(self) -> Footprint | None:
+        """None unless rows can join and leave a generating batch."""
+        if not self._can_check_cache(_BATCHES_IN_16_BITS) or self._half < 2 * _STEPS + 1:
+            return None
+        half = self._half
+        spans = {
+            self._first: (half, half + 2 * _STEPS),
+            self._second: (half, half + 3 * _STEPS),
+            self._short: (half - 2 * _STEPS, half),
+        }
+        expected = {whole: self._expected[whole][begin:end] for whole, (begin, end) in spans.items()}
+        if not self.confirms(self._decode_in_changing_batch, expected):
+            return None
+        return Footprint(self._states([self._short], 2)[0])
+
+    @functools.cached_property
     def allows_fork(self) -> bool:
-        if self._network.cache_name is None:
-            return False
-        if self._network.dtype != torch.float32 and not self.allows_tree and self._network.kind not in FORKS_IN_16_BITS:
+        if not self._can_check_cache(FORKS_IN_16_BITS):
             return False
         half = self._half
-        expected = {
-            Sequence(whole.tokens[:end], whole.targets[half:end]): self._expected[whole][half:end]
-            for whole, end in ((self._first, 2 * half), (self._second, 2 * half), (self._second, half + 1))
-        }
         # The continuation of one token matters, because many models have separate code for it.
-        runner = ForkRunner(self._network, cache_bytes=0, min_shared=half)
-        passes = runner.run(to_branches(list(expected), merge_prefixes=False))
+        spans = [(self._first, half, 2 * half), (self._second, half, 2 * half), (self._second, half, half + 1)]
+        spans += [(self._short, half // 2, half), (self._short, half // 2, half // 2 + 1)]
+        return self._forks_agree(self._expected, spans, max(1, half // 2), 5 * half)
+
+    def allows_cache_of(self, length: int) -> bool:
+        """The other checks may be shorter than the window, so the first longer input starts one more."""
+        return length <= self.limits.window or not self.allows_fork or self._forks_beyond_window
+
+    def fork_runner(self, prefixes: PrefixCache[State]) -> ForkRunner:
+        return replace(self._unchecked_runner(), prefixes=prefixes, continues=self.allows_fork)
+
+    @functools.cached_property
+    def _forks_beyond_window(self) -> bool:
+        end = min(self.limits.window + 2 * _BEYOND_WINDOW, self.limits.input, self.limits.stable)
+        count = min(_BEYOND_WINDOW, end // 2)
+        whole = _whole(probe_tokens(self._text, self.network.vocabulary, end + 1))
+        spans = [(whole, end - count, end), (whole, end - count, end - count + 1)]
+        return self._forks_agree(self._alone([whole]), spans, 1, end)
+
+    def _can_check_cache(self, tested_kinds: frozenset[str]) -> bool:
+        if self.network.cache_name is None or not self.limits.stable:
+            return False
+        return self.network.dtype == torch.float32 or self.allows_tree or self.network.kind in tested_kinds
+
+    def _unchecked_runner(self) -> ForkRunner:
+        max_width = min(self.limits.input, self.limits.padded - 1)
+        return ForkRunner(self.network, PrefixCache(0, can_cut=False), self.footprint, max_width)
+
+    def _forks_agree(self, plain: Scores, spans: list[tuple[Sequence, int, int]], shared: int, tokens: int) -> bool:
+        expected = {
+            Sequence(whole.tokens[:end], whole.targets[begin:end]): plain[whole][begin:end]
+            for whole, begin, end in spans
+        }
+        runner = replace(self._unchecked_runner(), min_shared=shared)
+        passes = run_forked(runner, to_branches(list(expected), merge_prefixes=False), PassLimits(tokens))
         return self.confirms(lambda: collect(passes), expected)
+
+    def _states(self, sequences: list[Sequence], length: int) -> list[State]:
+        rows = Rows(self.network, [EMPTY] * len(sequences))
+        self.network.logits([one.tokens[:length] for one in sequences], [], **rows.arguments(length))
+        return [rows.state(row) for row in range(len(sequences))]
+
+    def _decode_in_changing_batch(self) -> Scores:
+        """Two rows start together, a shorter one joins, and then the first leaves."""
+        members = [self._first, self._second]
+        rows = Rows(self.network, self._states(members, self._half))
+        found: dict[Sequence, list[TokenScores]] = {one: [] for one in self._expected}
+        for step in range(3 * _STEPS):
+            if step == _STEPS:
+                rows.join(self._states([self._short], self._half - 2 * _STEPS))
+                members.append(self._short)
+            if step == 2 * _STEPS:
+                members = [members[row] for row in rows.remove([0])]
+            places = list(zip(members, rows.lengths, strict=True))
+            ids, targets = [[one.tokens[at]] for one, at in places], np.array([one.targets[at] for one, at in places])
+            scores, _ = self.network.score(ids, np.arange(len(ids)), targets, **rows.arguments(1))
+            for one, score in zip(members, scores, strict=True):
+                found[one].append(score)
+        return {one: np.stack(scores) for one, scores in found.items()}
 
     def confirms(self, compute: Callable[[], Scores], expected: Scores) -> bool:
         """Whether a way of sharing gives the `expected` scores. False if the noise could hide a fault."""
@@ -164,7 +241,7 @@ class Probe:
             return False
 
     def _alone(self, sequences: list[Sequence]) -> dict[Sequence, TokenScores]:
-        scores = collect(run_plain(self._network, to_branches(sequences, merge_prefixes=False), 0))
+        scores = collect(run_plain(self.network, to_branches(sequences, merge_prefixes=False), 0))
         if not all(np.isfinite(one[:, LOG_PROBABILITY]).all() for one in scores.values()):
             raise EngineError(Code.FAILED, NOT_FINITE)
         return scores
@@ -180,7 +257,7 @@ class Probe:
 
         def perturb(module: torch.nn.Module, inputs: object, output: torch.Tensor) -> torch.Tensor:
             steps = torch.from_numpy(random.uniform(-1, 1, output.shape)).to(output.device)
-            return (output.double() * (1 + torch.finfo(self._network.dtype).eps * steps)).to(output.dtype)
+            return (output.double() * (1 + torch.finfo(self.network.dtype).eps * steps)).to(output.dtype)
 
-        with self._network.embeddings.register_forward_hook(perturb):
+        with self.network.embeddings.register_forward_hook(perturb):
             yield

@@ -3,15 +3,14 @@
 import numpy as np
 
 from muster.engine.base.errors import is_out_of_memory, log
-from muster.engine.scoring.fork import ForkRunner
-from muster.engine.scoring.limits import LengthLimits
-from muster.engine.scoring.network import Network
+from muster.engine.scoring.fork import PassLimits
+from muster.engine.scoring.forked_scores import run_forked
 from muster.engine.scoring.plain import run_plain
+from muster.engine.scoring.prefix_cache import PrefixCache
 from muster.engine.scoring.probe import Probe, collect
-from muster.engine.scoring.sequences import Branch, Passes, Sequence, TokenScores, to_branches
+from muster.engine.scoring.rows import State
+from muster.engine.scoring.sequences import Passes, Sequence, TokenScores, to_branches
 from muster.engine.scoring.tree import TreeRunner
-
-_MIN_BEYOND_WINDOW = 16  # Tokens by which a context must exceed the window to serve as a check.
 
 
 class Scorer:
@@ -20,22 +19,21 @@ class Scorer:
     Prefixes are kept between calls in at most `cache_bytes`. `packs` says whether trees are used.
     """
 
-    def __init__(self, network: Network, probe: Probe, limits: LengthLimits, cache_bytes: int) -> None:
-        self._network = network
+    def __init__(self, probe: Probe, cache_bytes: int) -> None:
+        self._network = network = probe.network
         self._probe = probe
-        self._limits = limits
+        self._limits = limits = probe.limits
         self.packs = probe.allows_tree
         self._forks = True
-        self._forks_beyond_window: bool | None = None  # Unknown until an input is long enough to tell.
         uses_both = self.packs and limits.window < limits.input
         self._tree = TreeRunner(network, limits.packed, cache_bytes // 2 if uses_both else cache_bytes)
-        self._fork = ForkRunner(network, cache_bytes // 2 if uses_both else cache_bytes)
+        self._states: PrefixCache[State] = PrefixCache(cache_bytes // 2 if uses_both else cache_bytes, can_cut=False)
 
-    def run(self, sequences: list[Sequence], max_tokens: int) -> Passes:
-        """`max_tokens` is the size of a batch. Only trees divide a longer input."""
+    def run(self, sequences: list[Sequence], limits: PassLimits) -> Passes:
+        """Only trees and forks divide an input that is longer than a pass."""
         remaining = dict.fromkeys(sequences)
         try:
-            for finished in self._run(sequences, max_tokens):
+            for finished in self._run(sequences, limits):
                 checked = [(sequence, self._checked(sequence, scores)) for sequence, scores in finished]
                 for sequence, _ in checked:
                     del remaining[sequence]
@@ -53,7 +51,7 @@ class Scorer:
 
     def clear_caches(self) -> None:
         self._tree.prefixes.clear()
-        self._fork.prefixes.clear()
+        self._states.clear()
 
     def _checked(self, sequence: Sequence, scores: TokenScores) -> TokenScores:
         """A mask does not stop a NaN, so it may have come from another sequence of the pass."""
@@ -62,42 +60,25 @@ class Scorer:
         self.clear_caches()
         return collect(run_plain(self._network, to_branches([sequence]), 0))[sequence]
 
-    def _run(self, sequences: list[Sequence], max_tokens: int) -> Passes:
-        packed, cached, alone = [], [], []
+    def _run(self, sequences: list[Sequence], limits: PassLimits) -> Passes:
+        # The window bounds a tree's pass, but only each row of a batch of forks.
+        prefers_forks = self._limits.window < limits.tokens and self._may_fork(0) and self._probe.footprint
+        packed, forked, padded, alone = [], [], [], []
         for sequence in sequences:
-            if self.packs and len(sequence.tokens) <= self._limits.packed:
+            length = len(sequence.tokens)
+            if self.packs and length <= self._limits.packed and not prefers_forks:
                 packed.append(sequence)
-            elif len(sequence.tokens) <= self._limits.stable and self._probe.allows_padding:
-                cached.append(sequence)
-            else:
+            elif length > self._limits.stable or not self._probe.allows_padding:
                 alone.append(sequence)
-        yield from self._tree.run(to_branches(packed), max_tokens)
-        padded: list[Branch] = []
-        for group in self._fork.groups(to_branches(cached)):
-            if self._may_fork(group):
-                yield from self._fork.run(group)
+            elif self._may_fork(length):
+                forked.append(sequence)
             else:
-                padded += group
-        yield from run_plain(self._network, padded, 2 * max_tokens)
+                padded.append(sequence)
+        yield from self._tree.run(to_branches(packed), limits.tokens)
+        if forked:
+            yield from run_forked(self._probe.fork_runner(self._states), to_branches(forked), limits)
+        yield from run_plain(self._network, to_branches(padded), 2 * limits.tokens)
         yield from run_plain(self._network, to_branches(alone, merge_prefixes=False), 0)
 
-    def _may_fork(self, group: list[Branch]) -> bool:
-        if not (self._forks and self._fork.saves_work(group) and self._probe.allows_fork):
-            return False
-        if max(len(branch.tokens) for branch in group) <= self._limits.window:
-            return True
-        if self._forks_beyond_window is None:
-            self._check_beyond_window(group)
-        return bool(self._forks_beyond_window)
-
-    def _check_beyond_window(self, group: list[Branch]) -> None:
-        """The probe may be shorter than the window, so the first input that is long enough is scored both ways."""
-        branch = max(group, key=lambda one: len(one.context))
-        if len(branch.context) < self._limits.window + _MIN_BEYOND_WINDOW:
-            return
-        whole = Sequence(branch.tokens[:-1], branch.tokens[-_MIN_BEYOND_WINDOW // 2 :])
-        expected = collect(run_plain(self._network, to_branches([whole]), 0))
-        runner = ForkRunner(self._network, cache_bytes=0, min_shared=1)
-        self._forks_beyond_window = self._probe.confirms(
-            lambda: collect(runner.run(to_branches([whole]) * 2)), expected
-        )
+    def _may_fork(self, length: int) -> bool:
+        return self._forks and self._probe.allows_fork and self._probe.allows_cache_of(length)

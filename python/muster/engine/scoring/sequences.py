@@ -74,8 +74,11 @@ def distribute(branches: list[Branch], scores: TokenScores) -> list[tuple[Sequen
 
 def common_length(first: Tokens, second: Tokens) -> int:
     """The length of the longest common prefix."""
-    pairs = enumerate(zip(first, second, strict=False))
-    return next((index for index, (a, b) in pairs if a != b), min(len(first), len(second)))
+    low, high = 0, min(len(first), len(second))
+    while low < high:  # Comparing slices is much faster than a loop over tokens.
+        middle = (low + high + 1) // 2
+        low, high = (middle, high) if first[low:middle] == second[low:middle] else (low, middle - 1)
+    return low
 
 
 def summarize(parts: list[TokenScores]) -> Score:

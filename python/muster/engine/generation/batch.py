@@ -1,0 +1,100 @@
+"""The texts that are being checked or generated together."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import torch
+
+from muster.engine.generation.continuation import Continuation, advance
+from muster.engine.scoring.fork import ForkRunner, Input, PassLimits, Span
+from muster.engine.scoring.rows import Rows
+from muster.engine.scoring.sequences import Tokens
+
+
+def known_length(row: Continuation) -> int:
+    """The length of the model's input for the row's next token, or for the last token of its draft."""
+    return len(row.prompt.tokens) + (len(row.tokens) if row.draft is None else len(row.draft) - 1)
+
+
+class Batch:
+    """Rows are first `starting`, while their prompts and drafts are computed, and then `running`.
+
+    After an exception the cache is inconsistent, and the batch must be discarded.
+    """
+
+    def __init__(self, runner: ForkRunner) -> None:
+        self._runner = runner
+        self._network = runner.network
+        self._cache = Rows(runner.network, [])
+        self._passes: Iterator[list[Input]] = iter(())
+        self._ready: list[Input] = []  # They join together, since joining may copy the cache.
+        self.starting: dict[Input, Continuation] = {}
+        self.running: list[Continuation] = []
+
+    def start(self, rows: list[Continuation], limits: PassLimits) -> None:
+        """Requires that no row is starting, and that a row without a draft has at least two tokens."""
+        self.starting = {_to_input(row): row for row in rows}
+        self._passes = self._runner.run(list(self.starting), limits, self._compute)
+
+    def prefill(self) -> list[Continuation]:
+        """Runs one pass for the starting rows. Those whose draft it decided leave the batch and are returned."""
+        checked = []
+        for one in next(self._passes):
+            if not one.needs_logits and not one.is_abandoned:
+                self._ready.append(one)
+                continue
+            self._runner.remember(one.tokens, one.state)
+            checked.append(self.starting.pop(one))
+        if len(self._ready) == len(self.starting):
+            self._cache.join([one.state for one in self._ready])
+            self.running += [self.starting.pop(one) for one in self._ready]
+            self._ready, self._passes = [], iter(())
+        return checked
+
+    def decode(self) -> None:
+        """Passes one token of each running row through the model. A row may still have a few prompt tokens left."""
+        ids, choosing = [], []
+        for index, (row, position) in enumerate(zip(self.running, self._cache.lengths, strict=True)):
+            prompt = row.prompt.tokens
+            ids.append((prompt[position] if position < len(prompt) else row.tokens[position - len(prompt)],))
+            if position + 1 == known_length(row):
+                choosing.append(index)
+        rows = [self.running[index] for index in choosing]
+        for logits in self._network.logits(ids, choosing, **self._cache.arguments(1)):
+            advance(rows[: len(logits)], logits)
+            del rows[: len(logits)]
+
+    def remove(self, rows: list[Continuation]) -> None:
+        """Keeps the state of a row that has filled its segment, because the next segment usually follows."""
+        for one, row in self.starting.items():
+            one.is_abandoned |= row in rows
+        indices = [index for index, row in enumerate(self.running) if row in rows]
+        for index in indices:
+            row = self.running[index]
+            if _fills_segment(row, len(row.tokens)):
+                self._runner.remember((*row.prompt.tokens, *row.tokens), self._cache.state(index))
+        if indices:
+            self.running = [self.running[index] for index in self._cache.remove(indices)]
+
+    def _compute(self, ids: list[Tokens], arguments: dict[str, Any], spans: list[Span]) -> None:
+        rows = [position + span.offset for span in spans for position in range(span.begin, span.end)]
+        blocks, block = self._network.logits(ids, rows, **arguments), torch.empty(0)
+        for span in spans:
+            missing = span.end - span.begin
+            while missing:
+                block = block if len(block) else next(blocks)
+                logits, block = block[:missing], block[missing:]
+                missing -= len(logits)
+                span.input.is_abandoned = span.input.is_abandoned or not self.starting[span.input].check(logits)
+
+
+def _fills_segment(row: Continuation, count: int) -> bool:
+    return row.prompt.last_ending == "segment" and count == row.prompt.max_new_tokens
+
+
+def _to_input(row: Continuation) -> Input:
+    """The last known token is left to `decode`, so that samples of one prompt share a state and need no logits."""
+    context = (*row.prompt.tokens, *row.tokens)[:-1]
+    if row.draft is None:
+        return Input(context, context, keeps_state=True)
+    return Input(row.prompt.tokens + row.draft[:-1], context, keeps_state=_fills_segment(row, len(row.draft)))
