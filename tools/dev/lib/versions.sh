@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Tests the Python code at both ends of the ranges in python/muster/versions.py.
 ENDS=$PWD/build/versions
-VERSIONS_TESTS=(tests/{api,architectures,bad_input,convert,digest,formats,generation,native_families}_test.py
+VERSIONS_TESTS=(tests/{api,architectures,bad_input,batching,cards,convert,digest,formats,generation,native_families}_test.py
   tests/{notes,plugin,serve,sharing,trainer,versions}_test.py)
 
 versions_environment() {  # NAME PACKAGE...
