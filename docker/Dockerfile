@@ -1,6 +1,6 @@
 # The images of muster. `docker-compose build` makes them all:
-#   muster                      server, coordinator, website, mailer, and every command that needs no model
-#   muster-worker               the same with the native engine instead of muster-parquet; with --build-arg CUDA=1 it equals the next image
+#   muster                      server, coordinator, website, mailer, every command that needs no model, and lm-eval
+#   muster-worker               the same with the native engine instead of muster-parquet and lm-eval; with --build-arg CUDA=1 it equals the next image
 #   muster-worker-transformers  the same with the transformers engine too: any model, on CPUs and GPUs
 #   muster-sql                  PostgreSQL 15
 ARG CUDA=0
@@ -73,9 +73,22 @@ EXPOSE 30000 30001
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/bin/muster", "health"]
 ENTRYPOINT ["/usr/bin/muster"]
 
-# Coordinators read Parquet files and the bundled rows; workers do not.
+# muster-lm-eval, without PyTorch.
+FROM tools AS lm-eval
+COPY python python
+RUN python3 -m venv --without-pip /usr/lib/muster/lm-eval \
+ && pip --python /usr/lib/muster/lm-eval/bin/python install -q --no-cache-dir -c python/constraints.txt "$(grep -o '^lm_eval==[0-9.]*' /pins.txt)" ./python
+
+# Coordinators read Parquet files and the bundled rows, and run lm-eval's tasks; workers do not.
 FROM runtime AS muster
+USER root
+COPY --from=lm-eval /usr/lib/muster/lm-eval /usr/lib/muster/lm-eval
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends python3 > /dev/null \
+ && rm -rf /var/lib/apt/lists/* /var/cache/* /var/log/* \
+ && ln -s /usr/lib/muster/lm-eval/bin/muster-lm-eval /usr/bin/ \
+ && muster-lm-eval check
 COPY --from=build /out/parquet /usr
+USER 10001:10001
 
 # The transformers engine, in the place where muster-engine looks for it.
 FROM tools AS transformers

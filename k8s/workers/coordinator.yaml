@@ -17,11 +17,12 @@ spec:
           image: muster:0.3.0
           imagePullPolicy: IfNotPresent
           args: [coordinator, --ip=server, --token_file=/run/secrets/muster/coordinator, --status_ip=0.0.0.0]
+          env: [{name: HF_DATASETS_CACHE, value: /tmp/datasets}]  # Unpacked data sets of lm-eval would fill the claim.
           ports: [{name: status, containerPort: 8787}]
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           livenessProbe: {httpGet: {path: /livez, port: status}, periodSeconds: 10, timeoutSeconds: 5}
           readinessProbe: {httpGet: {path: /readyz, port: status}, periodSeconds: 2, timeoutSeconds: 3}
-          resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 2Gi}}
+          resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 4Gi}}
           volumeMounts:
             - {name: state, mountPath: /var/lib/muster}
             - {name: tmp, mountPath: /tmp}

@@ -115,13 +115,18 @@ class Images(ContainerTest):
             with self.subTest(image=image):
                 say(f"{image}: {int(docker.state(image, '.Size')) / 1e6:.0f} MB")
                 self.assertNotEqual(self.shell(image, "id -u").stdout.strip(), "0")
-                python = "" if image in ("sit-distributed-slave", FOR_GPUS) else " python3"  # The transformers engine needs it.
+                python = " python3" if image in ("muster-worker:0.3.0", "muster-sql:0.3.0") else ""
                 found = self.shell(image, f"for tool in cc gcc g++ ld make cmake pip{python}; do command -v $tool; done").stdout
                 self.assertEqual(found, "")
                 self.assertEqual(self.shell(image, "sha256sum /etc/ssl/certs/ca-certificates.crt").stdout, base)
                 words = docker.ask("history", "--no-trunc", "--format", "{{.CreatedBy}}", image) + docker.ask("inspect", image)
                 self.assertNotRegex(words.lower(), r"https?://|_proxy|index-url")
                 self.assertNotEqual(docker.state(image, ".Config.Healthcheck"), "<nil>")
+
+    def test_the_coordinator_has_lm_eval(self):
+        line = """echo '{"tasks": ["ifeval", "minerva_math500"]}' > /tmp/request.json; muster-lm-eval resolve /tmp >&2; cat /tmp/reply.json"""
+        done = self.shell("muster:0.3.0", line, "--read-only", "--tmpfs", "/tmp", "--network", "none", "-e", "HF_HUB_OFFLINE=1")
+        self.assertEqual(json.loads(done.stdout).get("tasks"), ["ifeval", "minerva_math500"], done.stdout)
 
     def test_the_native_worker_is_under_150_mb(self):
         self.assertLess(int(docker.state("muster-worker:0.3.0", ".Size")), 150e6)

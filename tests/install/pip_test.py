@@ -13,6 +13,8 @@ class Pip(InstalledTest):
         self.assert_reads_parquet(bin_dir)
         script = "import lm_eval.models, lm_eval.api.registry as r; print(r.get_model('muster').__name__)"
         self.assertEqual(self.call(bin_dir / "python", "-c", script).stdout, "MusterLM\n")
+        self.assertEqual(self.call(bin_dir / "muster-lm-eval", "check").returncode, 0)
+        self.assertEqual(self.call(bin_dir / "python", "-c", "import langdetect, math_verify").returncode, 0)
 
     def test_the_source_of_the_last_commit(self):
         bin_dir = self.pip_install(f"git+{ROOT.as_uri()}")
