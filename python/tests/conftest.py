@@ -36,3 +36,18 @@ def loopback(monkeypatch):
         monkeypatch.setenv(name, value)
     yield pool
     pool.close()
+
+
+@pytest.fixture(scope="session")
+def task_data(tmp_path_factory):
+    import stock_tasks
+
+    return stock_tasks.write_data(tmp_path_factory.mktemp("data"))
+
+
+@pytest.fixture(scope="session")
+def child(tmp_path_factory, task_data):
+    import task_child
+
+    with task_child.start(tmp_path_factory.mktemp("child"), task_data) as started:
+        yield started

@@ -9,7 +9,7 @@ from typing import Any
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
 from muster.tasks import sandbox
-from muster.tasks.errors import Code, TaskError, failures_of, python_command
+from muster.tasks.errors import Code, TaskError, python_command
 from muster.tasks.request import Request
 from muster.tasks.selection import Selection
 from muster.tasks.template import ChatTemplate
@@ -23,32 +23,28 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
     """Returns the description of each task."""
     selection = Selection(request, scratch)
     template = ChatTemplate(request) if request.apply_chat_template else None
-    tasks, _ = selection.load()
+    tasks, _ = selection.build(template)
     descriptions: list[dict[str, Any]] = []
     with items_file.open("wb") as output:
         for name, task in tasks.items():
-            with failures_of(f"task {name}"):
-                selection.build_requests(task, template)
+            with selection.failures_of(name):
                 output.writelines(item.line for item in _items(task, request.sampling_seed))
-                if output.tell() > _MAX_FILE_BYTES:
-                    raise TaskError(
-                        Code.INVALID, "the requests exceed 1 GiB; split the tasks into jobs, or add --limit"
-                    )
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
-                notes = selection.notes[name] + (template.take_notes() if template else [])
-                if selection.code[name].executes_answers and not sandbox.is_isolated():
-                    notes.append(
-                        "generated code runs without isolation, because bubblewrap is missing or does not work"
-                    )
-                gated = selection.data.is_gated(task.DATASET_PATH or "")
-                descriptions.append(
-                    describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
-                )
-                task.instances.clear()
+                descriptions.append(_describe(name, task, selection))
+            if output.tell() > _MAX_FILE_BYTES:
+                raise TaskError(Code.INVALID, "the requests exceed 1 GiB; split the tasks into jobs, or add --limit")
     if template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
         descriptions[0]["config"]["chat_template"] = template.text
     return descriptions
+
+
+def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
+    notes = selection.notes[name]
+    if selection.code[name].executes_answers and not sandbox.is_isolated():
+        notes = [*notes, "generated code runs without isolation, because bubblewrap is missing or does not work"]
+    gated = selection.data.is_gated(task.DATASET_PATH or "")
+    return describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
 
 
 def _items(task: Any, seed: int) -> Iterator[items.Item]:

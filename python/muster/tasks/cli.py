@@ -45,7 +45,7 @@ def run(step: str, folder: Path) -> int:
         with (
             tempfile.TemporaryDirectory(dir=folder, ignore_cleanup_errors=True) as scratch,
             failures_of("lm-eval"),
-            process.memory_limit(request.memory_bytes),
+            process.memory_limit(process.within_container(request.memory_bytes)),
         ):
             from muster.tasks.steps import STEPS
 

@@ -28,12 +28,18 @@ class Code(enum.StrEnum):
 
 
 class TaskError(Exception):
-    """`needs_client`: the step may succeed on the researcher's machine, although it fails on a coordinator."""
+    """`needs_client`: the step may succeed on the researcher's machine, although it fails on a coordinator.
 
-    def __init__(self, code: Code, message: str, needs_client: bool = False) -> None:
+    `quote` is the message of a library or template. It follows the summary, and may contain text of a document.
+    """
+
+    def __init__(self, code: Code, summary: str, needs_client: bool = False, quote: str = "") -> None:
+        message = f"{summary}: {quote}" if quote else summary
         printable = (character if character.isprintable() else " " for character in message[:_MAX_MESSAGE_CHARACTERS])
         super().__init__(" ".join("".join(printable).split()))
         self.code = code
+        self.summary = summary
+        self.quote = quote
         self.needs_client = needs_client
 
 
@@ -71,4 +77,4 @@ def failures_of(subject: str) -> Iterator[None]:
                 raise missing_package(subject, cause.name.partition(".")[0]) from error
             if isinstance(cause, MemoryError):
                 raise TaskError(Code.FAILED, f"{subject} ran out of memory", needs_client=True) from error
-        raise TaskError(Code.FAILED, f"{subject} failed: {type(error).__name__}: {error}") from error
+        raise TaskError(Code.FAILED, f"{subject} failed", quote=f"{type(error).__name__}: {error}") from error

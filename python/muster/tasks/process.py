@@ -6,6 +6,7 @@ import gc
 import os
 import resource
 import signal
+import socket
 import sys
 from collections.abc import Iterator, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
@@ -25,6 +26,7 @@ ENVIRONMENT = {
     "HF_UPDATE_DOWNLOAD_COUNTS": "0",
     "TRANSFORMERS_VERBOSITY": "error",
 }
+_SOCKET_TIMEOUT_SECONDS = 20
 _hidden = {"torch", "torchaudio", "torchvision", "accelerate", "peft", "tensorflow", "jax"}
 
 
@@ -44,6 +46,9 @@ def prepare() -> None:
     """Makes PyTorch look absent, because transformers would spend seconds on importing it."""
     os.environ.update(ENVIRONMENT)
     sys.meta_path[:] = [_FilteredPathFinder if finder is PathFinder else finder for finder in sys.meta_path]
+    socket.setdefaulttimeout(_SOCKET_TIMEOUT_SECONDS)  # NLTK's download has no timeout of its own.
+    with contextlib.suppress(OSError):
+        Path("/proc/self/oom_score_adj").write_text("1000")  # If memory runs out, the parent should survive.
     gc.set_threshold(100_000)  # Imports create many objects and little garbage.
     atexit.register(gc.freeze)
 
@@ -51,6 +56,14 @@ def prepare() -> None:
 def allow_torch() -> None:
     """Call this before transformers is imported."""
     _hidden.clear()
+
+
+def within_container(limit_bytes: int) -> int:
+    """At most half of the container's memory. Kubernetes would kill the coordinator together with this process."""
+    try:
+        return min(limit_bytes, int(Path("/sys/fs/cgroup/memory.max").read_text()) // 2)
+    except (OSError, ValueError):
+        return limit_bytes
 
 
 def allocated_bytes() -> int:

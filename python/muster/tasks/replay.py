@@ -21,7 +21,7 @@ from muster.tasks.errors import Code, TaskError, failures_of
 
 # For standard errors of metrics that are not means. lm-eval's 100,000 take minutes on one core.
 _BOOTSTRAP_DRAWS = 1000
-SANDBOX_START_SECONDS = 120
+_SANDBOX_START_SECONDS = 120
 _SANDBOX_SECONDS_PER_ANSWER = 10
 _SANDBOX_MEMORY_BYTES = 8 << 30
 
@@ -37,9 +37,12 @@ class _Replay(LM):  # type: ignore[misc]
     loglikelihood = loglikelihood_rolling = generate_until = _answer
 
 
-def score_task(task: Any, rounds: list[Round], limit: float) -> dict[str, Any]:
+def score_task(task: Any, rounds: list[Round]) -> dict[str, Any]:
     """The task's entry in a report. Its requests must have been built."""
     task.build_all_requests = lambda **_: None
+    # lm-eval would process the documents again. gpqa_*_n_shot then shuffles the choices into another order.
+    documents = {instance.doc_id: instance.doc for instance in task.instances}
+    task.doc_iterator = lambda **_: documents.items()
     if langdetect := sys.modules.get("langdetect"):  # IFEval's checks of the language are otherwise random.
         langdetect.DetectorFactory.seed = 0
 
@@ -49,7 +52,6 @@ def score_task(task: Any, rounds: list[Round], limit: float) -> dict[str, Any]:
         return evaluate(
             lm=_Replay(task.instances, results),
             task_dict={"tasks": {task.config.task: task}},
-            limit=limit or None,
             bootstrap_iters=_BOOTSTRAP_DRAWS if len(rounds) == 1 else 0,
             confirm_run_unsafe_code=True,
         )
@@ -57,14 +59,14 @@ def score_task(task: Any, rounds: list[Round], limit: float) -> dict[str, Any]:
     return task_scores(task, [evaluate_round(results) for results in rounds])
 
 
-def score_in_sandbox(task: Any, rounds: list[Round], limit: float, readable: list[str], uses_code_eval: bool) -> Any:
+def score_in_sandbox(task: Any, rounds: list[Round], readable: list[str], uses_code_eval: bool) -> Any:
     """Like `score_task`. `readable` are the folders with the task's code and processed data."""
     name, source = task.config.task, os.path.abspath(task.config.metadata.get("config_source", "inline"))
     data = [file["filename"] for split in task.dataset.values() for file in getattr(split, "cache_files", ())]
-    seconds = SANDBOX_START_SECONDS + _SANDBOX_SECONDS_PER_ANSWER * len(rounds) * sum(map(len, rounds[0]))
+    seconds = _SANDBOX_START_SECONDS + _SANDBOX_SECONDS_PER_ANSWER * len(rounds) * sum(map(len, rounds[0]))
     outcome = sandbox.run_python(
         ["-P", "-m", __name__],
-        dill.dumps((name, source, uses_code_eval)) + dill.dumps((task, rounds, limit)),
+        dill.dumps((name, source, uses_code_eval)) + dill.dumps((task, rounds)),
         sandbox.Limits(seconds, seconds, _SANDBOX_MEMORY_BYTES),
         [*readable, *data],
     )

@@ -1,9 +1,10 @@
 """The tasks of a request: decides whether they may run here, and loads them as `lm_eval.simple_evaluate` does."""
 
+import contextlib
 import functools
 import os
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,7 @@ from muster.tasks.data import DataSets, is_offline
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.request import Request
 from muster.tasks.task_code import TaskCode, inspect_task
+from muster.tasks.template import ChatTemplate
 
 
 class Selection:
@@ -50,8 +52,38 @@ class Selection:
                 with failures_of(f"task {name}"):
                     load_yaml(source, resolve_func=True)
 
-    def load(self) -> tuple[dict[str, Any], list[Any]]:
-        """Returns lm-eval's tasks and groups."""
+    def build(self, template: Callable[..., str] | None) -> tuple[dict[str, Any], list[Any]]:
+        """Returns lm-eval's tasks with their `instances`, and its groups.
+
+        Tasks share random generators, so nothing else may use a task before all are built.
+        """
+        tasks, groups = self._load()
+        for name, task in tasks.items():
+            with self.failures_of(name):
+                task.build_all_requests(
+                    limit=get_sample_size(task, self._request.limit or None),
+                    system_instruction=self._request.system_instruction or None,
+                    apply_chat_template=template is not None,
+                    fewshot_as_multiturn=self._request.fewshot_as_multiturn,
+                    chat_template=template,
+                )
+            if isinstance(template, ChatTemplate):
+                self.notes[name] += template.take_notes()
+        return tasks, groups
+
+    @contextlib.contextmanager
+    def failures_of(self, name: str) -> Iterator[None]:
+        """A coordinator's errors are public, so they must not quote a gated document."""
+        try:
+            with failures_of(f"task {name}"):
+                yield
+        except TaskError as error:
+            data_set = self.tasks[name].settings.get("dataset_path") or ""
+            if not (error.quote and self._request.stock_only and self.data.is_gated(data_set)):
+                raise
+            raise TaskError(error.code, f"{error.summary} on gated data; --score_locally shows why") from error
+
+    def _load(self) -> tuple[dict[str, Any], list[Any]]:
         request = self._request
         random.seed(DEFAULT_RANDOM_SEED)
         np.random.seed(DEFAULT_OTHER_SEED)
@@ -64,16 +96,6 @@ class Selection:
             task.set_config("num_fewshot", (default or 0) if keeps_default else request.num_fewshot)
             task.set_fewshot_seed(request.fewshot_seed)
         return {pool_task_name(name): task for name, task in loaded["tasks"].items()}, list(loaded["groups"].values())
-
-    def build_requests(self, task: Any, template: Callable[..., str] | None) -> None:
-        """Fills `task.instances`."""
-        task.build_all_requests(
-            limit=get_sample_size(task, self._request.limit or None),
-            system_instruction=self._request.system_instruction or None,
-            apply_chat_template=template is not None,
-            fewshot_as_multiturn=self._request.fewshot_as_multiturn,
-            chat_template=template,
-        )
 
     def _admit(self, name: str, task: PlannedTask, code: TaskCode) -> None:
         request, settings = self._request, task.settings
@@ -96,7 +118,7 @@ class Selection:
 
     def _prepare_libraries(self) -> None:
         words = {word for code in self.code.values() for word in code.words}
-        if any((code.calls_out and not code.uses_only_code_eval) for code in self.code.values()):
+        if any(code.may_need_torch for code in self.code.values()):
             process.allow_torch()
         self.data.install()
         lm_eval.utils.env.from_string = functools.cache(lm_eval.utils.env.from_string)  # It is called per document.

@@ -6,6 +6,7 @@ code from the Hub. This reads lm-eval's own source, which is not hostile. It is 
 
 import ast
 import functools
+import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,10 +14,12 @@ from typing import Any
 
 from muster.tasks.index_cache import STOCK_FOLDER
 
-# swipl is the Prolog interpreter, to which slr_bench passes generated rules.
-_EXECUTES = {"eval", "exec", "parse_expr", "sympify", "subprocess", "os.system", "os.popen", "swipl"}
+# slr_bench passes generated rules to the Prolog interpreter swipl, and acpbench runs a planner.
+_EXECUTES = {"eval", "exec", "parse_expr", "sympify", "subprocess", "os.system", "os.popen", "swipl", "kstar_planner"}
 _CONNECTS = {"requests", "httpx", "aiohttp", "urllib", "socket", "openai", "anthropic", "evaluate", "unitxt"}
 _LOADS_MODELS = {"torch", "transformers", "bert_score", "bleurt", "comet", "sentence_transformers", "spacy"}
+_WITHOUT_TORCH = {*sys.stdlib_module_names, "datasets", "lm_eval", "numpy"}
+_PLAIN_METRICS = "transformers.data.metrics"  # It loads no model.
 _ARGUMENTS = {"code_eval", "swipl", "punkt_tab"}
 
 
@@ -26,6 +29,12 @@ class TaskCode:
     executes_answers: bool
     calls_out: bool  # It contacts a service, or loads further code or a model.
     is_stock: bool
+
+    @property
+    def may_need_torch(self) -> bool:
+        if self.is_stock:
+            return self.calls_out and not self.uses_only_code_eval
+        return self.calls_out or bool(self.words - _WITHOUT_TORCH - _EXECUTES)
 
     @property
     def uses_only_code_eval(self) -> bool:
@@ -82,5 +91,5 @@ def _scan(path: Path) -> tuple[set[str], list[Path]]:
         elif isinstance(node, ast.Call):
             words |= {ast.unparse(node.func).removeprefix("sympy.")} & _EXECUTES
             words |= {str(first.value) for first in node.args[:1] if isinstance(first, ast.Constant)} & _ARGUMENTS
-    words |= {module.partition(".")[0] for module in modules}
+    words |= {module.partition(".")[0] for module in modules if not module.startswith(_PLAIN_METRICS)}
     return words, [file for module in modules for file in _files_of(module, path.parent)]

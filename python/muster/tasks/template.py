@@ -40,7 +40,7 @@ class ChatTemplate:
         self._arguments = {name: token for name, token in tokens.items() if token} | arguments | {"chat_template": text}
 
     def __call__(self, messages: Messages, add_generation_prompt: bool = True) -> str:
-        renderer = _renderer()
+        renderer, quote = _renderer(), ""
         try:
             with (
                 process.memory_limit(process.allocated_bytes() + _MAX_MEMORY_BYTES),
@@ -52,14 +52,14 @@ class ChatTemplate:
         except MemoryError:
             problem = f"needs more than {_MAX_MEMORY_BYTES >> 20} MiB of memory"
         except SecurityError as error:
-            problem = f"tries to reach Python objects: {error}"
+            problem, quote = "tries to reach Python objects", str(error)
         except Exception as error:
-            problem = f"failed: {error}"
+            problem, quote = "failed", str(error)
         else:
             if len(prompt) <= len(str(messages)) + _MAX_ADDED_CHARACTERS:
                 return prompt
             problem = f"adds more than {_MAX_ADDED_CHARACTERS} characters to a prompt"
-        raise TaskError(Code.INVALID, f"{self._subject} {problem}")
+        raise TaskError(Code.INVALID, f"{self._subject} {problem}", quote=quote)
 
     def take_notes(self) -> list[str]:
         """The notes on the prompts since the last call."""

@@ -1,0 +1,233 @@
+"""muster-lm-eval answers bad input with one message, and on a coordinator does nothing of a researcher's choosing."""
+
+import json
+import shutil
+import uuid
+
+import pytest
+import stock_tasks
+
+from muster.tasks import sandbox
+
+CONVERSATION = [{"role": "system", "content": "S"}, {"role": "user", "content": "U"}]
+WITHOUT_BUBBLEWRAP = "from muster.tasks import sandbox; sandbox.is_isolated = lambda: False"
+
+
+def publish(child, **settings):
+    """Returns the `tokenizer` of a new model on the Hub."""
+    name = f"lab/{uuid.uuid4().hex}"
+    for revision in ("main", "c" * 40):
+        child.hub.pages[f"/{name}/resolve/{revision}/tokenizer_config.json"] = json.dumps(settings)
+    return {"name": name}
+
+
+def render(child, tokenizer, **request):
+    return child.step(
+        "render", **{"tokenizer": tokenizer, "conversations": [CONVERSATION], "stock_only": True} | request
+    )
+
+
+def check_error(reply, code, message, needs_client=False):
+    assert message in reply["error"]["message"] and "\n" not in reply["error"]["message"]
+    assert (reply["error"]["code"], reply["error"]["needs_client"]) == (code, needs_client)
+
+
+@pytest.mark.parametrize(
+    ("template", "message"),
+    [
+        (None, "has no chat template; remove --apply_chat_template"),
+        ("{% for a in range(99999) %}{% for b in range(99999) %}{% endfor %}{% endfor %}", "did not finish within"),
+        ("{{ 9 ** (9 ** 9) }}", "did not finish within"),
+        ("{{ 'a' * 2 ** 30 }}", "more than 256 MiB"),
+        ("{{ messages[0].content * 2 ** 20 }}", "adds more than"),
+        ("{% macro m() %}{{ m() }}{% endmacro %}{{ m() }}", "recursion"),
+        ("{{ raise_exception('two\nlines') }}", "failed: two lines"),
+        ("{% if %}", "failed"),
+        ("{% include 'request.json' %}", "failed"),
+        ("{{ raise_exception.__globals__.keys() }}", "tries to reach Python objects"),
+    ],
+)
+def test_bad_templates(template, message, child):
+    before = "from muster.tasks import template; template.MAX_CPU_SECONDS = 0.2" if "finish" in message else ""
+    check_error(render(child, publish(child, chat_template=template), before=before), "invalid argument", message)
+
+
+def test_notes_on_a_dropped_system_message_and_on_the_date(child):
+    template = "{{ raise_exception('no') if messages[1] }}{{ messages[0].content }}{{ strftime_now('%%') }}"
+    reply = render(child, publish(child, chat_template=template))
+    assert reply["prompts"] == ["U%"] and "without the system message" in reply["note"] and "date" in reply["note"]
+
+
+def test_named_templates(child):
+    model = publish(child, chat_template=[{"name": name, "template": name} for name in ("default", "rag")])
+    assert [render(child, model, template_name=name)["prompts"] for name in ("", "rag")] == [["default"], ["rag"]]
+    check_error(render(child, model, template_name="../rag"), "invalid argument", "no chat template named")
+
+
+def test_a_models_settings_are_only_data(child, tmp_path):
+    (tmp_path / "vocabulary").write_text("not JSON")
+    files = {"fast_tokenizer_files": [str(tmp_path / "vocabulary")], "auto_map": {"AutoTokenizer": ["code.Own", None]}}
+    model = publish(child, chat_template="{{ bos_token }}", bos_token={"content": "<s>"}, **files)
+    assert render(child, model)["prompts"] == ["<s>"]
+    asked = {path.rpartition("/")[2] for path in child.hub.asked if model["name"] in path}
+    assert asked == {"tokenizer_config.json", "special_tokens_map.json", "chat_template.jinja"}
+
+
+def test_only_the_researcher_loads_a_whole_tokenizer_or_their_own_template(child, llama):
+    model, own = publish(child, chat_template="{{ unk_token }}"), {"template_args": {"chat_template": "own"}}
+    check_error(render(child, model), "unsupported", "whole tokenizer", True)
+    check_error(render(child, model, **own), "unsupported", "model's own template", True)
+    check_error(render(child, model, template_args={"tokenize": True}), "invalid argument", "cannot set tokenize")
+    assert render(child, model, stock_only=False, **own)["prompts"] == ["own"]
+    settings = {"tokenizer_class": "GPT2Tokenizer", "chat_template": "{{ unk_token }}"}
+    (llama / "tokenizer_config.json").write_text(json.dumps(settings))
+    (llama / "config.json").unlink()
+    assert render(child, {"name": str(llama)}, stock_only=False)["prompts"] == ["<|endoftext|>"]
+
+
+def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
+    (folder := child.folder / "lab/local").mkdir(parents=True)
+    (folder / "chat_template.jinja").write_text("private")
+    assert render(child, {"name": "lab/local"}, stock_only=False)["prompts"] == ["private"]
+    check_error(render(child, {"name": "lab/local"}), "invalid argument", "no chat template")
+    child.hub.asked.clear()
+    for part in ({"name": str(folder)}, {"name": child.hub.url}, {"subfolder": str(folder)}, {"revision": "a/../../b"}):
+        check_error(render(child, {"name": "lab/a"} | part), "invalid argument", "invalid repository", True)
+    assert not child.hub.asked
+
+
+@pytest.mark.parametrize(
+    ("request_", "error"),
+    [
+        ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
+        ({"tasks": ["*"]}, ("invalid argument", "more than 256")),
+        ({"tasks": "ifeval"}, ("invalid argument", "tasks must be")),
+        ({"tasks": [str(stock_tasks.OWN_FOLDER / "capitals_text.yaml")]}, ("not found", "--include_path")),
+        ({"tasks": ["capitals"], "include_path": str(stock_tasks.OWN_FOLDER)}, ("unsupported", "own tasks", True)),
+        ({"tasks": ["aime25"], "gen_kwargs": {"custom_generate": "lab/a"}}, ("unsupported", "custom_generate")),
+        ({"tasks": ["sciq"], "template_args": {"enable_thinking": True}}, ("invalid argument", "run sciq without")),
+        ({"tasks": ["chartqa"]}, ("unsupported", "images")),
+        ({"tasks": ["humaneval"], "stock_only": False}, ("invalid argument", "add --confirm_run_unsafe_code")),
+        ({"tasks": ["humaneval"], "confirm_run_unsafe_code": True}, ("unsupported", "executes generated", True)),
+        # lm-eval marks none of these as unsafe.
+        ({"tasks": ["score_prompt_robustness_math"]}, ("unsupported", "executes generated", True)),
+        ({"tasks": ["slr_bench_basic"]}, ("unsupported", "executes generated", True)),
+        ({"tasks": ["realtoxicityprompts"]}, ("unsupported", "contacts a service", True)),
+        ({"tasks": ["niah_single_1"]}, ("unsupported", "further code", True)),
+        ({"tasks": ["squadv2"]}, ("unsupported", "further code", True)),
+    ],
+)
+def test_refused_tasks(request_, error, child):
+    check_error(child.step("resolve", **{"stock_only": True} | request_), *error)
+
+
+def test_absent_packages_and_their_data(child):
+    request = {"tasks": ["minerva_math500"], "stock_only": True}
+    reply = child.step("resolve", before="import sys; sys.modules['antlr4'] = None", **request)
+    check_error(reply, "unsupported", "-m pip install 'lm_eval[math]'", True)
+    reply = child.step("build", before="import nltk; nltk.data.path.clear()", tasks=["ifeval"])
+    check_error(reply, "unsupported", "-m nltk.downloader punkt_tab")
+
+
+def test_broken_tasks_of_the_researcher(child, tmp_path):
+    request = {"tasks": ["own"], "include_path": str(tmp_path), "memory_bytes": 2 << 30}
+    (tmp_path / "own.yaml").write_text("task: [own")
+    check_error(child.step("resolve", **request), "not found", "own.yaml was skipped")
+    (tmp_path / "own.yaml").write_text("{task: own, custom_dataset: !function own.rows}")
+    for code, message in (("bytes(3 << 30)", "task own ran out of memory"), ("raise SystemExit(3)", "task own failed")):
+        (tmp_path / "own.py").write_text(code)
+        check_error(child.step("build", **request), "failed", message)
+
+
+def test_gated_missing_and_damaged_data(child, tmp_path):
+    request, api = {"tasks": ["aime25"], "data_dir": str(tmp_path), "stock_only": True}, "/api/datasets/math-ai/aime25"
+    check_error(child.step("build", **request), "not found", "math-ai/aime25 is missing", True)
+    child.hub.pages[api] = (503, "")
+    check_error(child.step("resolve", **request), "try later", "--data_dir", True)
+    child.hub.pages |= {api: '{"id": "math-ai/aime25", "gated": "auto"}', f"{api}/auth-check": (403, "GatedRepo")}
+    check_error(child.step("resolve", **request), "not found", "is gated; accept its terms", True)
+    child.hub.pages[f"{api}/auth-check"] = ""
+    assert child.step("resolve", **request)["tasks"] == ["aime25"]
+
+    folder = shutil.copytree(child.data / "math-ai/aime25", tmp_path / "math-ai/aime25")
+    (folder / "README.md").write_text("---\nextra_gated_prompt: Do not publish.\n---\n")
+    assert child.build(**request)[0][0]["gated"]
+    (folder / "default/test.parquet").write_text("damaged")
+    reply = child.step("build", **request)
+    check_error(reply, "failed", "math-ai/aime25 in --data_dir", True)
+    assert str(tmp_path) not in reply["error"]["message"]
+
+
+def test_a_coordinators_errors_do_not_quote_gated_documents(child):
+    model = publish(child, chat_template="{{ raise_exception(messages[-1].content) }}")
+    for task, is_gated in (("aime25", False), ("gpqa_diamond_cot_zeroshot", True)):
+        reply = child.step("build", tasks=[task], tokenizer=model, apply_chat_template=True, stock_only=True)
+        check_error(reply, "invalid argument", "chat template")
+        assert ("What follows" in reply["error"]["message"]) != is_gated
+
+
+def score_texts(child, texts, **request):
+    request = {"limit": len(texts), "confirm_run_unsafe_code": True} | request
+    return child.score(child.build(**request)[1], lambda item: [[{"text": texts[item["doc_id"]]}]], **request)
+
+
+def values(reply):
+    assert "error" not in reply, reply["error"]["message"]
+    return [sample["values"][-1] for sample in reply["tasks"][0]["samples"]]
+
+
+@pytest.mark.parametrize(
+    ("action", "message"),
+    [
+        ("__import__('os').system('true')", "does not allow os.system"),
+        ("__import__('socket').socket().connect(('127.0.0.1', PORT))", "does not allow socket.connect"),
+        ("__import__('sympy').parse_expr('open(\"request.json\")')", "not a mathematical expression"),
+    ],
+)
+def test_a_checker_that_is_misled_on_a_coordinator_fails(action, message, child):
+    action = action.replace("PORT", str(child.hub.server_port))
+    before = f"from lm_eval.api.task import ConfigurableTask as Task; Task.process_results = lambda *_: {action}"
+    task = "minerva_math500" if "sympy" in action else "aime25"
+    check_error(score_texts(child, ["1"], tasks=[task], stock_only=True, before=before), "failed", message)
+
+
+@pytest.mark.parametrize("isolated", [True, False])
+def test_generated_programs_are_bounded(isolated, child):
+    if isolated and not sandbox.is_isolated():
+        pytest.skip("bubblewrap does not work here")
+    bodies = [
+        "return 1 + len(os.environ.get('HF_TOKEN', ''))",
+        "while True: pass",
+        "os.fork(); return 3",
+        "bytes(3 << 30); return 4",
+        "os._exit(0)",
+        f"open({str(child.folder / 'request.json')!r}); return 6",
+        f"import socket; socket.socket().connect(('127.0.0.1', {child.hub.server_port})); return 7",
+    ]
+    before = "from muster.tasks.code_eval import CodeEval; CodeEval.compute.__defaults__ = ([1], 1)\n"
+    before += "" if isolated else WITHOUT_BUBBLEWRAP
+    reply = score_texts(child, [f"    import os\n    {body}" for body in bodies], tasks=["humaneval"], before=before)
+    assert values(reply) == [1, 0, 0, 0, 0, not isolated, not isolated]
+    assert "did not finish" in reply["tasks"][0]["note"] and "start a process" in reply["tasks"][0]["note"]
+
+
+def test_tasks_that_execute_answers_themselves_are_scored_in_the_sandbox(child, tmp_path):
+    (tmp_path / "own.py").write_text("def run(doc, results):\n    return {'value': eval(results[0])}")
+    (tmp_path / "own.yaml").write_text(
+        "{task: own, unsafe_code: true, dataset_path: math-ai/aime25, test_split: test, doc_to_text: problem, "
+        "doc_to_target: answer, process_results: !function own.run}"
+    )
+    texts = ["print('noise') or 7", f"__import__('os').path.exists({str(child.folder / 'request.json')!r})"]
+    assert values(score_texts(child, texts, tasks=["own"], include_path=str(tmp_path))) == [
+        7,
+        not sandbox.is_isolated(),
+    ]
+    assert values(score_texts(child, ["1", "1"], tasks=["cruxeval_output"])) == [1, 0]
+
+
+@pytest.mark.parametrize(
+    ("forks", "seconds", "problem"), [(6, 60, "started more than 32 processes"), (0, 0, "did not finish within 0 s")]
+)
+def test_the_sandbox_ends_code_that_forks_or_sleeps(forks, seconds, problem):
+    code = f"import os, time\nfor _ in range({forks}): os.fork()\ntime.sleep(60)"
+    assert sandbox.run_python(["-S", "-c", code], b"", sandbox.Limits(10, seconds, 1 << 30)).problem == problem

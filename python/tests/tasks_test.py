@@ -1,0 +1,244 @@
+"""With the same scripted answers, muster-lm-eval gives lm-eval's prompts and metrics."""
+
+import json
+import os
+import shutil
+import statistics
+import subprocess
+import sys
+import zlib
+from pathlib import Path
+
+import pytest
+import stock_tasks
+import tiny
+from lm_eval.models.huggingface import HFLM
+from worker import ENVIRONMENT
+
+BIN = Path(os.environ.get("MUSTER_BIN", tiny.ROOT / "build/release/bin"))
+BUILT_IN_DATA = tiny.ROOT / "build/deps/datasets"
+CHAT = {"apply_chat_template": True, "fewshot_as_multiturn": True, "system_instruction": "Be brief.", "num_fewshot": 2}
+
+
+def scripted_text(task, doc_id, doc):
+    """Right, except for document 1."""
+    if doc_id == 1:
+        return "I cannot say"
+    number = doc_id + 1
+    texts = {
+        "humaneval": f"    return {number}",
+        "mbpp": f"def f(): return {number}",
+        "triviaqa": f" {number}",
+        "aime25": rf"So \boxed{{{number}}}",
+        "minerva": f"Final Answer: The final answer is ${number}$. I hope it is correct.",
+        "mmlu": f"The answer is ({doc.get('answer')}).",
+        "gpqa": f"The answer is {doc.get('answer')}.",
+        "capitals": doc.get("city"),
+    }
+    return texts.get(task.partition("_")[0], f"The answer is {number}.")
+
+
+def scripted_score(context, continuation):
+    checksum = zlib.crc32(f"{context}|{continuation}".encode())
+    return -(checksum % 1000) / 100, checksum % 2 == 0
+
+
+class ScriptedLM(HFLM):
+    def loglikelihood(self, requests):
+        return [scripted_score(*request.args) for request in requests]
+
+    def generate_until(self, requests):
+        return [scripted_text(request.task_name, request.doc_id, request.doc) for request in requests]
+
+
+def prompts(item):
+    context, pairs = None, []
+    for request in item["requests"]:
+        context = request.get("context", context)
+        pairs.append((context, request.get("continuation")))
+    return pairs
+
+
+def scripted_rounds(item):
+    if item["requests"][0]["kind"] == "generate_until":
+        return [[{"text": scripted_text(item["task"], item["doc_id"], item["doc"])}]]
+    return [[dict(zip(("loglikelihood", "is_greedy"), scripted_score(*pair), strict=True)) for pair in prompts(item)]]
+
+
+def totals(entry):
+    values = {}
+    for metric in entry["metrics"]:
+        values[f"{metric['metric']},{metric['filter']}"] = metric["value"]
+        values[f"{metric['metric']}_stderr,{metric['filter']}"] = (
+            "N/A" if metric["stderr"] is None else metric["stderr"]
+        )
+    return values
+
+
+def main_metric(entry):
+    (main,) = (metric for metric in entry["metrics"] if metric["is_main"])
+    return main
+
+
+@pytest.mark.parametrize("settings", [{}, CHAT], ids=["plain", "chat"])
+def test_equals_lm_eval(settings, child, llama, tmp_path):
+    (llama / "chat_template.jinja").write_text(stock_tasks.TEMPLATE)
+    names = [*stock_tasks.SAFE, *stock_tasks.UNSAFE, "capitals"]
+    model = ScriptedLM(str(llama), device="cpu", chat_template_args={"mood": "!"})
+    expected = stock_tasks.reference(model, names, child.data, tmp_path, limit=3, fewshot_random_seed=7, **settings)
+    request = settings | {"tasks": names, "limit": 3, "fewshot_seed": 7, "confirm_run_unsafe_code": True}
+    request |= {"tokenizer": {"name": str(llama)}, "template_args": {"mood": "!"}}
+    request |= {"include_path": str(stock_tasks.OWN_FOLDER)}
+    tasks, items = child.build(**request)
+    scores = child.score(items, scripted_rounds, **request)
+
+    assert [task["task"] for task in tasks] == [task["task"] for task in scores["tasks"]] == list(expected["samples"])
+    assert [task["task"] for task in tasks if task["gated"]] == [name for name in names if name.startswith("gpqa")]
+    assert [group["group"] for group in scores["groups"]] == ["mmlu_pro", "capitals"]
+    assert all(("messages" in item) == bool(settings) for item in items)
+    for entry in scores["tasks"] + scores["groups"]:
+        theirs = expected["results"][entry.get("task") or entry["group"]]
+        assert totals(entry) == pytest.approx({key: theirs[key] for key in theirs if "," in key}, abs=1e-9)
+    by_document = {(item["task"], item["doc_id"]): item for item in items}
+    for task in scores["tasks"]:
+        assert task["num_fewshot"] == expected["n-shot"][task["task"]]
+        assert task["output_type"] != "generate_until" or 0 < main_metric(task)["value"] < 1, task["task"]
+        for record in expected["samples"][task["task"]]:
+            check_document(task, by_document[task["task"], record["doc_id"]], record)
+
+
+def check_document(task, item, record):
+    assert prompts(item) == [
+        (first, second if isinstance(second, str) else None) for first, second in record["arguments"]
+    ]
+    assert (item["doc"], item["target"]) == (record["doc"], str(record["target"]))
+    sample = task["samples"][record["doc_id"]]
+    for metric, value in zip(task["metrics"], sample["values"], strict=True):
+        if metric["filter"] == record["filter"]:
+            theirs = record[metric["metric"]]
+            assert metric["is_mean"] == (not isinstance(theirs, list | tuple))
+            assert value == (
+                None if isinstance(theirs, tuple) else statistics.fmean(theirs) if isinstance(theirs, list) else theirs
+            )
+    if record["filter"] not in ("none", "create_test"):
+        assert (sample["answers"][task["filters"].index(record["filter"])] or "[invalid]") == record["filtered_resps"][
+            0
+        ]
+
+
+def test_rounds_are_averaged_with_errors_over_documents(child):
+    request = {"tasks": ["gsm8k", "copa"], "limit": 2, "stock_only": True}
+    _, items = child.build(**request)
+    texts = [["#### 1", "#### 1", "#### 1", "no"], ["#### 2", "#### 5", "no", "no"]]
+
+    def rounds_of(item):
+        return (
+            [[{"text": text}] for text in texts[item["doc_id"]]] if item["task"] == "gsm8k" else scripted_rounds(item)
+        )
+
+    gsm8k, copa = child.score(items, rounds_of, **request)["tasks"]
+    assert [main_metric(gsm8k)[key] for key in ("filter", "value", "stderr")] == [
+        "strict-match",
+        0.5,
+        pytest.approx(0.25),
+    ]
+    assert [sample["answers"][0] for sample in gsm8k["samples"]] == ["1", "1", "1", None, "2", "5", None, None]
+    assert len(copa["samples"]) == 2
+    assert "document 1 changed" in child.score(items[:-1], rounds_of, **request)["error"]["message"]
+    items[0]["doc"]["answer"] = "#### 9"
+    assert "gsm8k: document 0 changed" in child.score(items, rounds_of, **request)["error"]["message"]
+
+
+def test_answers_are_scored_against_the_choices_in_the_prompt(child):
+    request = {"tasks": ["gpqa_diamond_n_shot"]}  # It shuffles whenever lm-eval asks for its documents.
+
+    def right_answer(item):
+        right = item["doc"]["Correct Answer"]
+        is_right = [f"{letter.strip()} {right}\n" in context for context, letter in prompts(item)]
+        return [[{"loglikelihood": one - 2, "is_greedy": False} for one in is_right]]
+
+    (task,) = child.score(child.build(**request)[1], right_answer, **request)["tasks"]
+    assert (len(task["samples"]), main_metric(task)["value"]) == (8, 1)
+
+
+def test_a_task_with_its_own_repeats(child):
+    request = {"tasks": ["gsm8k_cot_self_consistency"], "limit": 1, "sampling_seed": 5}
+    _, items = child.build(**request)
+    assert [(item["requests"][0]["seed"], item["requests"][0]["repeat"]) for item in items] == [
+        (5, n) for n in range(64)
+    ]
+    scores = child.score(items, lambda item: [[{"text": f"The answer is {int(item in items[8:])}"}]], **request)
+    values = {metric["filter"]: metric["value"] for metric in scores["tasks"][0]["metrics"]}
+    assert values == {"score-first": 0, "maj@8": 0, "maj@64": 1}
+
+
+MIXED = """
+import datasets
+from lm_eval.api.instance import Instance
+from lm_eval.api.task import ConfigurableTask
+
+class Mixed(ConfigurableTask):
+    def __init__(self, config):
+        super().__init__(config={key: value for key, value in config.items() if key != "class"})
+    def download(self, _):
+        self.dataset = {"test": datasets.Dataset.from_dict({"q": [self.config.metadata["pretrained"], "b"]})}
+    def construct_requests(self, doc, ctx, metadata, **_):
+        kinds = {"generate_until": {}, "loglikelihood": "!"}
+        return [Instance(kind, doc, (ctx, second), 0, metadata) for kind, second in kinds.items()]
+    def process_results(self, doc, results):
+        return {"sum": len(results[0]) + results[1][0]}
+"""
+
+
+def test_a_task_with_two_kinds_of_requests_that_reads_the_models_name(child, tmp_path):
+    (tmp_path / "mixed.py").write_text(MIXED)
+    (tmp_path / "a.yaml").write_text(
+        "{task: mixed, class: !function mixed.Mixed, test_split: test, doc_to_text: q, doc_to_target: q}"
+    )
+    request = {"tasks": ["mixed"], "include_path": str(tmp_path), "tokenizer": {"name": "lab/a"}}
+    _, items = child.build(**request)
+    assert list(map(prompts, items)) == [[("lab/a", None)], [("lab/a", "!")], [("b", None)], [("b", "!")]]
+    answers = iter([{"text": "abc"}, {"loglikelihood": -1}, {"text": ""}, {"loglikelihood": -5}])
+    (task,) = child.score(items, lambda _: [[next(answers) | {"is_greedy": False}]], **request)["tasks"]
+    assert [sample["values"] for sample in task["samples"]] == [[2], [-5]]
+
+
+def test_the_bundled_tasks_have_the_prompts_and_metrics_of_the_built_in_ones(child):
+    request = {"tasks": ["tinyMMLU", "tinyHellaswag"], "bundle": str(BIN / "benchmark-rows.jsonl"), "stock_only": True}
+    tasks, items = child.build(**request)
+    assert "run 0-shot" in tasks[1]["note"]
+    for name in request["tasks"]:
+        printed = subprocess.check_output([BIN / "muster", "requests", name, "--num_fewshot", "0"])
+        expected = [(one["context"], one["continuation"]) for one in map(json.loads, printed.splitlines())]
+        assert [pair for item in items if item["task"] == name for pair in prompts(item)] == expected
+    scores = child.score(items, scripted_rounds, **request)
+    assert [main_metric(task)["metric"] for task in scores["tasks"]] == ["acc", "acc_norm_raw"]
+
+
+def test_a_folder_of_data_needs_no_readme(child, tmp_path):
+    shutil.copytree(
+        BUILT_IN_DATA / "allenai/ai2_arc", tmp_path / "allenai/ai2_arc", ignore=shutil.ignore_patterns("*.md")
+    )
+    (task,), (item,) = child.build(tasks=["arc_easy"], limit=1, data_dir=str(tmp_path))
+    assert (task["documents"], item["lengths"]) == (2376, list(map(len, item["doc"]["choices"]["text"])))
+
+
+def test_names_groups_tags_and_patterns(child):
+    reply = child.step("resolve", tasks=["aime2[45]", "mmlu_pro", "mmlu_pro_law", "ai2_arc", "wikitext"])
+    assert (reply["tasks"][:3], len(reply["tasks"])) == (["aime24", "aime25", "mmlu_pro_biology"], 19)
+    assert (reply["groups"], len(reply["kinds"])) == (["mmlu_pro"], 3)
+    assert "error" not in child.step("resolve", tasks=stock_tasks.SAFE, stock_only=True)
+    listed = child.step("list")
+    assert "ifeval" in listed["tasks"] and "mmlu" in listed["groups"] and "ai2_arc" in listed["tags"]
+
+
+def test_the_program_renders_conversations_without_pytorch(llama, tmp_path):
+    (llama / "chat_template.jinja").write_text(stock_tasks.TEMPLATE)
+    user, assistant = {"role": "user", "content": "é"}, {"role": "assistant", "content": "A"}
+    request = {"tokenizer": {"name": str(llama)}, "conversations": [[user], [user, assistant]], "memory_bytes": 1 << 30}
+    (tmp_path / "request.json").write_text(json.dumps(request))
+    command = [sys.executable, "-X", "importtime", "-m", "muster.tasks", "render", tmp_path]
+    imports = subprocess.run(command, env=ENVIRONMENT, capture_output=True, text=True, check=True).stderr
+    assert " transformers.utils\n" in imports and " torch._C\n" not in imports
+    start = "<s>### user\né</s>\n### assistant\n"
+    assert json.loads((tmp_path / "reply.json").read_text())["prompts"] == [start, start + "A"]
