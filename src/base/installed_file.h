@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <string_view>
 
 #include "base/result.h"
@@ -13,5 +14,8 @@ namespace muster {
 // kNotFound or kDataLoss. A failure is not remembered, so a daemon finds a file that is added
 // later.
 Result<std::string_view> installed_file(const char* name, const char* sha256_hex);
+
+// Where such a file is, for another program. Empty if it is missing.
+std::filesystem::path installed_path(const char* name);
 
 }  // namespace muster

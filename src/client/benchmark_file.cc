@@ -52,7 +52,9 @@ Status check_is_data_file(const Path& path) {
     return refuse("it is a task file; name the data file beside it");
   }
   if (extension_of(path) == ".yaml" || extension_of(path) == ".yml") {
-    return refuse("muster does not read lm-eval's YAML; run it with 'lm_eval --model muster'");
+    return refuse(
+        "this is lm-eval's YAML; pass its folder with --include_path and its task's name with "
+        "--tasks");
   }
   const uintmax_t size = std::filesystem::file_size(path, error);
   if (error || size <= files::kMaxFileBytes) return {};

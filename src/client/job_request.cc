@@ -8,6 +8,7 @@
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "wire/bounds.h"
 #include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
 #include "wire/task_options.h"
@@ -109,6 +110,14 @@ Status set_tasks_and_options(const RunOptions& run, pb::JobRequest& request) {
   if (run.fewshot_seed) request.set_fewshot_seed(*run.fewshot_seed);
   if (run.sampling_seed) request.set_sampling_seed(*run.sampling_seed);
   request.set_gen_kwargs(run.gen_kwargs);
+  if (run.repeats > 1) request.set_repeats(run.repeats);
+  request.set_think_end_token(run.think_end_token);
+  if (run.lm_eval) {
+    *request.mutable_lm_eval() = *run.lm_eval;
+    request.mutable_lm_eval()->mutable_selection()->Assign(run.tasks.begin(), run.tasks.end());
+    for (const std::string& word : run.tasks) request.add_tasks(wire::fit_text(word, 64));
+    return {};
+  }
   MUSTER_TRY(const eval::Selection selection, eval::select_tasks(run.tasks));
   for (const std::string& name : selection.tasks) {
     MUSTER_TRY(const eval::Task* task, eval::find_task(name));

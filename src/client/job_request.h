@@ -27,6 +27,10 @@ struct RunOptions {
   std::string username;
   bool force = false;
   bool is_private = false;
+  // These three are as in pb::JobRequest. With `lm_eval`, no name in `tasks` is a built-in task.
+  std::optional<pb::LmEvalOptions> lm_eval;
+  uint32_t repeats = 0;
+  std::string think_end_token;
 };
 
 // Checks the words and turns them into a request: tasks and shots are known, a directory is a model

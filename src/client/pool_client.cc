@@ -514,11 +514,7 @@ Result<pb::GetPageReply> PoolClient::get_page(const pb::GetPage& asked) {
       [&](auto& stub, auto* context, auto* out) { return stub.Get(context, asked, out); });
 }
 
-Status PoolClient::put_report(const std::string& job, uint32_t run, const std::string& report) {
-  pb::PutReport asked;
-  asked.set_job(job);
-  asked.set_run(run);
-  asked.set_report(report);
+Status PoolClient::put_report(const pb::PutReport& asked) {
   MUSTER_TRY_STATUS(call_pages<pb::PutReportReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.Report(context, asked, out); }));
   return {};

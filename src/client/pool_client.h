@@ -17,6 +17,7 @@ class MissingPages;
 class MissingPagesReply;
 class PutPage;
 class PutPageReply;
+class PutReport;
 class UploadChunk;
 class UploadChunkReply;
 }  // namespace muster::v1
@@ -46,6 +47,8 @@ class PoolClient {
   // kUnsupported if the server's release would ignore or misread a part of the request. It asks the
   // server only for such a request. submit() calls it.
   Status check_capabilities(const pb::JobRequest& request);
+  // The same for one feature. `action` names what the server then cannot do.
+  Status require_feature(pb::Feature feature, const std::string& action);
   // Fails if the pool would refuse the job for good, so that nothing is uploaded for it. A
   // temporary refusal is left to submit(), and so is everything on a server before release 3.
   Status check_job(const pb::JobRequest& request);
@@ -82,8 +85,7 @@ class PoolClient {
   Result<pb::MissingPagesReply> missing_pages(const pb::MissingPages& asked);
   Result<pb::PutPageReply> put_page(const pb::PutPage& asked);
   Result<pb::GetPageReply> get_page(const pb::GetPage& asked);
-  // `run` 0 is the latest.
-  Status put_report(const std::string& job, uint32_t run, const std::string& report);
+  Status put_report(const pb::PutReport& asked);  // Run 0 is the latest.
 
   // A new token, whose secret nobody but the caller ever has. Its id and hash are drawn here.
   struct MadeToken {
@@ -106,7 +108,6 @@ class PoolClient {
  private:
   struct Line;
   class Watching;
-  Status require_feature(pb::Feature feature, const std::string& action);
   Result<pb::ItemsReply> items(const pb::GetItems& asked);
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);

@@ -8,7 +8,6 @@
 namespace muster::eval {
 namespace {
 
-constexpr const char* kBundleFile = "benchmark-rows.jsonl";
 // A job's id does not cover the rows, so every installation must have exactly these.
 constexpr const char* kBundleSha256 =
     "d43b5a439ba5c211c7df89913805d25ee70b7c4477278a1bfdcad1f14766a0de";

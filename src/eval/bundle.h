@@ -8,6 +8,8 @@
 // program's directory or in ../share/muster. Installations for workers do not have it.
 namespace muster::eval {
 
+inline constexpr const char* kBundleFile = "benchmark-rows.jsonl";
+
 // Reads the file and checks its hash, unless an earlier call succeeded. Thread-safe.
 // kUnsupported: it is missing or damaged. The message names no directory of this machine, because
 // it can become a job's public reason.

@@ -9,10 +9,12 @@ Digest document_hash(const Json& doc) {
 Digest documents_digest(const std::vector<Item>& items) {
   std::vector<Digest> hashes;
   hashes.reserve(items.size());
-  for (const Item& item : items) {
-    hashes.push_back(item.doc.empty() ? request_digest(item.requests) : document_hash(item.doc));
-  }
+  for (const Item& item : items) hashes.push_back(document_digest(item));
   return frozen_digest(hashes);
+}
+
+Digest document_digest(const Item& item) {
+  return item.doc.empty() ? request_digest(item.requests) : document_hash(item.doc);
 }
 
 }  // namespace muster::eval

@@ -14,4 +14,7 @@ Digest document_hash(const Json& doc);
 // item without a document is identified by its requests.
 Digest documents_digest(const std::vector<Item>& items);
 
+// One item's part of documents_digest().
+Digest document_digest(const Item& item);
+
 }  // namespace muster::eval

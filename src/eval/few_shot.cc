@@ -33,15 +33,14 @@ class ExampleSampler {
         count_(static_cast<size_t>(prompting.num_fewshot)),
         random_(prompting.seed) {}
 
-  Result<std::string> next(const Document& document) {
-    if (count_ == 0) return "";
+  Result<std::vector<Document>> next(const Document& document) {
+    std::vector<Document> examples;
+    if (count_ == 0) return examples;
     MUSTER_TRY(const std::vector<size_t> indices, choose(document));
-    std::string text;
     for (const size_t index : indices) {
-      MUSTER_TRY(const Document example, example_at(index));
-      text += example_text(example, prompting_.output);
+      MUSTER_TRY(examples.emplace_back(), example_at(index));
     }
-    return text;
+    return examples;
   }
 
  private:
@@ -145,6 +144,49 @@ Item document_item(Document document, const std::string& prefix, const Prompting
   return item;
 }
 
+// lm-eval adds the blank line only where neither text has white space at the boundary.
+std::string join_paragraphs(const std::string& first, const std::string& second) {
+  const bool touch =
+      !first.empty() && !second.empty() &&
+      count_space_runs(first + " " + second) > count_space_runs(first) + count_space_runs(second);
+  return first + (touch ? "\n\n" : "") + second;
+}
+
+Json chat_message(const char* role, const std::string& content) {
+  return {{"role", role}, {"content", content}};
+}
+
+// Appends the document's turns, and returns its own system message.
+std::string add_turns(const Document& document, const std::string& prefix, Json& turns) {
+  if (document.messages.is_null()) {
+    turns.push_back(chat_message("user", prefix + document.context));
+    return "";
+  }
+  const Json& own = document.messages;
+  const bool has_system = own.front()["role"] == "system";
+  turns.insert(turns.end(), own.begin() + (has_system ? 1 : 0), own.end());
+  return has_system ? own.front()["content"].get<std::string>() : "";
+}
+
+Json conversation_of(const Document& document, const std::vector<Document>& examples,
+                     const std::string& system, const Prompting& prompting) {
+  Json turns = Json::array();
+  std::string inline_examples;
+  for (const Document& example : examples) {
+    if (!prompting.chat.fewshot_as_multiturn) {
+      inline_examples += example_text(example, prompting.output);
+      continue;
+    }
+    add_turns(example, "", turns);
+    turns.push_back(chat_message(
+        "assistant", example.choices.empty() ? example.target
+                                             : example.choices[static_cast<size_t>(example.gold)]));
+  }
+  const std::string whole = join_paragraphs(system, add_turns(document, inline_examples, turns));
+  if (!whole.empty()) turns.insert(turns.begin(), chat_message("system", whole));
+  return turns;
+}
+
 }  // namespace
 
 Documents view_of(const std::vector<Document>& documents) {
@@ -155,6 +197,9 @@ Documents view_of(const std::vector<Document>& documents) {
 Result<std::vector<Item>> assemble_items(const Documents& documents, const Documents& examples,
                                          const Prompting& prompting) {
   ExampleSampler sampler(examples, prompting);
+  const std::string system =
+      join_paragraphs(prompting.chat.system_instruction, prompting.description);
+  const bool is_chat = prompting.chat.apply_chat_template && prompting.output != Output::kRolling;
   std::vector<Item> items;
   items.reserve(documents.size);
   for (size_t index = 0; index < documents.size; ++index) {
@@ -162,10 +207,13 @@ Result<std::vector<Item>> assemble_items(const Documents& documents, const Docum
     const Status valid =
         document ? check_gold(*document, prompting.output) : fail(document.error());
     if (!valid) return fail(valid.error().in("document " + std::to_string(index)));
-    MUSTER_TRY(const std::string shots, sampler.next(*document));
-    std::string prefix = prompting.description;
-    prefix.append(shots).append(document->preamble);
+    MUSTER_TRY(const auto shots, sampler.next(*document));
+    std::string prefix = system;
+    for (const Document& example : shots) prefix += example_text(example, prompting.output);
+    prefix += document->preamble;
+    Json messages = is_chat ? conversation_of(*document, shots, system, prompting) : Json();
     items.push_back(document_item(*std::move(document), prefix, prompting));
+    items.back().messages = std::move(messages);
     items.back().doc_id = static_cast<int64_t>(index);
   }
   return items;

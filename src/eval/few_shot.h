@@ -32,6 +32,7 @@ struct Document {
   std::vector<int64_t> labels;   // As in Item.
   int64_t words = 0, bytes = 0;  // As in Item; see count_words().
   Json doc;                      // As in Item.
+  Json messages;                 // A conversation that replaces `context`, or null.
 };
 
 // Documents that are made on demand, because few of a training split's rows become examples.
@@ -50,6 +51,13 @@ enum class Sampler : uint8_t {
   kRandomExceptOwn,
 };
 
+// lm-eval's flags of the same names.
+struct ChatOptions {
+  bool apply_chat_template = false;  // Items then have `messages`, which the caller must render.
+  bool fewshot_as_multiturn = false;
+  std::string system_instruction;
+};
+
 struct Prompting {
   Output output = Output::kMultipleChoice;
   std::string description;  // Begins every context, with no separator after it.
@@ -57,6 +65,7 @@ struct Prompting {
   Sampler sampler = Sampler::kRandom;
   uint32_t seed = kDefaultSeed;
   Generation generation;  // For kGenerate.
+  ChatOptions chat;
 };
 
 // One item per document, with doc_id counted from 0. Without few-shot examples, `examples` may be

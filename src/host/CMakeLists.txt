@@ -1,2 +1,2 @@
-muster_library(host FOLDERS model tasks
+muster_library(host FOLDERS lm_eval model scores tasks
   DEPS muster_roles muster_eval)

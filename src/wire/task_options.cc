@@ -7,20 +7,20 @@ namespace {
 
 template <typename Predicate>
 bool any_built_in_task(const pb::JobRequest& request, Predicate holds) {
-  return !is_upload(request) &&
+  return !is_upload(request) && !request.has_lm_eval() &&
          std::any_of(request.tasks().begin(), request.tasks().end(), [&](const std::string& name) {
            const auto task = eval::find_task(name);
            return task && holds(**task);
          });
 }
 
+}  // namespace
+
 pb::RequestKind kind_of_output(eval::Output output) {
   if (output == eval::Output::kGenerate) return pb::REQUEST_KIND_GENERATE;
   return output == eval::Output::kRolling ? pb::REQUEST_KIND_ROLLING
                                           : pb::REQUEST_KIND_LOGLIKELIHOOD;
 }
-
-}  // namespace
 
 eval::TaskOptions task_options(const pb::JobRequest& request) {
   eval::TaskOptions options{.default_fewshot = request.default_fewshot(),
@@ -32,6 +32,12 @@ eval::TaskOptions task_options(const pb::JobRequest& request) {
   return options;
 }
 
+std::optional<bool> enables_thinking(const pb::JobRequest& request) {
+  const std::string& text = request.lm_eval().template_args();
+  const auto value = get_bool(parse_json(text, text.size()).value_or(Json()), "enable_thinking");
+  return value ? std::optional(*value) : std::nullopt;
+}
+
 bool needs_data(const pb::JobRequest& request) {
   const eval::TaskOptions options = task_options(request);
   return any_built_in_task(
@@ -39,11 +45,11 @@ bool needs_data(const pb::JobRequest& request) {
 }
 
 bool needs_pages(const pb::JobRequest& request) {
-  return is_upload(request) || needs_data(request);
+  return is_upload(request) || request.has_lm_eval() || needs_data(request);
 }
 
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind) {
-  if (is_upload(request)) {
+  if (is_upload(request) || request.has_lm_eval()) {
     return std::find(request.kinds().begin(), request.kinds().end(), kind) != request.kinds().end();
   }
   return any_built_in_task(

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "eval/tasks/task.h"
@@ -13,11 +14,21 @@ eval::TaskOptions task_options(const pb::JobRequest& request);
 // Whether the client built the job's requests.
 inline bool is_upload(const pb::JobRequest& request) { return !request.manifest().empty(); }
 
+// Whether lm-eval builds and scores the job on a coordinator. No task is then the built-in one.
+inline bool needs_lm_eval(const pb::JobRequest& request) {
+  return request.has_lm_eval() && !is_upload(request);
+}
+
+// enable_thinking among the arguments of the chat template, if it is given.
+std::optional<bool> enables_thinking(const pb::JobRequest& request);
+
 // Whether a coordinator needs data from the Hub or from --data_dir to build the job's requests.
 bool needs_data(const pb::JobRequest& request);
 
 // Whether the job is an upload or needs data. Servers and coordinators of release 1 cannot run it.
 bool needs_pages(const pb::JobRequest& request);
+
+pb::RequestKind kind_of_output(eval::Output output);
 
 // Whether the job has requests of this kind.
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind);

@@ -41,7 +41,9 @@ Status read_and_check(std::string_view task_file, std::string_view bytes) {
   if (settings.prompt != "") check_round_trip(file);
   const std::string name = files::benchmark_name(settings.name);
   MUSTER_CHECK(!name.empty() && name.size() <= 64 && !eval::find_task(name));
-  MUSTER_TRY(const auto task, files::build_benchmark(name, file, nullptr, settings, {}));
+  const bool is_chat = !file.documents.front().messages.is_null();
+  MUSTER_TRY(const auto task,
+             files::build_benchmark(name, file, nullptr, settings, {.chat = {is_chat, is_chat}}));
   MUSTER_CHECK(!task.items.empty() && eval::scoring_from_json(eval::to_json(task.scoring)));
   for (const eval::Item& item : task.items) {
     MUSTER_CHECK(eval::check_item(task.scoring, item));
@@ -74,6 +76,8 @@ std::vector<std::string> seeds() {
           "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
           "question\tanswer\n\"a\" b\t12\n",
           utf16,
+          R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
+          R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})",
           "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
           R"({"context": "a", "target": [1.10, "b"]})",
           with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",

@@ -71,7 +71,8 @@ roles::Evaluate reference_command() {
 // Adds to the metrics what a coordinator adds.
 ReferenceJob evaluated_job() {
   ReferenceJob job{reference_command(), {}};
-  pb::JobResult& result = *job.row.mutable_result() = host::evaluate_job(job.command).value();
+  pb::JobResult& result = *job.row.mutable_result() =
+      host::evaluate_job(job.command).value().result;
   for (int i = 0; i < result.tasks_size(); ++i) {
     const eval::TaskData& data = job.command.tasks->at(static_cast<size_t>(i));
     pb::TaskResult& task = *result.mutable_tasks(i);
@@ -189,7 +190,7 @@ TEST(EvaluateJob, TraitsLocateTheValuesOfAMetricThatFollowsAnOmittedOne) {
       {{},
        std::make_shared<roles::FrozenTasks>(1, task),
        std::make_shared<roles::SettledResponses>(1, std::vector(1, std::vector<pb::Response>(1)))});
-  const pb::TaskResult& evaluated = result.value().tasks(0);
+  const pb::TaskResult& evaluated = result.value().result.tasks(0);
   ASSERT_EQ(evaluated.metrics_size(), 1);
   EXPECT_EQ(evaluated.metrics(0).traits().value_index(), 1u);
   EXPECT_EQ(evaluated.documents_digest().size(), 32u);

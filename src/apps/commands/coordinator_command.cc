@@ -7,6 +7,7 @@
 #include "apps/daemon/node.h"
 #include "cli/flags/server_address.h"
 #include "eval/bundle.h"
+#include "host/lm_eval/lm_eval.h"
 #include "io/mesh/pages_client.h"
 #include "io/tasks/freezer.h"
 #include "io/tasks/model_lookup.h"
@@ -22,6 +23,16 @@ struct CoordinatorOptions {
   cli::DataFlags data;
 };
 
+std::vector<pb::Feature> missing_coordinator_features(const host::LmEvalSettings& lm_eval) {
+  std::vector<pb::Feature> missing;
+  if (const Status rows = eval::check_bundle(); !rows) {
+    spdlog::warn("{}", rows.error().message);
+    missing.push_back(pb::FEATURE_BUNDLED_ROWS);
+  }
+  if (lm_eval.program.empty()) missing.push_back(pb::FEATURE_LM_EVAL);
+  return missing;
+}
+
 Status coordinate(const CoordinatorOptions& options) {
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
@@ -32,11 +43,15 @@ Status coordinate(const CoordinatorOptions& options) {
     if (const auto file = data.irt_file(); !file) return fail(file.error().in("--irt_file"));
   }
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "coordinator"));
-  if (const Status rows = eval::check_bundle(); !rows) spdlog::warn("{}", rows.error().message);
+  const host::LmEvalSettings lm_eval{.program = host::find_lm_eval(),
+                                     .data_dir = expanded(options.data.data_dir),
+                                     .proxy = options.server.proxy,
+                                     .stock_only = true,
+                                     .is_stopped = [&data] { return data.is_stopped(); }};
   io::PagesClient pages(server, node->credentials());
-  io::Freezer freezer(node->loop(), pages, data);
+  io::Freezer freezer(node->loop(), pages, data, lm_eval);
   const io::StopSignal::Ending ending_freezer(node->signal(), "a job's requests to be built");
-  io::ModelLookup lookup(node->loop(), hub, data);
+  io::ModelLookup lookup(node->loop(), hub, data, lm_eval);
   const io::StopSignal::Ending ending_lookup(node->signal(), "a model lookup on the Hub");
   const io::DataSets::Stopper stop_downloads(data);
   std::vector<Node::Hosted> roles;
@@ -45,7 +60,8 @@ Status coordinate(const CoordinatorOptions& options) {
   Status ended = node->run(server,
                            {.role_flag = pb::ROLE_FLAG_COORDINATOR,
                             .version = MUSTER_VERSION,
-                            .hardware = this_hardware()},
+                            .hardware = this_hardware(),
+                            .missing_features = missing_coordinator_features(lm_eval)},
                            {.hub = &lookup, .compute = &freezer}, std::move(roles), "coordinator",
                            options.drain.at_most());
   pages.stop();

@@ -16,6 +16,8 @@
 #include "cli/output/ask_output.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
+#include "client/score_report.h"
+#include "muster/v1/pages.pb.h"
 #include "wire/pages/asked_items.h"
 #include "wire/results/report.h"
 
@@ -90,8 +92,12 @@ bool has_generation(const eval::TaskData& task) {
 
 Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
-  MUSTER_TRY(const client::RunOptions run, resolve_ask_options(options));
+  MUSTER_TRY(client::RunOptions run, resolve_ask_options(options));
+  const bool thinks = !std::exchange(run.think_end_token, "").empty();
   if (std::ranges::any_of(asked.tasks, has_generation)) {
+    if (thinks)
+      return fail(Code::kUnsupported,
+                  "--model_args: put think_end_token into each request instead");
     MUSTER_TRY_STATUS(check_generation_args(options.model.model_args));
   }
   MUSTER_TRY(pb::JobRequest request, client::make_request(run));
@@ -124,11 +130,10 @@ Result<std::string> read_report_file(const std::string& file) {
   std::string text;
   MUSTER_TRY_STATUS(read_input_pieces(expanded(file), [&](std::string_view piece) -> Status {
     text += piece;
-    if (text.size() <= wire::kMaxReportBytes) return {};
+    if (text.size() <= host::kMaxScoresBytes) return {};
     return fail(Code::kDataLoss,
-                "the report is longer than " + std::to_string(wire::kMaxReportBytes) + " bytes");
+                "the report is longer than " + std::to_string(host::kMaxScoresBytes) + " bytes");
   }));
-  MUSTER_TRY_STATUS(wire::parse_report(text));
   return text;
 }
 
@@ -137,7 +142,18 @@ Status report_metrics(const ReportOptions& options) {
   auto text = read_report_file(options.file);
   if (!text) return fail(in_input_file(text.error(), options.file));
   client::PoolClient pool(server);
-  return pool.put_report(options.job, options.run, *text);
+  if (const auto json = parse_json(*text, text->size()); json && json->contains("tasks")) {
+    auto scores = host::read_job_scores(*json);
+    if (!scores) return fail(in_input_file(scores.error(), options.file));
+    return client::report_scores(pool, options.job, options.run, *std::move(scores));
+  }
+  if (const auto valid = wire::parse_report(*text); !valid)
+    return fail(in_input_file(valid.error(), options.file));
+  pb::PutReport report;
+  report.set_job(options.job);
+  report.set_run(options.run);
+  report.set_report(*text);
+  return pool.put_report(report);
 }
 
 void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload download) {

@@ -3,8 +3,10 @@
 #include <memory>
 #include <string>
 
+#include "base/printable.h"
 #include "cli/commands/command.h"
 #include "cli/output/table.h"
+#include "client/local_tasks.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 
@@ -13,7 +15,7 @@ namespace {
 
 struct ListOptions {
   std::string what = "tasks";
-  bool json = false;
+  bool json = false, lm_eval = false;
 };
 
 void print_groups_table() {
@@ -66,7 +68,20 @@ Status print_tasks_json() {
   return {};
 }
 
+Status list_lm_eval_names(const ListOptions& options) {
+  MUSTER_TRY(const Json names, client::list_local_tasks({}));
+  for (const std::string kind : {"group", "tag", "task"}) {
+    if (options.what == (kind == "task" ? "groups" : "subtasks")) continue;
+    for (const Json& name : get_or_null(names, kind + "s")) {
+      const bool is_plain = !options.json && name.is_string();
+      std::puts(printable(is_plain ? name.get<std::string>() : Json{{kind, name}}.dump()).c_str());
+    }
+  }
+  return {};
+}
+
 Status list_catalog(const ListOptions& options) {
+  if (options.lm_eval) return list_lm_eval_names(options);
   const bool has_groups = options.what != "subtasks", has_tasks = options.what != "groups";
   if (options.json) {
     if (has_groups) print_groups_json();
@@ -91,6 +106,7 @@ void add_ls_command(CLI::App& app, Commands& commands) {
       ->capture_default_str();
   command->add_flag("--json", options->json,
                     "Print JSON lines, with each task's configuration, instead of tables");
+  command->add_flag("--lm_eval", options->lm_eval, "List the names that lm-eval has instead");
   command->footer("Example:\n  muster ls tasks");
   commands["ls"] = [options] { return list_catalog(*options); };
 }

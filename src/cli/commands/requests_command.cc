@@ -9,6 +9,7 @@
 #include "cli/flags/benchmark_flags.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/task_flags.h"
+#include "cli/jobs/run_plan.h"
 #include "client/job_request.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
@@ -17,12 +18,8 @@
 namespace muster::cli {
 namespace {
 
-struct RequestsOptions {
-  client::RunOptions run;  // Only the tasks and what changes their requests.
-  std::string seed;
-  std::vector<std::string> gen_kwargs;
+struct RequestsOptions : RunFlags {
   DataFlags data;
-  BenchmarkFlags benchmark;
   OpenDataSource open_data;
 };
 
@@ -106,15 +103,38 @@ Status print_built_in_requests(const RequestsOptions& options,
 
 Result<eval::TaskOptions> resolve_task_options(const RequestsOptions& options) {
   client::RunOptions run = options.run;
-  if (!options.gen_kwargs.empty()) {
-    MUSTER_TRY(const auto notes, apply_gen_kwargs(options.gen_kwargs, run));
+  if (!options.lm_eval.gen_kwargs.empty()) {
+    MUSTER_TRY(const auto notes, apply_gen_kwargs(options.lm_eval.gen_kwargs, run));
     std::ranges::for_each(notes, print_requests_note);
   }
-  if (!options.seed.empty()) {
-    MUSTER_TRY(const auto notes, apply_seed(options.seed, run));
+  if (!options.lm_eval.seed.empty()) {
+    MUSTER_TRY(const auto notes, apply_seed(options.lm_eval.seed, run));
     std::ranges::for_each(notes, print_requests_note);
   }
   return task_options_of(run);
+}
+
+// With a model, the tasks are planned as for `muster run`, which adds chat templates and lm-eval.
+Status print_model_requests(const RequestsOptions& options) {
+  MUSTER_TRY(auto plans, plan_run(options));
+  for (RunPlan& plan : plans) {
+    if (plan.files.empty() && !plan.run.lm_eval) {
+      MUSTER_TRY_STATUS(
+          print_built_in_requests(options, plan.run.tasks, task_options_of(plan.run)));
+      continue;
+    }
+    if (plan.files.empty())
+      MUSTER_TRY_STATUS(client::check_has_lm_eval("lm-eval builds these requests"));
+    MUSTER_TRY(PinnedJob job, pin_job(plan, plan.models.front()));
+    client::LocalLmEval& local = plan.chat.local;
+    local.data_dir = options.data.data_dir;
+    MUSTER_TRY(const auto tasks,
+               plan.files.empty()
+                   ? client::build_local_tasks(local, job.request)
+                   : client::complete_files(local, job.request, std::move(plan.files)));
+    std::ranges::for_each(tasks, print_task_requests);
+  }
+  return {};
 }
 
 Status print_requests(const RequestsOptions& options) {
@@ -137,7 +157,8 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
       "requests", "Print the requests of a task or a benchmark file as JSON lines");
   command
       ->add_option("task", options->run.tasks,
-                   "Built-in tasks, groups, patterns or benchmark files, separated by commas")
+                   "Tasks, groups, patterns or benchmark files, separated by commas. Those of "
+                   "lm-eval need a model")
       ->delimiter(',')
       ->required();
   command
@@ -149,18 +170,29 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
                    "The number of examples in each prompt")
       ->type_name("N")
       ->check(CLI::Range(0, 1'000'000));
-  command->add_option("--seed", options->seed, "The seed, as for 'muster run'")->type_name("SEED");
+  command->add_option("--seed", options->lm_eval.seed, "The seed, as for 'muster run'")
+      ->type_name("SEED");
   command
-      ->add_option("--gen_kwargs", options->gen_kwargs,
+      ->add_option("--gen_kwargs", options->lm_eval.gen_kwargs,
                    "The settings for generating text, as for 'muster run'")
       ->type_name("ARGS")
       ->allow_extra_args(false);
   add_data_dir_flag(*command, options->data);
+  add_model_flags(*command, options->lm_eval);
+  add_prompt_flags(*command, options->lm_eval.chat);
   add_benchmark_flags(*command, options->benchmark);
   command->footer(
       "The lines are the input of 'muster-engine score' and 'muster-engine generate'.\n\n"
       "Example:\n  muster requests tinyMMLU --limit 2");
-  commands["requests"] = [options] { return print_requests(*options); };
+  commands["requests"] = [options] {
+    LmEvalFlags& flags = options->lm_eval;
+    flags.llm_names = {flags.llm_name};
+    const ChatFlags& chat = flags.chat;
+    const bool is_plain = flags.llm_name.empty() && flags.model_args.empty() &&
+                          !chat.apply_chat_template && !chat.fewshot_as_multiturn &&
+                          chat.system_instruction.empty() && chat.local.include_path.empty();
+    return is_plain ? print_requests(*options) : print_model_requests(*options);
+  };
 }
 
 }  // namespace muster::cli

@@ -9,6 +9,7 @@
 #include "cli/jobs/follow_job.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
+#include "cli/jobs/submit_job.h"
 #include "cli/local/local_run.h"
 
 namespace muster::cli {
@@ -19,21 +20,20 @@ struct RunCommandOptions : RunFlags {
   SlurmRunFlags slurm;
 };
 
-JobOutput output_of(const RunCommandOptions& options) {
+JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
   return {.json = options.json,
           .output_path = options.lm_eval.output_path,
           .log_samples = options.lm_eval.log_samples,
-          .names = {}};
+          .names = {},
+          .scorer = plan.chat.local};
 }
 
 Status run_one_model(client::PoolClient& pool, const RunPlan& plan, JobOutput output) {
   MUSTER_TRY(PinnedJob job, pin_job(plan, plan.models.front()));
-  MUSTER_TRY(const auto request, upload_job(pool, plan, std::move(job.request)));
   output.names = std::move(job.names);
-  Status done = submit_and_follow(pool, request, output);
-  if (done) return done;
-  const auto fallback = fallback_request(request, done.error(), print_run_note);
-  return fallback ? submit_and_follow(pool, *fallback, output) : done;
+  return submit_job(pool, plan, std::move(job.request), [&](const pb::JobRequest& request) {
+    return submit_and_follow(pool, request, output);
+  });
 }
 
 // Evaluates all models of the plans on the pool at `server`.
@@ -42,8 +42,8 @@ Status run_on_pool(const identity::Access& server, const std::vector<RunPlan>& p
   client::PoolClient pool(server);
   if (options.detach) return submit_and_detach(pool, plans, options.json);
   if (plans.size() > 1 || plans.front().models.size() > 1)
-    return run_sweep(pool, plans, output_of(options));
-  return run_one_model(pool, plans.front(), output_of(options));
+    return run_sweep(pool, plans, output_of(options, plans.front()));
+  return run_one_model(pool, plans.front(), output_of(options, plans.front()));
 }
 
 Status run_job(const RunCommandOptions& options) {

@@ -25,9 +25,7 @@ struct OtherFlag {
 };
 
 constexpr std::string_view kNoUploads = "muster uploads no results; use --output_path";
-constexpr std::string_view kNoChatTemplates = "only lm-eval applies chat templates";
 
-// --fewshot_as_multiturn is harmless if it is false; see check_other_flag().
 constexpr OtherFlag kOtherFlags[] = {
     {"--batch_size", "-b", Takes::kOneValue, Verdict::kNote,
      "each worker chooses its own batch size"},
@@ -39,7 +37,7 @@ constexpr OtherFlag kOtherFlags[] = {
      "the pool keeps finished jobs and returns their results"},
     {"--cache_requests", "", Takes::kOptionalValue, Verdict::kNote,
      "the pool builds the prompts itself"},
-    {"--check_integrity", "", Takes::kNothing, Verdict::kNote, "the tasks are built into muster"},
+    {"--check_integrity", "", Takes::kNothing, Verdict::kNote, "muster runs no tests of tasks"},
     {"--metadata", "", Takes::kManyValues, Verdict::kNote, "no built-in task reads metadata"},
     {"--verbosity", "-v", Takes::kOneValue, Verdict::kNote,
      "'muster why JOB' shows the details of a job"},
@@ -53,23 +51,27 @@ constexpr OtherFlag kOtherFlags[] = {
     {"--hf_hub_log_args", "", Takes::kManyValues, Verdict::kNote, kNoUploads},
     {"--trust_remote_code", "", Takes::kNothing, Verdict::kNote,
      "muster never runs code that comes with a model"},
-    {"--confirm_run_unsafe_code", "", Takes::kNothing, Verdict::kNote,
-     "no built-in task runs generated code"},
-    {"--fewshot_as_multiturn", "", Takes::kOptionalValue, Verdict::kRefuse, kNoChatTemplates},
-    {"--apply_chat_template", "", Takes::kOptionalValue, Verdict::kRefuse, kNoChatTemplates},
-    {"--system_instruction", "", Takes::kOneValue, Verdict::kRefuse,
-     "only lm-eval changes the prompts of a task"},
     {"--samples", "-E", Takes::kOneValue, Verdict::kRefuse,
      "use --limit N, or run every item with --log_samples and select from the samples file"},
-    {"--include_path", "", Takes::kOneValue, Verdict::kRefuse,
-     "only lm-eval reads task definitions"},
     {"--config", "-C", Takes::kOneValue, Verdict::kRefuse,
      "muster reads no configuration file; pass its settings as flags"},
 };
 
-constexpr std::string_view kAppliedFlags[] = {
-    "--model",       "--model_args",  "--tasks",        "--limit", "--num_fewshot",
-    "--output_path", "--log_samples", "--predict_only", "--seed",  "--gen_kwargs"};
+constexpr std::string_view kAppliedFlags[] = {"--model",
+                                              "--model_args",
+                                              "--tasks",
+                                              "--limit",
+                                              "--num_fewshot",
+                                              "--output_path",
+                                              "--log_samples",
+                                              "--predict_only",
+                                              "--seed",
+                                              "--gen_kwargs",
+                                              "--apply_chat_template",
+                                              "--fewshot_as_multiturn",
+                                              "--system_instruction",
+                                              "--include_path",
+                                              "--confirm_run_unsafe_code"};
 
 void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags) {
   const std::string name(flag.name);
@@ -102,8 +104,8 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
   run.tasks = {"tinyMMLU", "tinyHellaswag"};
   command
       .add_option("-t,--tasks", run.tasks,
-                  "The tasks, separated by commas or spaces: names and groups from 'muster ls "
-                  "tasks', patterns such as 'arc_*', or a file with your own benchmark")
+                  "The tasks, separated by commas or spaces: tasks and groups of lm-eval, "
+                  "patterns such as 'arc_*', or a file with your own benchmark")
       ->type_name("TASK")
       ->delimiter(',')
       ->default_str("tinyMMLU,tinyHellaswag")
@@ -165,11 +167,8 @@ void add_output_flags(CLI::App& command, LmEvalFlags& flags) {
 }
 
 // The note for a flag that cannot change this job's scores, or the refusal.
-Result<std::string> check_other_flag(const OtherFlag& flag, const std::string& value) {
-  const std::string name(flag.name), word = CLI::detail::to_lower(value);
-  if (name == "--fewshot_as_multiturn" && (word == "false" || word == "0" || word == "no")) {
-    return name + " has no effect: it is already off";
-  }
+Result<std::string> check_other_flag(const OtherFlag& flag) {
+  const std::string name(flag.name);
   if (flag.verdict == Verdict::kNote) return name + " has no effect: " + std::string(flag.text);
   return fail(Code::kUnsupported, name + " is not supported: " + std::string(flag.text));
 }
@@ -177,9 +176,8 @@ Result<std::string> check_other_flag(const OtherFlag& flag, const std::string& v
 Result<std::vector<std::string>> check_other_flags(const LmEvalFlags& flags) {
   std::vector<std::string> notes;
   for (const OtherFlag& flag : kOtherFlags) {
-    const auto given = flags.others.find(std::string(flag.name));
-    if (given == flags.others.end()) continue;
-    MUSTER_TRY(std::string note, check_other_flag(flag, given->second));
+    if (!flags.others.contains(std::string(flag.name))) continue;
+    MUSTER_TRY(std::string note, check_other_flag(flag));
     notes.push_back(std::move(note));
   }
   return notes;
@@ -202,6 +200,7 @@ Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
   run.model = flags.llm_name.empty() ? args.pretrained : flags.llm_name;
   run.revision = args.revision;
   run.model_options = args.options;
+  MUSTER_TRY_STATUS(apply_chat_flags(flags.chat, args, run));
   if (!run.model.empty()) return std::move(args.notes);
   return fail(Code::kInvalidArgument,
               "no model was given; pass a Hub name or a directory with --llm_name, or with "
@@ -249,6 +248,7 @@ void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions
       ->group(kModelGroup);
   add_backend_flags(command, flags);
   add_task_flags(command, flags, run);
+  add_chat_flags(command, flags.chat, run);
   add_output_flags(command, flags);
 }
 
@@ -262,11 +262,11 @@ Result<std::vector<std::string>> apply_lm_eval_flags(const LmEvalFlags& flags,
   const auto add_notes = [&](const std::vector<std::string>& more) {
     notes.insert(notes.end(), more.begin(), more.end());
   };
+  MUSTER_TRY_STATUS(apply_model_flags(flags, run).map(add_notes));
   if (!flags.gen_kwargs.empty()) {
     MUSTER_TRY_STATUS(apply_gen_kwargs(flags.gen_kwargs, run).map(add_notes));
   }
   if (!flags.seed.empty()) MUSTER_TRY_STATUS(apply_seed(flags.seed, run).map(add_notes));
-  MUSTER_TRY_STATUS(apply_model_flags(flags, run).map(add_notes));
   return notes;
 }
 

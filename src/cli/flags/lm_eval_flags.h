@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "cli/flags/chat_flags.h"
 #include "client/job_request.h"
 
 // The flags of `lm-eval run` (version 0.4.13), as `muster run` takes them. Each flag is applied,
@@ -24,6 +25,7 @@ struct LmEvalFlags {
   bool log_samples = false;
   // The flags that are not applied, by long name, with their last value.
   std::map<std::string, std::string> others;
+  ChatFlags chat;
 };
 
 // Declares --llm_name, --model and --model_args alone. `flags` must outlive `command`.

@@ -92,7 +92,7 @@ TEST(ModelArgs, HarmlessArgumentsGetOneNote) {
       "max_batch_size=8 trust_remote_code=True use_fast_tokenizer=True softmax_dtype=float32 "
       "mixed_precision_dtype=None parallelize=True max_memory_per_gpu=1GB "
       "max_cpu_memory=1GB offload_folder=x tp_plan=auto delta=None autogptq=False gptqmodel=false "
-      "think_end_token=1 enable_thinking=False chat_template_args={} load_in_8bit=False "
+      "load_in_8bit=False "
       "attn_implementation=eager token=hf_secret",
       ' ');
   for (const std::string& word : cases) {
@@ -167,8 +167,7 @@ TEST(LmEvalFlags, HarmlessFlagsGetOneNote) {
       "--use_cache db|-c db|--cache_requests|--cache_requests refresh|--check_integrity|"
       "--gen_kwargs temperature=0 top_p=1|--metadata a=1 b=2|--verbosity DEBUG|-v INFO|--write_out|"
       "-w|--show_config|--wandb_args project=p name=n|--wandb_config_args a=1|--trackio_args a=1|"
-      "--hf_hub_log_args token=hf_secret|--trust_remote_code|--confirm_run_unsafe_code|"
-      "--fewshot_as_multiturn false",
+      "--hf_hub_log_args token=hf_secret|--trust_remote_code|-a enable_thinking=False",
       '|');
   for (const std::string& flags : cases) {
     const Parsed parsed = parse_with_model(flags);
@@ -181,15 +180,34 @@ TEST(LmEvalFlags, HarmlessFlagsGetOneNote) {
 
 TEST(LmEvalFlags, FlagsThatCouldChangeAScoreAreRefused) {
   for (const char* flags :
-       {"--model vllm", "--apply_chat_template", "--apply_chat_template tool_use",
-        "--fewshot_as_multiturn", "--fewshot_as_multiturn True", "--system_instruction x",
-        "--samples {}", "-E {}", "--include_path x", "--config x.yaml", "-C x.yaml",
-        "--seed 4294967296 -f 5", "--seed 0,1,2,None -f 5", "-t gsm8k --gen_kwargs num_beams=4",
-        "-t gsm8k --gen_kwargs do_sample=True", "-t gsm8k --gen_kwargs max_gen_toks=5000"}) {
+       {"--model vllm", "--fewshot_as_multiturn", "--fewshot_as_multiturn True",
+        "-a enable_thinking=maybe", "--samples {}", "-E {}", "-a chat_template_args=[]",
+        "--config x.yaml", "-C x.yaml", "--seed 4294967296 -f 5", "--seed 0,1,2,None -f 5",
+        "-t gsm8k --gen_kwargs num_beams=4", "-t gsm8k --gen_kwargs do_sample=True",
+        "-t gsm8k --gen_kwargs max_gen_toks=5000"}) {
     const Parsed parsed = parse_with_model(flags);
     ASSERT_FALSE(parsed.notes) << flags;
     EXPECT_EQ(parsed.notes.error().code, Code::kUnsupported) << flags;
   }
+}
+
+TEST(LmEvalFlags, ChatFlagsHaveTheDefaultsOfLmEval) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"--apply_chat_template", "apply_chat_template: true fewshot_as_multiturn: true"},
+      {"--apply_chat_template rag --fewshot_as_multiturn False",
+       R"(apply_chat_template: true template_name: "rag")"},
+      {"--system_instruction x", R"(system_instruction: "x")"},
+      {"--include_path tasks", ""},
+      {"--apply_chat_template false --confirm_run_unsafe_code", "built in"}};
+  for (const auto& [flags, options] : cases) {
+    const Parsed parsed = parse_with_model(flags);
+    ASSERT_TRUE(parsed.notes) << flags << ": " << parsed.notes.error().message;
+    EXPECT_EQ(parsed.run.lm_eval ? parsed.run.lm_eval->ShortDebugString() : "built in", options);
+  }
+  const Parsed parsed = parse_with_model(
+      R"(--apply_chat_template -a enable_thinking=True,think_end_token=</think>,chat_template_args={"enable_thinking":false,"a":1})");
+  EXPECT_EQ(parsed.run.lm_eval.value().template_args(), R"({"a":1,"enable_thinking":true})");
+  EXPECT_EQ(parsed.run.think_end_token, "</think>");
 }
 
 TEST(LmEvalFlags, MistakesAreUsageErrors) {

@@ -14,14 +14,13 @@ namespace muster::cli {
 namespace {
 
 // Arguments that cannot change a score, whatever their value, and the reason. For a job that
-// generates text, check_generation_args() makes two exceptions.
+// generates text, check_generation_args() makes one exception.
 const std::map<std::string_view, std::string_view>& harmless_model_args() {
   constexpr std::string_view kDevice = "each worker chooses its own devices",
                              kBatch = "each worker chooses its own batch size",
                              kCache = "each worker manages its own model cache",
                              kToken = "set HF_TOKEN in the environment instead",
-                             kGeneration = "it applies only to tasks that generate text",
-                             kChat = "it applies only with a chat template";
+                             kGeneration = "it applies only to tasks that generate text";
   static const std::map<std::string_view, std::string_view> reasons = {
       {"device", kDevice},
       {"device_map", kDevice},
@@ -42,9 +41,6 @@ const std::map<std::string_view, std::string_view>& harmless_model_args() {
       {"use_auth_token", kToken},
       {"trust_remote_code", "muster never runs code that comes with a model"},
       {"truncation", kGeneration},
-      {"think_end_token", kGeneration},
-      {"enable_thinking", kChat},
-      {"chat_template_args", kChat},
   };
   return reasons;
 }
@@ -158,10 +154,28 @@ Status apply_fixed(const KeyValue& arg, const FixedModelArg& fixed, ModelArgs& o
   return {};
 }
 
+Status apply_template_arg(const KeyValue& arg, ModelArgs& out) {
+  if (arg.is_none()) return {};
+  if (arg.key == "enable_thinking") {
+    const std::optional<bool> flag = arg.as_bool();
+    if (!flag) return refuse_value(arg, "write True or False, without quotes");
+    out.template_args[arg.key] = *flag;
+    return {};
+  }
+  const auto args = parse_json(arg.value, arg.value.size());
+  if (!args || !args->is_object())
+    return refuse_value(arg, R"(write a JSON object, such as {"reasoning_effort": "low"})");
+  for (const auto& entry : args->items()) out.template_args.emplace(entry.key(), entry.value());
+  return {};
+}
+
 Status apply_model_arg(const KeyValue& arg, ModelArgs& out) {
   if (arg.key == "dtype") return apply_dtype(arg, out);
   if (arg.key == "pretrained") return apply_text(arg, out.pretrained);
   if (arg.key == "revision") return apply_text(arg, out.revision);
+  if (arg.key == "think_end_token") return apply_text(arg, out.think_end_token);
+  if (arg.key == "enable_thinking" || arg.key == "chat_template_args")
+    return apply_template_arg(arg, out);
   for (const ModelOption& option : kModelOptions) {
     if (arg.key == option.name) return apply_option(arg, option, out);
   }
@@ -199,11 +213,6 @@ Status check_generation_args(const std::vector<std::string>& words) {
   MUSTER_TRY(const auto args, parse_key_values(words));
   for (const KeyValue& arg : args) {
     if (arg.is_none()) continue;
-    if (arg.key == "think_end_token") {
-      return fail(Code::kUnsupported,
-                  "--model_args: think_end_token is not supported for tasks that generate text; "
-                  "remove it, or use 'lm_eval --model muster', which applies it");
-    }
     if (arg.key == "truncation" && arg.as_bool().value_or(true)) {
       return fail(Code::kUnsupported,
                   "--model_args: truncation=True is not supported for tasks that generate text, "
@@ -214,7 +223,8 @@ Status check_generation_args(const std::vector<std::string>& words) {
 }
 
 std::string applied_model_args() {
-  std::string names = "pretrained, revision, dtype";
+  std::string names =
+      "pretrained, revision, dtype, enable_thinking, think_end_token, chat_template_args";
   for (const ModelOption& option : kModelOptions) {
     names.append(&option == std::end(kModelOptions) - 1 ? " and " : ", ").append(option.name);
   }

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "base/json.h"
 #include "base/result.h"
 #include "wire/pb.h"
 
@@ -14,6 +15,8 @@ struct ModelArgs {
   // The tokenizer and the adapter have only `name`: the text that was typed.
   pb::ModelOptions options;
   // One line for each argument that was accepted but has no effect.
+  std::string think_end_token;
+  nlohmann::json template_args;  // chat_template_args with enable_thinking, sorted; or null.
   std::vector<std::string> notes;
 };
 

@@ -21,7 +21,7 @@ struct TaskNeeds {
 
 TaskNeeds needs_of_tasks(const client::RunOptions& run) {
   const auto selection = eval::select_tasks(run.tasks);
-  if (!selection) return {run.num_fewshot != 0, true, true};
+  if (!selection || run.lm_eval) return {run.num_fewshot != 0, true, true};
   const eval::TaskOptions options{
       .num_fewshot = run.num_fewshot, .default_fewshot = true, .gen_kwargs = run.gen_kwargs};
   TaskNeeds needs;

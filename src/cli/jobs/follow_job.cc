@@ -50,6 +50,9 @@ class JobFollower {
 
   Status run(const pb::JobRequest& request) {
     MUSTER_TRY_STATUS(wait(request));
+    if (output_.scorer) {
+      MUSTER_TRY(row_, client::score_local_tasks(pool_, *output_.scorer, row_));
+    }
     return conclude();
   }
 

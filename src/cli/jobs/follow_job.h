@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "cli/output/progress.h"
+#include "client/local_tasks.h"
 #include "client/pool_client.h"
 #include "results/results_file.h"
 
@@ -19,6 +21,7 @@ struct JobOutput {
   bool log_samples = false;
   results::TypedNames names;       // Of this invocation, even if it attaches to an existing job.
   bool detaches_silently = false;  // The calling program tells its user.
+  std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
 };
 
 // Makes SIGINT and SIGTERM detach from the job that submit_and_follow() is following, and exit with

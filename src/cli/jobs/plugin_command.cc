@@ -95,8 +95,14 @@ std::string plugin_task_flags(const LmEvalFlags& flags, const client::RunOptions
   if (!flags.seed.empty()) add("--seed", flags.seed);
   for (const std::string& settings : flags.gen_kwargs) add("--gen_kwargs", settings);
   for (const auto& [flag, value] : flags.others) {
-    if (is_plugin_flag(flag)) add(flag, value);
+    if (is_plugin_flag(flag) || flag == "--metadata") add(flag, value);
   }
+  const ChatFlags& chat = flags.chat;
+  if (chat.apply_chat_template) add("--apply_chat_template", *chat.apply_chat_template);
+  if (chat.fewshot_as_multiturn) add("--fewshot_as_multiturn", *chat.fewshot_as_multiturn);
+  if (!chat.system_instruction.empty()) add("--system_instruction", chat.system_instruction);
+  if (!chat.local.include_path.empty()) add("--include_path", chat.local.include_path);
+  if (chat.local.confirm_run_unsafe_code) add("--confirm_run_unsafe_code", "");
   if (!flags.output_path.empty()) add("--output_path", flags.output_path);
   if (flags.log_samples) add("--log_samples", "");
   return CLI::detail::join(words, shell_word, " ");

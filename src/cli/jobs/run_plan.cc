@@ -9,7 +9,6 @@
 #include "cli/flags/model_list.h"
 #include "cli/jobs/plugin_command.h"
 #include "client/benchmark_file.h"
-#include "client/job_pages.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -20,9 +19,8 @@ namespace {
 
 Error leave_to_plugin(const Error& error, const RunFlags& options) {
   if (std::ranges::any_of(options.run.tasks, client::names_benchmark_file)) {
-    return {error.code, error.message +
-                            ". lm-eval cannot read a benchmark file, so remove the flag "
-                            "and put the text into the file's prompt"};
+    return {error.code,
+            error.message + ". lm-eval cannot read a benchmark file, so remove the flag"};
   }
   return with_plugin_advice(error, plugin_command(options));
 }
@@ -55,18 +53,12 @@ Result<std::vector<std::string>> resolve_models(const RunFlags& flags,
 
 // Checks that --tasks names built-in tasks, and prints the notes on them.
 Status check_built_in_tasks(const RunFlags& options) {
-  const auto selection = eval::select_tasks(options.run.tasks);
-  if (!selection) {
-    Error error = selection.error();
-    if (error.code != Code::kUnsupported) return fail(error);
-    error.message += " ('muster ls tasks' lists the built-in tasks)";
-    return fail(leave_to_plugin(error, options));
-  }
+  MUSTER_TRY(const eval::Selection selection, eval::select_tasks(options.run.tasks));
   if (std::ranges::any_of(options.run.tasks, eval::is_task_pattern)) {
-    print_run_note("--tasks selects " + std::to_string(selection->tasks.size()) +
+    print_run_note("--tasks selects " + std::to_string(selection.tasks.size()) +
                    " built-in tasks; in lm-eval a pattern may match more");
   }
-  for (const std::string& name : selection->tasks) {
+  for (const std::string& name : selection.tasks) {
     MUSTER_TRY(const eval::Task* task, eval::find_task(name));
     const std::string note = eval::fewshot_note(*task, options.run.num_fewshot);
     if (!note.empty()) print_run_note(std::string(name).append(": ").append(note));
@@ -97,11 +89,65 @@ Result<RunPlan> plan_built_in_tasks(RunFlags flags, std::vector<std::string> tas
   return plan;
 }
 
-bool generates_text(const pb::JobRequest& request, const std::vector<eval::TaskData>& files) {
-  return wire::has_kind(request, pb::REQUEST_KIND_GENERATE) ||
-         std::ranges::any_of(files, [](const eval::TaskData& task) {
-           return task.scoring.output == eval::Output::kGenerate;
-         });
+// Moves the words that only lm-eval can know out of `words`.
+std::vector<std::string> take_lm_eval_words(const client::RunOptions& run,
+                                            std::vector<std::string>& words) {
+  const auto others =
+      std::stable_partition(words.begin(), words.end(), [&](const std::string& word) {
+        return word.empty() || (!run.lm_eval && eval::select_tasks({word}));
+      });
+  std::vector<std::string> taken(others, words.end());
+  words.erase(others, words.end());
+  return taken;
+}
+
+Result<RunPlan> plan_lm_eval_tasks(const RunFlags& flags, std::vector<std::string> tasks,
+                                   RunPlan plan) {
+  if (flags.lm_eval.others.contains("--metadata")) {
+    return fail(leave_to_plugin(
+        {Code::kUnsupported, "--metadata is not supported for tasks that lm-eval builds"}, flags));
+  }
+  plan.run.tasks = std::move(tasks);
+  if (!plan.run.lm_eval) plan.run.lm_eval.emplace();
+  return plan;
+}
+
+Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>& files,
+                           RunPlan plan) {
+  const eval::TaskOptions options = task_options_of(plan.run);
+  MUSTER_TRY(plan.files, load_benchmarks(files, flags.benchmark, options));
+  if (options.chat.apply_chat_template) {
+    MUSTER_TRY_STATUS(
+        client::check_has_lm_eval("a file's chat template is applied on this machine"));
+  }
+  plan.run.tasks.clear();  // The upload names them.
+  return plan;
+}
+
+// Only lm-eval knows what its tasks do.
+bool may_generate_text(const RunPlan& plan) {
+  const auto generates = [](const auto& task) {
+    return task.scoring.output == eval::Output::kGenerate;
+  };
+  if (!plan.files.empty()) return std::ranges::any_of(plan.files, generates);
+  if (plan.run.lm_eval) return true;
+  const auto names = eval::select_tasks(plan.run.tasks).value_or(eval::Selection()).tasks;
+  return std::ranges::any_of(
+      names, [&](const std::string& name) { return generates(**eval::find_task(name)); });
+}
+
+void drop_unused_generation_options(std::vector<RunPlan>& plans) {
+  if (std::ranges::none_of(plans, may_generate_text)) {
+    const std::string why = " has no effect: it applies only to tasks that generate text";
+    if (plans.front().run.repeats > 1) print_run_note("--repeats" + why);
+    if (!plans.front().run.think_end_token.empty())
+      print_run_note("--model_args think_end_token" + why);
+  }
+  for (RunPlan& plan : plans) {
+    if (may_generate_text(plan)) continue;
+    plan.run.repeats = 0;
+    if (!plan.run.lm_eval) plan.run.think_end_token.clear();
+  }
 }
 
 }  // namespace
@@ -118,15 +164,21 @@ Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
   if (flags.share_weights || flags.fill_cache) {
     (flags.share_weights ? plan.share : plan.cache).emplace(flags.share).proxy = flags.server.proxy;
   }
-  MUSTER_TRY(const TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
+  plan.chat = flags.lm_eval.chat;
+  plan.chat.local.proxy = flags.server.proxy;
+  MUSTER_TRY(TaskWords words, split_task_words(plan.run.tasks, flags.benchmark));
+  const std::vector<std::string> others = take_lm_eval_words(plan.run, words.built_in);
   std::vector<RunPlan> plans;
-  if (words.files.empty() || !words.built_in.empty()) {
+  if (plan.run.tasks.empty() || !words.built_in.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_built_in_tasks(flags, words.built_in, plan));
   }
-  if (words.files.empty()) return plans;
-  MUSTER_TRY(plan.files, load_benchmarks(words.files, flags.benchmark, task_options_of(plan.run)));
-  plan.run.tasks.clear();  // upload_job() names them.
-  plans.push_back(std::move(plan));
+  if (!others.empty()) {
+    MUSTER_TRY(plans.emplace_back(), plan_lm_eval_tasks(flags, others, plan));
+  }
+  if (!words.files.empty()) {
+    MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
+  }
+  drop_unused_generation_options(plans);
   return plans;
 }
 
@@ -134,30 +186,11 @@ Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model) {
   client::RunOptions run = plan.run;
   run.model = model;
   MUSTER_TRY(auto request, client::make_request(run));
-  if (generates_text(request, plan.files)) {
+  if (may_generate_text(plan)) {
     MUSTER_TRY_STATUS(check_generation_args(plan.model_args));
   }
   results::TypedNames names = names_as_typed(run, request);
   return PinnedJob{std::move(request), std::move(names)};
-}
-
-Result<pb::JobRequest> upload_job(client::PoolClient& pool, const RunPlan& plan,
-                                  pb::JobRequest request) {
-  if (auto cache = plan.cache) {
-    cache->say = pool.on_news;
-    MUSTER_TRY_STATUS(client::obtain_model(request, *cache));
-  }
-  return client::upload_job_data(pool, std::move(request), plan.files, plan.share);
-}
-
-std::optional<pb::JobRequest> fallback_request(const pb::JobRequest& request, const Error& refusal,
-                                               const client::Say& say) {
-  auto fallback = client::without_default_examples(request, refusal);
-  if (!fallback) return std::nullopt;
-  say("warning: running tinyHellaswag with 0 few-shot examples instead of lm-eval's 10, so its "
-      "score is not lm-eval's. Pass --num_fewshot 0 to hide this warning. Cause: " +
-      refusal.message);
-  return fallback;
 }
 
 }  // namespace muster::cli

@@ -15,7 +15,7 @@
 #include "results/results_file.h"
 
 // The steps from the flags of `muster run` to requests: plan_run() once, and then pin_job() and
-// upload_job() for each model.
+// submit_job() for each model.
 namespace muster::cli {
 
 struct RunFlags {
@@ -33,16 +33,17 @@ struct RunFlags {
 struct RunPlan {
   client::RunOptions run;               // pin_job() replaces its model.
   std::vector<std::string> models;      // At least one, as in client::RunOptions::model.
-  std::vector<eval::TaskData> files;    // The user's own benchmarks. Empty: built-in tasks.
+  std::vector<eval::TaskData> files;    // The user's own benchmarks. Empty: named tasks.
   std::vector<std::string> model_args;  // As typed.
   std::optional<client::ShareOptions> share;
-  std::optional<client::ShareOptions> cache;  // Set if upload_job() only downloads the model.
+  std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
+  ChatFlags chat;
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.
 //
-// Built-in tasks and files get a plan each, in that order, because a job is ranked only if the pool
-// built all its tasks. Their jobs are those of two separate commands.
+// Built-in tasks, lm-eval's tasks and files get a plan each, in that order, because a job is ranked
+// only if the pool built all its tasks. Their jobs are those of separate commands.
 Result<std::vector<RunPlan>> plan_run(const RunFlags& flags);
 
 struct PinnedJob {
@@ -51,16 +52,6 @@ struct PinnedJob {
 };
 // Checks one model and, if it is a directory, hashes its files. It does not contact the pool.
 Result<PinnedJob> pin_job(const RunPlan& plan, const std::string& model);
-
-// Uploads the shared weights and benchmark files, if any, and returns the request to submit.
-// Messages go to `pool.on_news`.
-Result<pb::JobRequest> upload_job(client::PoolClient& pool, const RunPlan& plan,
-                                  pb::JobRequest request);
-
-// A command that ran without the Hub's data sets in release 1 still does. Returns the request to
-// try after `refusal`, if there is one, and passes a warning to `say`.
-std::optional<pb::JobRequest> fallback_request(const pb::JobRequest& request, const Error& refusal,
-                                               const client::Say& say);
 
 // Prints "muster: NOTE" on stderr.
 void print_run_note(const std::string& note);

@@ -10,7 +10,9 @@
 
 #include "base/cause.h"
 #include "base/printable.h"
+#include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -33,20 +35,26 @@ std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
 }
 
 // A model's first job also checks the later ones, so that nothing is uploaded for half a command.
-Result<PinnedJob> pin_sweep_job(const std::vector<RunPlan>& plans, const SweepJob& job) {
+Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunPlan>& plans,
+                                const SweepJob& job) {
   for (size_t later = job.part + 1; later < plans.size(); ++later) {
-    MUSTER_TRY_STATUS(pin_job(plans[later], job.model));
+    MUSTER_TRY(const PinnedJob pinned, pin_job(plans[later], job.model));
+    MUSTER_TRY_STATUS(check_task_names(pool, plans[later], pinned.request));
   }
   return pin_job(plans[job.part], job.model);
 }
 
 Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPlan& plan,
-                                          const pb::JobRequest& pinned) {
-  MUSTER_TRY(const auto request, upload_job(pool, plan, pinned));
-  auto reply = pool.submit(request);
-  if (reply) return reply;
-  const auto fallback = fallback_request(request, reply.error(), pool.on_news);
-  return fallback ? pool.submit(*fallback) : reply;
+                                          const pb::JobRequest& pinned, bool detaches = false) {
+  pb::SubmitReply reply;
+  MUSTER_TRY_STATUS(submit_job(pool, plan, pinned, [&](const pb::JobRequest& request) -> Status {
+    if (detaches && wire::is_upload(request) && !request.lm_eval().selection().empty()) {
+      pool.on_news("to compute the metrics, repeat the command later without --detach");
+    }
+    MUSTER_TRY(reply, pool.submit(request));
+    return {};
+  }));
+  return reply;
 }
 
 // Submits the jobs of a sweep in order, and polls those that are running in between.
@@ -80,7 +88,7 @@ class SweepSubmitter {
 
  private:
   Result<pb::SubmitReply> submit_when_possible(SweepJob& job) {
-    MUSTER_TRY(PinnedJob pinned, pin_sweep_job(plans_, job));
+    MUSTER_TRY(PinnedJob pinned, pin_sweep_job(pool_, plans_, job));
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
       auto reply = upload_and_submit(pool_, plans_[job.part], pinned.request);
@@ -119,7 +127,7 @@ class SweepSubmitter {
 
 Status detach_one_model(client::PoolClient& pool, const RunPlan& plan, bool json) {
   MUSTER_TRY(const PinnedJob pinned, pin_job(plan, plan.models.front()));
-  MUSTER_TRY(const auto reply, upload_and_submit(pool, plan, pinned.request));
+  MUSTER_TRY(const auto reply, upload_and_submit(pool, plan, pinned.request, /*detaches=*/true));
   if (json) {
     print_json_line(accepted_line(reply));
   } else {
@@ -152,8 +160,8 @@ Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& p
       sweep.on_error(job, *limit);
       continue;
     }
-    const auto reply = pin_sweep_job(plans, job).and_then([&](const PinnedJob& pinned) {
-      return upload_and_submit(pool, plans[job.part], pinned.request);
+    const auto reply = pin_sweep_job(pool, plans, job).and_then([&](const PinnedJob& pinned) {
+      return upload_and_submit(pool, plans[job.part], pinned.request, /*detaches=*/true);
     });
     if (reply) {
       sweep.on_accepted(job, *reply);

@@ -179,6 +179,15 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
 }
 
 void Sweep::finish(SweepJob& job) {
+  if (job.row.state() == pb::JOB_STATE_DONE && output_.scorer) {
+    auto scored = client::score_local_tasks(pool_, *output_.scorer, job.row);
+    if (scored) {
+      job.row = *std::move(scored);
+    } else {
+      job.row.set_state(pb::JOB_STATE_FAILED);
+      job.row.set_reason(scored.error().message);
+    }
+  }
   const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
   if (!is_done || !is_one_model()) {
     print_event(job, {{"type", "done"},

@@ -142,13 +142,24 @@ Result<Prompting> prompting_for(const Task& task, const TaskOptions& options) {
   Prompting prompting{.output = task.scoring.output,
                       .description = task.description,
                       .sampler = task.sampler,
-                      .seed = options.fewshot_seed};
+                      .seed = options.fewshot_seed,
+                      .chat = options.chat};
   if (options.num_fewshot > kMaxExamples) return bad_file("--num_fewshot must be at most 100");
   MUSTER_TRY(prompting.num_fewshot, resolve_fewshot(task, options.num_fewshot));
   if (prompting.output == Output::kGenerate) {
     MUSTER_TRY(prompting.generation, generation_of(task, options));
   }
   return prompting;
+}
+
+Status check_conversations(const FileDocuments& file, const Prompting& prompting) {
+  if (file.documents.front().messages.is_null()) return {};
+  if (!prompting.chat.apply_chat_template) {
+    return bad_file("its prompts are conversations; pass --apply_chat_template");
+  }
+  if (prompting.num_fewshot == 0 || prompting.chat.fewshot_as_multiturn) return {};
+  return bad_file(
+      "conversations need their examples as turns; remove --fewshot_as_multiturn false");
 }
 
 // Estimates the requests' size before they are built. Each choice repeats its item's context.
@@ -221,6 +232,8 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
   MUSTER_TRY(const Task task, as_task(name, file.type, available, examples != nullptr, settings));
   MUSTER_TRY(const Prompting prompting, prompting_for(task, options));
+  MUSTER_TRY_STATUS(check_conversations(file, prompting));
+  if (examples != nullptr) MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
   Documents documents = view_of(file.documents);
   documents.size = static_cast<size_t>(limited(std::ssize(file.documents), options.limit));
   MUSTER_TRY_STATUS(

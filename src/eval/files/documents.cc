@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eval/files/choices.h"
+#include "eval/files/conversation.h"
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
@@ -52,11 +53,30 @@ Result<std::string> answer_of(const Table& table, const Layout& layout, const Ro
   return answer;
 }
 
+// Empty if the file has no conversations.
+Result<Conversation> conversation_at(const Table& table, const Layout& layout, const Row& row) {
+  if (!layout.messages) return Conversation();
+  const std::string place = table.place(row, *layout.messages);
+  auto conversation = read_conversation(row.at(*layout.messages));
+  if (!conversation) return fail(conversation.error().in(place));
+  const bool has_reply = !conversation->reply.is_null();
+  if (has_reply == (layout.answer == layout.messages)) return conversation;
+  if (!has_reply) {
+    return bad_file(
+        place + ": there is no answer; end with the assistant's message, or add a column 'target'");
+  }
+  return bad_file(place + ": both the assistant's last message and the column " +
+                  quote(table.columns()[layout.answer]) + " could be the answer; remove one");
+}
+
 // For multiple choice, the answer goes to `questions`, because its format depends on all rows.
 Result<Document> read_row(const Table& table, const Layout& layout, const Settings& settings,
                           const Row& row, std::vector<Question>& questions) {
   Document document;
-  MUSTER_TRY(std::string prompt, render_prompt(table, layout, row));
+  MUSTER_TRY(const Conversation chat, conversation_at(table, layout, row));
+  document.messages = chat.messages;
+  MUSTER_TRY(std::string prompt,
+             layout.messages ? chat.transcript() : render_prompt(table, layout, row));
   if (layout.type == Output::kRolling) {
     document.words = count_words(prompt);
     document.bytes = std::ssize(prompt);
@@ -66,7 +86,7 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
   }
   document.context = std::move(prompt);
   if (layout.type == Output::kGenerate) {
-    auto target = read_target(row.at(layout.answer), settings);
+    auto target = read_target(chat.reply.is_null() ? row.at(layout.answer) : chat.reply, settings);
     if (!target) return fail(target.error().in(table.place(row, layout.answer)));
     document.target = std::move(target->example);
     const std::vector<std::string>& accepted = target->accepted;
@@ -165,7 +185,8 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
                file.notes);
   std::vector<Question> questions;
   MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, questions));
-  if (layout.type == Output::kGenerate && !settings.target_format) {
+  if (layout.type == Output::kGenerate && !settings.target_format &&
+      layout.answer != layout.messages) {
     MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, file.notes));
   }
   report_lost_backslashes(table, rows, file);

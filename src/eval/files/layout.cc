@@ -10,6 +10,7 @@
 #include "base/lower_case.h"
 #include "base/printable.h"
 #include "base/suggestion.h"
+#include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
 #include "eval/text.h"
@@ -24,6 +25,7 @@ using Columns = std::vector<size_t>;
 constexpr std::string_view kContextNames[] = {
     "context", "question", "questions", "questiontext", "questionstem", "prompt",
     "query",   "input",    "problem",   "passage",      "instruction"};
+constexpr std::string_view kMessagesNames[] = {"messages", "conversation"};
 constexpr std::string_view kTextNames[] = {"text", "sentence", "document", "content"};
 constexpr std::string_view kListNames[] = {"choices", "options", "endings", "answerchoices",
                                            "answeroptions"};
@@ -123,6 +125,7 @@ class LayoutFinder {
     layout.type = settings_.task_type.value_or(inferred_type(has_choices));
     MUSTER_TRY(layout.prompt, prompt(layout.type));
     if (layout.type == Output::kRolling) return layout;
+    layout.messages = messages_column(layout);
     if (layout.type == Output::kMultipleChoice && !has_choices) {
       return missing("choices", "--choice_columns");
     }
@@ -146,6 +149,20 @@ class LayoutFinder {
 
   [[nodiscard]] Columns columns_like(std::string_view key) const {
     return columns_among(Names(&key, 1));
+  }
+
+  // The first row decides, because a column of any name may hold either text or conversations.
+  [[nodiscard]] std::optional<size_t> messages_column(const Layout& layout) const {
+    const Columns columns = prompt_columns(layout);
+    const auto is_bare = [](const Layout::Part& part) { return part.text.empty(); };
+    if (columns.size() != 1 || table_.rows().empty() ||
+        !std::ranges::all_of(layout.prompt, is_bare))
+      return std::nullopt;
+    const Json& cell = table_.rows().front().at(columns.front());
+    const bool has_objects = cell.is_array() && !cell.empty() && cell.front().is_object();
+    const bool is_named = is_among(kMessagesNames, keys_[columns.front()]) &&
+                          (!settings_.prompt || read_conversation(cell));
+    return has_objects || is_named ? std::optional(columns.front()) : std::nullopt;
   }
 
   [[nodiscard]] Output inferred_type(bool has_choices) const {
@@ -252,6 +269,7 @@ class LayoutFinder {
     const Columns contexts = columns_among(kContextNames);
     if (!is_text || columns.empty())
       columns.insert(columns.end(), contexts.begin(), contexts.end());
+    if (columns.empty() && !is_text) columns = columns_among(kMessagesNames);
     if (columns.empty()) return missing(is_text ? "text" : "context", "--prompt '{COLUMN}'");
     std::ranges::sort(columns);
     const std::vector<std::string> names = names_of(table_, columns);
@@ -266,6 +284,8 @@ class LayoutFinder {
     const std::string usual = layout.type == Output::kMultipleChoice ? "gold" : "target";
     Columns columns = columns_like(usual);
     if (columns.empty()) columns = columns_among(kAnswerNames);
+    if (columns.empty() && layout.messages && layout.type == Output::kGenerate)
+      return *layout.messages;
     if (columns.empty()) return missing(usual, "--gold_column");
     return only_one(columns, "the answer", "choose one with --gold_column");
   }
@@ -395,7 +415,8 @@ HeaderScore header_score(const Settings& settings) {
       if (key.empty()) continue;
       has_prompt |=
           prompts.contains(key) || is_among(kContextNames, key) || is_among(kTextNames, key);
-      has_text |= is_among(kTextNames, key);
+      has_prompt |= is_among(kMessagesNames, key);
+      has_text |= is_among(kTextNames, key) || is_among(kMessagesNames, key);
       has_choices |= choices.contains(key) || is_among(kListNames, key);
       has_answer |= key == answer || is_among(kAnswerNames, key);
     }

@@ -24,6 +24,8 @@ struct Layout {
   // One column with a list, or one column per choice. Empty if the settings list the choices.
   std::vector<size_t> choices;
   size_t answer = 0;  // Not for perplexity.
+  // The prompt's only column, if it holds conversations. If it is also `answer`, they end with it.
+  std::optional<size_t> messages;
 };
 
 // Finds the columns by the settings, and otherwise by their names. Letter case, spaces and

@@ -67,6 +67,7 @@ struct TaskOptions {
   uint32_t fewshot_seed = kDefaultSeed;
   std::string gen_kwargs;  // A JSON object that overrides the task's generation_kwargs, or empty.
   uint64_t sampling_seed = kDefaultSeed;
+  ChatOptions chat;  // Only for benchmark files.
 };
 
 // How many documents --limit leaves of `documents`.

@@ -40,7 +40,8 @@ struct ModelLayout {
   std::vector<std::string> shards;  // Candidates: only those that the index names are used.
   std::string weights;              // One of `files`: the weights, or the index of the shards.
   WeightFormat format = WeightFormat::kNone;
-  bool needs_tokenizer = true;  // As in FileChoice.
+  bool needs_tokenizer = true;     // As in FileChoice.
+  bool has_template_file = false;  // chat_template.jinja, which is not among `files`.
 
   [[nodiscard]] bool is_sharded() const { return weights.ends_with(".index.json"); }
   [[nodiscard]] bool has(std::string_view name) const;

@@ -84,6 +84,16 @@ GenerationDefaults generation_of(const ModelReader& reader, const Json& config) 
   return read_generation_config(*parsed);
 }
 
+// It only decides about a note, so a file that cannot be read is no error.
+bool finds_chat_template(const ModelReader& reader) {
+  constexpr uint64_t kMaxTokenizerConfigBytes = 4u << 20;
+  if (reader.layout.has_template_file) return true;
+  if (!reader.layout.has(model_file::kTokenizerConfig)) return false;
+  const auto text = read_up_to(reader, model_file::kTokenizerConfig, kMaxTokenizerConfigBytes);
+  const auto config = parse_json(text.value_or(""), kMaxTokenizerConfigBytes);
+  return config && !get_or_null(*config, "chat_template").is_null();
+}
+
 Result<std::vector<std::string>> weight_files_of(const ModelReader& reader) {
   const ModelLayout& layout = reader.layout;
   if (!layout.is_sharded()) return std::vector<std::string>{layout.weights};
@@ -151,6 +161,7 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   pin.set_dtype(wire::resolve_dtype(requested.dtype(), parameters, checkpoint_dtype));
   pin.set_native_obstacle(native_obstacle);
   pin.set_family(family);
+  pin.set_has_chat_template(has_chat_template);
   if (uses_yarn) pin.add_features(pb::FEATURE_YARN);
   compat::mark_for_release_2(pin);
   pin.set_has_pickle(has_pickle);
@@ -177,6 +188,7 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                        .family = printable(get_string(config, "model_type").value_or(""), 50),
                        .uses_yarn = eval::uses_yarn(config),
                        .context_length = context_length_of(config)};
+  summary.has_chat_template = finds_chat_template(reader);
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);
   for (const std::string& name : layout.files) summary.bytes += reader.sizes.at(name);

@@ -40,6 +40,7 @@ struct ModelSummary {
   std::string family;                 // config.json's model_type.
   bool uses_yarn = false;
   int64_t context_length = 0;  // In tokens. 0: config.json does not state it.
+  bool has_chat_template = false;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.
   void fill(const pb::ModelOptions& requested, pb::ModelPin& pin) const;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "host/tasks/job_evaluation.h"
 #include "roles/role.h"
 
 namespace muster::host {
@@ -10,6 +11,9 @@ namespace muster::host {
 // not repeat the task's own note. Every value is finite. A bootstrap can take seconds.
 //
 // kDataLoss if the responses do not match the items. kUnsupported for an unknown group.
-Result<pb::JobResult> evaluate_job(const roles::Evaluate& command);
+Result<JobEvaluation> evaluate_job(const roles::Evaluate& command);
+
+// The event that answers the command.
+roles::Evaluated to_event(const roles::Evaluate& command, Result<JobEvaluation> evaluation);
 
 }  // namespace muster::host

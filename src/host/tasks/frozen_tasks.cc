@@ -14,6 +14,7 @@
 #include "eval/generation_settings.h"
 #include "eval/irt.h"
 #include "eval/tasks/task.h"
+#include "host/tasks/sampled_tasks.h"
 #include "wire/pages/item_requests.h"
 #include "wire/task_options.h"
 
@@ -50,7 +51,7 @@ void complete_generation(const eval::Generation& model, eval::Generation& asked)
 bool can_have_estimate(const roles::FrozenTask& task) {
   if (task.scoring.irt_scenario.empty()) return false;
   if (task.task == "tinyHellaswag" && task.num_fewshot == 0) return false;
-  return std::cmp_equal(task.items.size(), task.documents);
+  return !task.items.empty() && task.items.back().doc_id + 1 == task.documents;
 }
 
 }  // namespace
@@ -81,12 +82,13 @@ Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource&
     if (!task) return fail(task.error());
     tasks.push_back(*std::move(task));
   }
+  MUSTER_TRY_STATUS(apply_thinking_and_repeats(row.request(), tasks));
   return tasks;
 }
 
 std::vector<eval::Split> needed_splits(const pb::JobRequest& request) {
   std::vector<eval::Split> splits;
-  if (wire::is_upload(request)) return splits;
+  if (wire::is_upload(request) || request.has_lm_eval()) return splits;
   const eval::TaskOptions options = wire::task_options(request);
   const auto key = [](const eval::Split& split) {
     return std::tie(split.repository, split.folder, split.name);

@@ -27,29 +27,6 @@ Result<GroupMembers> leaves_of(const eval::Group& group, const GroupMembers& mem
   return leaves;
 }
 
-std::optional<pb::Metric> weighted_by_size(const std::string& name, const GroupMembers& leaves) {
-  pb::Metric pooled;
-  double items = 0, sum = 0, squares = 0;
-  bool has_stderr = true;
-  for (const GroupMember& leaf : leaves) {
-    const pb::Metric* metric = wire::find_metric(leaf.result->metrics(), name);
-    if (metric == nullptr) return std::nullopt;
-    const auto size = static_cast<double>(leaf.items);
-    items += size;
-    sum += metric->value() * size;
-    squares += (size - 1) * (metric->stderr() * metric->stderr()) * size;
-    has_stderr = has_stderr && metric->has_stderr();
-    *pooled.mutable_traits() = metric->traits();
-  }
-  pooled.set_name(name);
-  pooled.set_value(sum / items);
-  if (has_stderr) {
-    pooled.set_stderr(std::sqrt(squares / (items - static_cast<double>(leaves.size())) / items));
-  }
-  pooled.mutable_traits()->clear_value_index();
-  return pooled;
-}
-
 Result<pb::GroupResult> aggregate_group(const eval::Group& group, const GroupMembers& members) {
   MUSTER_TRY(const GroupMembers leaves, leaves_of(group, members));
   pb::GroupResult result;
@@ -62,7 +39,7 @@ Result<pb::GroupResult> aggregate_group(const eval::Group& group, const GroupMem
     result.set_documents(result.documents() + leaf.documents);
   }
   for (const std::string& name : group.metrics) {
-    auto metric = weighted_by_size(name, leaves);
+    auto metric = pooled_metric(name, leaves, /*weight_by_size=*/true);
     if (!metric) continue;
     metric->mutable_traits()->set_is_main(name == group.metrics.front());
     *result.add_metrics() = *std::move(metric);
@@ -95,6 +72,30 @@ Result<std::vector<pb::GroupResult>> group_results(const std::vector<std::string
     results.push_back(std::move(result));
   }
   return results;
+}
+
+std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMembers& leaves,
+                                        bool weight_by_size) {
+  pb::Metric pooled;
+  double items = 0, sum = 0, squares = 0;
+  bool has_stderr = true;
+  for (const GroupMember& leaf : leaves) {
+    const pb::Metric* metric = wire::find_metric(leaf.result->metrics(), name);
+    if (metric == nullptr) return std::nullopt;
+    const auto size = static_cast<double>(leaf.items);
+    items += size;
+    sum += metric->value() * (weight_by_size ? size : 1);
+    squares += (size - 1) * (metric->stderr() * metric->stderr()) * size;
+    has_stderr = has_stderr && metric->has_stderr();
+    *pooled.mutable_traits() = metric->traits();
+  }
+  pooled.set_name(name);
+  pooled.set_value(sum / (weight_by_size ? items : static_cast<double>(leaves.size())));
+  if (has_stderr) {
+    pooled.set_stderr(std::sqrt(squares / (items - static_cast<double>(leaves.size())) / items));
+  }
+  pooled.mutable_traits()->clear_value_index();
+  return pooled;
 }
 
 }  // namespace muster::host

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,5 +23,10 @@ struct GroupMember {
 // kUnsupported if a group is unknown or the job lacks one of its tasks.
 Result<std::vector<pb::GroupResult>> group_results(const std::vector<std::string>& names,
                                                    const std::vector<GroupMember>& members);
+
+// One such metric, or nothing if a task lacks it.
+std::optional<pb::Metric> pooled_metric(const std::string& name,
+                                        const std::vector<GroupMember>& leaves,
+                                        bool weight_by_size);
 
 }  // namespace muster::host

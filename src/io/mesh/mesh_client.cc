@@ -7,7 +7,6 @@
 
 #include "base/digest.h"
 #include "dial/tunnel.h"
-#include "eval/bundle.h"
 #include "identity/channels/client_credentials.h"
 #include "io/mesh/limits.h"
 #include "io/mesh/read_budget.h"
@@ -278,10 +277,9 @@ pb::Envelope MeshClient::hello_to(const pb::Challenge& challenge) const {
   hello->set_version(identity_.version);
   hello->set_release(wire::kRelease);
   *hello->mutable_capabilities() = wire::own_capabilities();
-  if (identity_.role_flag == pb::ROLE_FLAG_COORDINATOR && !eval::check_bundle()) {
-    auto& features =
-        *hello->mutable_capabilities()->mutable_features();  // Others are then preferred.
-    features.erase(std::find(features.begin(), features.end(), pb::FEATURE_BUNDLED_ROWS));
+  for (const pb::Feature missing : identity_.missing_features) {
+    auto& features = *hello->mutable_capabilities()->mutable_features();
+    features.erase(std::find(features.begin(), features.end(), missing));
   }
   hello->set_role_flag(identity_.role_flag);
   hello->set_store_id(identity_.store_id);

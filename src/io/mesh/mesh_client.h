@@ -23,6 +23,7 @@ struct NodeIdentity {
   pb::Hardware hardware;
   pb::Abilities abilities;  // Of a worker.
   bool short_lived = false;
+  std::vector<pb::Feature> missing_features;  // Those that need something that is not installed.
 };
 
 // A node's one line, outward to the server: opened, proven, kept, and opened again after it broke

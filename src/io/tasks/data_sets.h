@@ -40,6 +40,8 @@ class DataSets final : public eval::DataSource {
   // refusal by the Hub is kTryLater, since a mirror may serve only models.
   [[nodiscard]] Status check(std::span<const eval::Split> splits) const;
 
+  [[nodiscard]] bool is_stopped() const { return stopped_; }
+
   // Once it is destroyed, calls that need the network return kInterrupted soon. Declare it after
   // the objects whose threads use the data, so that their destructors do not wait for a download.
   class Stopper {

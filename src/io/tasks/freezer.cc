@@ -1,9 +1,11 @@
 #include "io/tasks/freezer.h"
 
 #include "base/guarded.h"
+#include "host/lm_eval/lm_eval.h"
 #include "host/tasks/evaluate_job.h"
 #include "io/tasks/frozen_run.h"
 #include "wire/failure.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 
@@ -13,9 +15,11 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
     if (error.code == Code::kInterrupted) error.code = Code::kTryLater;
     inbox_.post(owner, roles::RequestsFrozen{run, fail(std::move(error))});
   };
-  WorkPool& pool = needs_data_sets(freeze.row) ? with_data_sets_ : without_data_sets_;
+  WorkPool& builds = wire::needs_lm_eval(freeze.row.request()) ? lm_eval_builds_ : with_data_sets_;
+  WorkPool& pool = needs_data_sets(freeze.row) ? builds : without_data_sets_;
   const bool is_queued = pool.put([this, owner, freeze, post_failure] {
-    auto frozen = wire::in_words(guarded([&] { return freeze_run(freeze, server_, data_); }));
+    auto frozen =
+        wire::in_words(guarded([&] { return freeze_run(freeze, server_, data_, lm_eval_); }));
     if (!frozen) return post_failure(frozen.error());
     inbox_.post(owner, *std::move(frozen));
   });
@@ -23,9 +27,15 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 }
 
 void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
-  const bool is_queued = evaluations_.put([this, owner, evaluate] {
-    auto metrics = wire::in_words(guarded([&] { return host::evaluate_job(evaluate); }));
-    inbox_.post(owner, roles::Evaluated{evaluate.run, std::move(metrics)});
+  const bool by_lm_eval = wire::needs_lm_eval(evaluate.row.request());
+  WorkPool& pool = by_lm_eval ? lm_eval_scores_ : evaluations_;
+  const bool is_queued = pool.put([this, owner, evaluate, by_lm_eval] {
+    auto scores = wire::in_words(guarded([&] {
+      return by_lm_eval ? host::score_lm_eval_tasks(lm_eval_, evaluate)
+                        : host::evaluate_job(evaluate);
+    }));
+    if (!scores && scores.error().code == Code::kInterrupted) scores.error().code = Code::kTryLater;
+    inbox_.post(owner, host::to_event(evaluate, std::move(scores)));
   });
   if (is_queued) return;
   inbox_.post(owner,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "eval/data_source.h"
+#include "host/lm_eval/task_process.h"
 #include "host/ports.h"
 #include "io/tasks/page_server.h"
 #include "io/work_pool.h"
@@ -17,8 +18,9 @@ class Freezer final : public host::Compute {
 
   // The arguments outlive the object. Stop `server` and `data` before it is destroyed, since the
   // destructor waits for running calls.
-  Freezer(host::Inbox& inbox, PageServer& server, eval::DataSource& data)
-      : inbox_(inbox), server_(server), data_(data) {}
+  Freezer(host::Inbox& inbox, PageServer& server, eval::DataSource& data,
+          host::LmEvalSettings lm_eval = {})
+      : inbox_(inbox), server_(server), data_(data), lm_eval_(std::move(lm_eval)) {}
 
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
   void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
@@ -27,8 +29,10 @@ class Freezer final : public host::Compute {
   host::Inbox& inbox_;
   PageServer& server_;
   eval::DataSource& data_;
+  const host::LmEvalSettings lm_eval_;
   WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
   WorkPool evaluations_{2, kMostWaiting};
+  WorkPool lm_eval_builds_{2, kMostWaiting}, lm_eval_scores_{2, kMostWaiting};
 };
 
 }  // namespace muster::io

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <set>
 
+#include "base/cause.h"
 #include "eval/task_data.h"
+#include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 namespace {
@@ -54,6 +57,22 @@ Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& 
   return tasks;
 }
 
+Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& data,
+                                           const host::LmEvalSettings& lm_eval) {
+  if (!wire::needs_lm_eval(row.request())) return host::freeze_tasks(row, data);
+  auto tasks = host::build_lm_eval_tasks(lm_eval, row);
+  if (!tasks) {
+    if (tasks.error().cause == Cause::kNeedsClient)
+      tasks.error().message += ". To build the tasks on your machine, add --score_locally";
+    return tasks;
+  }
+  const auto& names = row.request().tasks();
+  if (std::ranges::equal(std::vector(names.begin(), names.end()), *tasks, {}, {},
+                         &eval::TaskData::task))
+    return tasks;
+  return fail(Code::kFailed, "lm-eval built other tasks than it had named; add --score_locally");
+}
+
 // Returns the manifest's digest.
 Result<std::string> store_built_tasks(const roles::FrozenTasks& tasks, PageServer& server) {
   MUSTER_TRY(wire::PackedJob job, wire::pack_pages(tasks));
@@ -97,16 +116,18 @@ std::vector<roles::ReusableAnswer> find_reusable(const pb::JobRow& row,
 }  // namespace
 
 bool needs_data_sets(const pb::JobRow& row) {
-  return wire::manifest_of(row).empty() && !host::needed_splits(row.request()).empty();
+  return wire::manifest_of(row).empty() &&
+         (wire::needs_lm_eval(row.request()) || !host::needed_splits(row.request()).empty());
 }
 
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,
-                                         eval::DataSource& data) {
+                                         eval::DataSource& data,
+                                         const host::LmEvalSettings& lm_eval) {
   const pb::JobRow& row = command.row;
   const bool has_pages = !wire::manifest_of(row).empty();
   if (!has_pages) MUSTER_TRY_STATUS(host::check_bundle_for(row.request()));
   MUSTER_TRY(roles::FrozenTasks tasks,
-             has_pages ? read_stored_tasks(row, server) : host::freeze_tasks(row, data));
+             has_pages ? read_stored_tasks(row, server) : build_run_tasks(row, data, lm_eval));
   roles::RequestsFrozen frozen{.run = command.run, .manifest = row.manifest()};
   if (needs_data_sets(row)) {
     MUSTER_TRY(frozen.manifest, store_built_tasks(tasks, server));

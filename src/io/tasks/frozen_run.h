@@ -2,6 +2,7 @@
 
 #include "base/result.h"
 #include "eval/data_source.h"
+#include "host/lm_eval/task_process.h"
 #include "io/tasks/page_server.h"
 #include "roles/role.h"
 
@@ -14,6 +15,7 @@ bool needs_data_sets(const pb::JobRow& row);
 // has some. Otherwise it builds the tasks, and stores their pages unless they come from the bundle
 // alone. kTryLater: the server or the Hub is unavailable. Any other error fails the job.
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,
-                                         eval::DataSource& data);
+                                         eval::DataSource& data,
+                                         const host::LmEvalSettings& lm_eval = {});
 
 }  // namespace muster::io

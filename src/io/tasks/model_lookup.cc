@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include "base/guarded.h"
+#include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
 #include "wire/failure.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 namespace {
@@ -25,8 +27,9 @@ Status check_job_data(const DataSets& data, pb::JobRequest request) {
 
 }  // namespace
 
-ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data)
-    : inbox_(inbox), data_(data), hub_(settings) {
+ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data,
+                         host::LmEvalSettings lm_eval)
+    : inbox_(inbox), data_(data), lm_eval_(std::move(lm_eval)), hub_(settings) {
   for (int i = 0; i < kThreads; ++i) threads_.emplace_back([this] { run(); });
 }
 
@@ -60,11 +63,14 @@ void ModelLookup::run() {
       work = std::move(work_.front());
       work_.pop_front();
     }
-    inbox_.post(work.owner, roles::ModelPinned{work.pin.call, look_up(work)});
+    roles::ModelPinned pinned{.call = work.pin.call};
+    pinned.model = look_up(work, pinned.tasks);
+    inbox_.post(work.owner, std::move(pinned));
   }
 }
 
-Result<pb::ModelPin> ModelLookup::look_up(const Work& work) {
+Result<pb::ModelPin> ModelLookup::look_up(const Work& work,
+                                          std::optional<pb::ResolvedTasks>& tasks) {
   const auto waited = std::chrono::steady_clock::now() - work.asked;
   if (waited > kLongestWait) return fail(Code::kTryLater, kBusy);
   return wire::in_words(guarded([&]() -> Result<pb::ModelPin> {
@@ -72,6 +78,11 @@ Result<pb::ModelPin> ModelLookup::look_up(const Work& work) {
     MUSTER_TRY(pb::ModelPin pin, hub_.pin(work.pin.request, [this] { return stopped_.load(); }));
     MUSTER_TRY_STATUS(host::check_bundle_for(work.pin.request));
     MUSTER_TRY_STATUS(check_job_data(data_, work.pin.request));
+    if (!wire::needs_lm_eval(work.pin.request)) return pin;
+    pb::JobRow job;
+    *job.mutable_request() = work.pin.request;
+    *job.mutable_model() = pin;
+    MUSTER_TRY(tasks, host::resolve_lm_eval_tasks(lm_eval_, job));
     return pin;
   }));
 }

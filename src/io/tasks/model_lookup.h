@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "host/lm_eval/task_process.h"
 #include "host/ports.h"
 #include "io/hub/hub.h"
 #include "io/tasks/data_sets.h"
@@ -25,7 +26,8 @@ class ModelLookup final : public host::Hub {
   static constexpr std::chrono::seconds kLongestWait{30};
 
   // `inbox` and `data` outlive the object. A job is pinned only if `data` can find its splits.
-  ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data);
+  ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data,
+              host::LmEvalSettings lm_eval = {});
   ~ModelLookup() override;
   void pin(pb::Role owner, const roles::PinModel& pin) override;
 
@@ -36,10 +38,11 @@ class ModelLookup final : public host::Hub {
     std::chrono::steady_clock::time_point asked;
   };
   void run();
-  Result<pb::ModelPin> look_up(const Work& work);
+  Result<pb::ModelPin> look_up(const Work& work, std::optional<pb::ResolvedTasks>& tasks);
 
   host::Inbox& inbox_;
   const DataSets& data_;
+  const host::LmEvalSettings lm_eval_;
   io::Hub hub_;
   std::mutex mutex_;
   std::condition_variable wake_;

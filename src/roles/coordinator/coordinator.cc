@@ -198,6 +198,7 @@ void Coordinator::on_pinned(const ModelPinned& pinned, Effects& effects) {
   answer.mutable_pinned()->set_call(asked.mapped());
   if (pinned.model) {
     *answer.mutable_pinned()->mutable_model() = *pinned.model;
+    if (pinned.tasks) *answer.mutable_pinned()->mutable_tasks() = *pinned.tasks;
   } else {
     *answer.mutable_pinned()->mutable_failure() = to_failure(pinned.model.error());
   }

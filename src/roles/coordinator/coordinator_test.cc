@@ -284,6 +284,24 @@ TEST_F(ReusedJob, FinishesWithTheMetricsOfItsOwnEpoch) {
   EXPECT_EQ(task.reused(), 1);
 }
 
+TEST_F(ReusedJob, FinishesOnlyWhenTheServerHasTheScoresOfItsItems) {
+  pb::ItemScores scores;
+  scores.add_items()->add_answers("18");
+  EXPECT_FALSE(
+      says(coordinator.step(now, Evaluated{key, metrics, {scores}}), pb::Envelope::kFinish));
+  pb::CommitItems repeated;
+  for (const auto& sent : wait(seconds(5)).send) {
+    EXPECT_FALSE(sent.envelope.has_finish());
+    if (sent.envelope.has_commit_items()) repeated = sent.envelope.commit_items();
+  }
+  ASSERT_EQ(repeated.chunk().results_size(), 1);
+  EXPECT_EQ(repeated.chunk().results(0).answers(0), "18");
+  pb::Envelope kept;
+  *kept.mutable_items_committed()->mutable_key() = key;
+  kept.mutable_items_committed()->set_revision(repeated.revision());
+  EXPECT_TRUE(says(hear(kept), pb::Envelope::kFinish));
+}
+
 TEST_F(ReusedJob, AsksForItsMetricsAgainAfterATemporaryFailure) {
   (void)coordinator.step(now, Evaluated{key, fail(Code::kTryLater, "busy")});
   EXPECT_FALSE(asks_for<Evaluate>(wait(Retry::kFirstDelay - milliseconds(1))));

@@ -15,6 +15,7 @@
 #include "wire/failure.h"
 #include "wire/records/run_key.h"
 #include "wire/short_id.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -82,7 +83,10 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   if (!frozen.tasks) return on_compute_failed(now, frozen.tasks.error(), effects);
   retry_ = {};
   bottlenecks_.note(
-      now, {"limited by building the requests; --data_dir on the coordinator avoids downloads"});
+      now,
+      {needs_lm_eval(row_.request())
+           ? "limited by building the requests with lm-eval"
+           : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
   reusable_ = frozen.reusable;
   items_.freeze(tasks_, rng_);
@@ -210,6 +214,7 @@ void Job::advance(Instant now, Effects& effects) {
   const bool complete = items_.acknowledged() == items_.size() && chunks_.all_kept() &&
                         !standings_.has_open_charges();
   if (phase_ == Phase::kRunning && complete) begin_evaluating(now, effects);
+  if (phase_ == Phase::kEvaluating) wait_for_scores(now, effects);
   if (phase_ == Phase::kFailing) wait_for_news(now, effects);
   if (phase_ != Phase::kFailing) request_.send_due(now, effects);
 }
@@ -384,7 +389,16 @@ void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects
   if (phase_ != Phase::kEvaluating) return;
   if (!evaluated.metrics) return on_compute_failed(now, evaluated.metrics.error(), effects);
   add_metrics(*evaluated.metrics, *finish_.mutable_result());
-  send_finish(now);
+  for (const pb::ItemScores& scores : evaluated.items) chunks_.add_scores(scores);
+  if (!chunks_.has_scores()) send_finish(now);
+}
+
+// The result says that all items are stored, so it follows their scores.
+void Job::wait_for_scores(Instant now, Effects& effects) {
+  if (needs_lm_eval(row_.request())) report(now, effects);  // Scoring can take minutes.
+  if (!chunks_.has_scores()) return;
+  chunks_.send_due(now, items_, effects);
+  if (chunks_.all_kept()) send_finish(now);
 }
 
 void Job::give_up(const Error& error, Effects& effects) {
@@ -467,7 +481,7 @@ void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& 
 }
 
 WaitReason Job::waiting_reason(Instant now) const {
-  if (phase_ == Phase::kFreezing) return {retry_.reason()};
+  if (phase_ == Phase::kFreezing || phase_ == Phase::kEvaluating) return {retry_.reason()};
   if (!journal_.has_stores())
     return {"no storage node is available; start one with 'muster worker'"};
   if (journal_.is_cut_off(now)) return {"no storage node is responding"};

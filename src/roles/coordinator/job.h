@@ -113,6 +113,7 @@ class Job {
   void give_up(const Error& error, Effects& effects);
   void give_up_if(const std::optional<Error>& error, Effects& effects);
   void end(Phase next);
+  void wait_for_scores(Instant now, Effects& effects);
   void wait_for_news(Instant now, Effects& effects);
   void on_finished();
   void report(Instant now, Effects& effects);

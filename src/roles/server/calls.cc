@@ -12,6 +12,7 @@
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/lending/suitability.h"
 #include "roles/server/listings.h"
+#include "roles/server/lm_eval_request.h"
 #include "roles/server/machine_calls.h"
 #include "roles/server/permissions.h"
 #include "roles/server/state/client_replies.h"
@@ -40,7 +41,10 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
   return call;
 }
 
-Error old_coordinator() {
+Error unfit_coordinator(const pb::JobRequest& request) {
+  if (needs_lm_eval(request))
+    return {Code::kUnsupported, "the pool's coordinator does not have lm-eval",
+            Cause::kNeedsClient};
   return {Code::kUnsupported,
           "the pool's coordinator runs an older release of muster, which cannot run this job; "
           "upgrade it",
@@ -141,15 +145,19 @@ void Calls::hang_up(const std::string& client) {
 
 void Calls::on_pinned(Instant now, const std::string& from, const pb::Pinned& pinned,
                       Effects& effects) {
-  const auto found = submissions_.take_pinned(from, pinned.call());
+  auto found = submissions_.take_pinned(from, pinned.call());
   if (!found) return;
   // A look-up passes to any other coordinator when its own is lost.
   const Nodes::Node* node = pool_.nodes.find(from);
   if (node != nullptr && !supports(node->hello.capabilities(), needs_of(found->submit.request()))) {
-    return effects.send.push_back({submit_failure(found->client, old_coordinator())});
+    return effects.send.push_back(
+        {submit_failure(found->client, unfit_coordinator(found->submit.request()))});
   }
   const auto pin = pin_found(found->submit.request(), pinned);
-  if (!pin) return effects.send.push_back({submit_failure(found->client, pin.error())});
+  const auto request =
+      pin ? with_resolved_tasks(found->submit.request(), pinned) : fail(pin.error());
+  if (!request) return effects.send.push_back({submit_failure(found->client, request.error())});
+  *found->submit.mutable_request() = *request;
   accept(now, server::pinned(*found, *pin), nullptr, effects);
 }
 
@@ -220,7 +228,7 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
   const std::string coordinator =
       least_busy(pool_.nodes, pool_.standings, pool_.jobs, needs_of(request));
   if (coordinator.empty() && !least_busy(pool_.nodes, pool_.standings, pool_.jobs).empty()) {
-    return effects.send.push_back({submit_failure(client, old_coordinator())});
+    return effects.send.push_back({submit_failure(client, unfit_coordinator(request))});
   }
   if (!needs_look_up(request)) return accept(now, call, nullptr, effects);
   if (coordinator.empty()) {

@@ -10,6 +10,7 @@
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "roles/server/lm_eval_request.h"
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
@@ -80,7 +81,9 @@ Status check_tasks(const pb::JobRequest& request) {
   for (const std::string& name : request.tasks()) {
     if (!names.insert(name).second) return refuse("task " + name + " is named twice");
   }
+  MUSTER_TRY_STATUS(check_chat_options(request));
   if (wire::is_upload(request)) return check_upload(request);
+  if (request.has_lm_eval()) return {};
   const eval::TaskOptions options = wire::task_options(request);
   for (const std::string& name : request.tasks()) MUSTER_TRY_STATUS(check_built_in(name, options));
   return check_groups(request, names);
@@ -141,7 +144,8 @@ std::string requested_digest(pb::ModelOptions options) {
 bool needs_look_up(const pb::JobRequest& request) {
   const pb::ModelOptions& options = request.directory_pin().options();
   return !request.has_directory_pin() || is_hub_part(options.tokenizer()) ||
-         is_hub_part(options.adapter()) || wire::needs_data(request);
+         is_hub_part(options.adapter()) || wire::needs_data(request) ||
+         wire::needs_lm_eval(request);
 }
 
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {

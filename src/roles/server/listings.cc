@@ -10,6 +10,7 @@
 #include "roles/server/lending/demand.h"
 #include "roles/server/lending/trust.h"
 #include "roles/server/state/leaving.h"
+#include "wire/model/capabilities.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
 #include "wire/role_flag.h"
@@ -50,6 +51,8 @@ void describe_node(const Situation& pool, const Nodes::Node& node, pb::Machine& 
   out.set_storage_address(node.hello.storage_address());
   out.set_job(pool.loans.job_of(machine));
   out.set_leaving(is_leaving(pool.nodes, pool.standings, machine));
+  out.set_has_lm_eval(node.hello.role_flag() == pb::ROLE_FLAG_COORDINATOR &&
+                      supports(node.hello.capabilities(), needs_of(pb::FEATURE_LM_EVAL)));
   if (node.hello.has_hardware()) *out.mutable_hardware() = node.hello.hardware();
   if (!node.hello.abilities().engines().empty()) *out.mutable_abilities() = node.hello.abilities();
 }

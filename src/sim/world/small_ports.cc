@@ -26,7 +26,7 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 void NodeCompute::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   world_.in_process_after(node_, {}, [this, owner, evaluate](Process& process) {
     process.driver().deliver(node_.local(world_.now()), owner,
-                             roles::Evaluated{evaluate.run, host::evaluate_job(evaluate)});
+                             host::to_event(evaluate, host::evaluate_job(evaluate)));
   });
 }
 

@@ -21,6 +21,12 @@ void require_options(const pb::ModelOptions& options, const std::string& dtype, 
     needs.features.set(feature_of(*entry.option));
 }
 
+void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
+  require(pb::FEATURE_PAGES, needs_pages(request), needs);
+  require(pb::FEATURE_DOCUMENT_SCORES, request.has_lm_eval() || request.repeats() > 1, needs);
+  require(pb::FEATURE_LM_EVAL, needs_lm_eval(request), needs);
+}
+
 bool is_one_word(std::string_view name) {
   return !name.empty() && name.substr(0, name.find('@')).find('/') == std::string_view::npos;
 }
@@ -64,13 +70,13 @@ Needs needs_of(const pb::JobRequest& request) {
   require_options(request.options(), request.options().dtype(), needs);
   require(pb::FEATURE_ONE_WORD_NAMES, !request.has_directory_pin() && is_one_word(request.model()),
           needs);
-  require(pb::FEATURE_PAGES, needs_pages(request), needs);
+  require_for_tasks(request, needs);
   return needs;
 }
 
 Needs needs_of(const pb::JobRow& job) {
   Needs needs = needs_of(job.model());
-  require(pb::FEATURE_PAGES, needs_pages(job.request()), needs);
+  require_for_tasks(job.request(), needs);
   return needs;
 }
 

@@ -91,6 +91,27 @@ Status read_asked_request(const Json& json, std::optional<std::string>& context,
               "kind must be loglikelihood, loglikelihood_rolling or generate_until");
 }
 
+// The keys that only serve to show an item.
+Status read_asked_display(const Json& json, pb::PageItem& item) {
+  MUSTER_TRY(const auto gold, get_optional(json, "gold", get_int));
+  item.set_gold(gold.value_or(0));
+  for (const Json& length : get_or_null(json, "lengths")) {
+    if (!length.is_number_unsigned()) return fail(Code::kDataLoss, "lengths must be whole numbers");
+    item.add_lengths(length.get<uint32_t>());
+  }
+  const Json& messages = get_or_null(json, "messages");
+  if (messages.is_null()) return {};
+  const auto is_message = [](const Json& one) {
+    return get_string(one, "role") && get_string(one, "content");
+  };
+  if (!messages.is_array() || !std::all_of(messages.begin(), messages.end(), is_message)) {
+    return fail(Code::kDataLoss,
+                "messages must be a list of objects with the strings role and content");
+  }
+  item.set_messages(messages.dump());
+  return {};
+}
+
 // The item stays in its packed form until it is checked, because unpacking copies contexts.
 Result<pb::PageItem> read_asked_item(const Json& json) {
   pb::PageItem item;
@@ -107,6 +128,7 @@ Result<pb::PageItem> read_asked_item(const Json& json) {
       return fail(read.error().in("request " + std::to_string(item.requests_size())));
     }
   }
+  MUSTER_TRY_STATUS(read_asked_display(json, item));
   MUSTER_TRY_STATUS(check_page_item(item));
   return item;
 }
@@ -151,7 +173,8 @@ Status AskedItemsReader::end_line() {
 
 Status AskedItemsReader::add_item(std::string_view line) {
   MUSTER_TRY(const Json json, parse_json(line, kMaxLineBytes));
-  MUSTER_TRY_STATUS(check_keys(json, {"task", "doc_id", "requests", "doc", "target"}));
+  MUSTER_TRY_STATUS(check_keys(
+      json, {"task", "doc_id", "requests", "doc", "target", "gold", "lengths", "messages"}));
   MUSTER_TRY(const std::string name, get_string(json, "task"));
   MUSTER_TRY_STATUS(check_task_name(name));
   MUSTER_TRY(const pb::PageItem packed, read_asked_item(json));

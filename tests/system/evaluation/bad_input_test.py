@@ -31,7 +31,7 @@ class BadInput(PoolTest):
         return folder
 
     def test_words_that_cannot_work(self):
-        self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "tinyMLU"), 78, "closest built-in task is tinyMMLU")
+        self.assert_fails(self.muster("requests", "tinyMLU"), 78, "closest built-in task is tinyMMLU")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "mmlu_anatomy", "--num_fewshot", "10"), 78, "num_fewshot")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--limit", "0"), 2, "--limit", "must be more than 0")
         self.assert_fails(self.muster("frobnicate"), 2, "unknown command 'frobnicate'")
@@ -45,7 +45,7 @@ class BadInput(PoolTest):
         self.assert_fails(self.run_with("--llm_name", NEOX, "--model", "vllm"), 78, "--model vllm")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--model_args", "revision=step1000"), 2, "--llm_name", "--model_args")
         named = ("--model", "hf", "--model_args", f"pretrained={NEOX},dtype=auto")
-        self.assert_fails(self.run_with(*named, "--tasks", "tinyMLU"), 78, "closest built-in task is tinyMMLU", "dtype=auto means float32")
+        self.assert_fails(self.run_with(*named, "--tasks", "piqa,piqa"), 2, "names piqa twice", "dtype=auto means float32")
 
     def test_directories_that_are_no_models(self):
         os.mkdir(self.path("empty"))

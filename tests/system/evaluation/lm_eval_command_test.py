@@ -97,9 +97,9 @@ class LmEvalCommand(HubPoolTest):
         self.assertIn("detached", errors)
 
     def test_send_finds_muster_on_the_path_or_says_what_to_do(self):
-        send = (*self.copy_of_send(built=False), "--llm_name", "lab/tiny", "--apply_chat_template")
+        send = (*self.copy_of_send(built=False), "--llm_name", "lab/tiny", "--samples", "x")
         self.assert_fails(self.command(*send, env={"PATH": self.folder}), 127, "./dev build")
-        self.assert_fails(self.command(*send, env={"PATH": BIN}), 78, "--apply_chat_template is not supported")
+        self.assert_fails(self.command(*send, env={"PATH": BIN}), 78, "--samples is not supported")
 
 
 if __name__ == "__main__":

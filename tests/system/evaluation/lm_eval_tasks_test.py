@@ -164,14 +164,11 @@ class BuiltInTasks(PoolTest):
         )
         self.assert_fails(self.muster("run", "--llm_name", NEOX, *job, "--num_fewshot", "10"), 75, "--data_dir")
 
-    def test_what_is_not_built_in_gets_the_plugin_command(self):
+    def test_what_muster_run_lacks_gets_the_plugin_command(self):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
         run = ["run", "--llm_name", "lab/tiny", "--tasks"]
-        self.assert_fails(self.muster(*run, "piqa,drop", "-L", "5"), 78, "'drop'", command + "piqa,drop --limit 5\n")
-        self.assert_fails(self.muster(*run, "pika"), 78, "the closest built-in task is piqa", "'muster ls tasks'")
-        self.assert_fails(
-            self.muster(*run, "piqa", "--apply_chat_template"), 78, command + "piqa --apply_chat_template\n"
-        )
+        for flags in ("piqa --samples x --apply_chat_template", "piqa,drop --limit 5 --metadata a=1"):
+            self.assert_fails(self.muster(*run, *flags.split()), 78, f"{command}{flags}\n")
         self.assert_fails(self.muster(*run, "gsm8k", "--gen_kwargs", "num_beams=4"), 78, "'num_beams' is not supported")
 
     def test_model_arguments_that_would_change_generated_text_are_refused(self):
@@ -180,12 +177,14 @@ class BuiltInTasks(PoolTest):
         request = {"kind": "generate_until", "context": "1+1=", "max_tokens": 1}
         item = json.dumps({"task": "sums", "doc_id": 0, "requests": [request]})
         commands = (["run", "--tasks", "piqa,gsm8k"], ["run", "--tasks", self.path("sums.csv")], ["ask"])
-        for argument in ("think_end_token=</think>", "truncation=True"):
-            model = ("--model_args", f"pretrained=lab/tiny,{argument}")
-            for command in commands:
-                done = self.muster(*command, *model, typed=item)
-                self.assert_fails(done, 78, "is not supported for tasks that generate text")
-            self.assert_fails(self.muster("run", "--tasks", "piqa", *model), 69, "has no effect")
+        model = ("--model_args", "pretrained=lab/tiny,truncation=True")
+        for command in commands:
+            done = self.muster(*command, *model, typed=item)
+            self.assert_fails(done, 78, "is not supported for tasks that generate text")
+        thinking = ("--model_args", "pretrained=lab/tiny,think_end_token=</think>")
+        self.assert_fails(self.muster("ask", *thinking, typed=item), 78, "into each request")
+        for flags in (model, thinking):
+            self.assert_fails(self.muster("run", "--tasks", "piqa", *flags), 69, "has no effect")
         neutral = "pretrained=lab/tiny,truncation=False,think_end_token=None"
         self.assert_fails(self.muster("run", "--tasks", "gsm8k", "--model_args", neutral), 69)
 

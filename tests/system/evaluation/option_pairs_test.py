@@ -13,7 +13,7 @@ from pathlib import Path
 
 from tests.faults.models import Model, Tensor, safetensors
 from tests.slurm import stand_in
-from tests.support import formula_engine
+from tests.support import formula_engine, stand_in_lm_eval
 from tests.support.programs import DATASETS
 from tests.support.test_cases import HubPoolTest
 
@@ -29,6 +29,8 @@ OPTIONS = {
     "tasks": {"file": [], "built_in": [], "both": [], "plugin": []},
     "kind": {"loglikelihood": [], "loglikelihood_rolling": [], "generate_until": []},
     "sweep": {False: [], True: []},
+    "prompts": {"plain": [], "chat": ["--apply_chat_template"], "reported": ["--score_locally"]},
+    "repeats": {False: [], True: ["--repeats", "2", "--gen_kwargs", "do_sample=True,temperature=1"]},
     "shared": {False: [], True: ["--share_weights"]},
     "pool": {"standing": [], "local": ["--local"], "slurm": ["--slurm", "1", "--slurm_address", "127.0.0.1"]},
     "private": {False: [], True: ["--private"]},
@@ -43,6 +45,9 @@ REFUSED = [
     ({"tasks": "plugin", "sweep": True}, "--llm_name"),
     ({"tasks": "plugin", "detach": True}, "--detach"),
     ({"tasks": "plugin", "output": True}, "--output_path"),
+    ({"tasks": "plugin", "prompts": "chat"}, "--apply_chat_template"),
+    ({"tasks": "plugin", "prompts": "reported"}, "--score_locally"),
+    ({"tasks": "plugin", "repeats": True}, "--repeats"),
 ]
 # For each kind of request: a built-in task, a file, and a request of the plugin.
 KINDS = {
@@ -91,6 +96,7 @@ class OptionPairs(HubPoolTest):
         self.hub.files = {path.name: path.read_bytes() for path in served.iterdir()}
         self.hub.commits = {"step1": "1" * 40, "step2": "2" * 40}
         self.env |= {"MUSTER_DATA_DIR": DATASETS, "MUSTER_TRANSFORMERS_ENGINE": formula_engine.PROGRAM}
+        self.env["MUSTER_LM_EVAL"] = stand_in_lm_eval.PROGRAM
         self.env |= stand_in.install(self.path("slurm"))
         self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]], env=self.env)
 
@@ -127,6 +133,8 @@ class OptionPairs(HubPoolTest):
         jobs = {line["job"] for line in lines if line["type"] == "accepted"}
         self.assertEqual(len(jobs), models * len(tasks))
         if case["detach"]:
+            if case["prompts"] != "plain":  # Only `muster run` can score the tasks that it has built.
+                self.lines_of(*(word for word in arguments if word != "--detach"))
             lines = self.lines_of("results", *jobs, "--wait", "--json")
         if case["tasks"] == "plugin":
             scored = [line["task"] for line in lines if line["type"] == "answer"]

@@ -11,6 +11,7 @@
 #include "base/printable.h"
 #include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/page_rows.h"
+#include "io/database/jobs/reported_scores.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
@@ -214,11 +215,14 @@ Result<pb::PutPageReply> PageArchive::put(const pb::Holder& caller, const pb::Pu
 
 Result<pb::PutReportReply> PageArchive::report(const pb::Holder& caller,
                                                const pb::PutReport& asked) {
-  MUSTER_TRY_STATUS(wire::parse_report(asked.report()));
+  const bool has_scores = asked.has_items() || asked.has_scores();
+  if (!has_scores || !asked.report().empty()) MUSTER_TRY_STATUS(wire::parse_report(asked.report()));
   return writer_.write([&](soci::session& sql) -> Result<pb::PutReportReply> {
     MUSTER_TRY(const pb::JobRow row,
                read_named_run(sql, asked.job(), asked.run(), wire::job_viewer_of(caller)));
     MUSTER_TRY_STATUS(check_reportable(caller, row));
+    if (has_scores) MUSTER_TRY_STATUS(store_reported_scores(sql, row, asked));
+    if (asked.report().empty()) return pb::PutReportReply();
     const long long run = row.run(), now = options_.now_ms();
     sql << "INSERT INTO reports (job, run, reporter, at_ms, report) VALUES (:job, :run, :reporter, "
            ":at, :report) ON CONFLICT (job, run) DO UPDATE SET at_ms = excluded.at_ms, report = "

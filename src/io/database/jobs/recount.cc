@@ -57,16 +57,23 @@ void recount_run(Connection& connection, const RunId& id) {
   soci::session& sql = connection.session();
   set_recounted(sql, id, true);
   const std::string of_run = " WHERE job = :job AND run = " + std::to_string(id.run);
-  std::string text;
-  sql << "SELECT row FROM jobs" + of_run, soci::use(id.job), soci::into(text);
-  pb::JobRow row;
-  if (!from_text(text, row) || !row.has_result()) return;
+  pb::JobRow row = lock_run(sql, id);
+  if (!row.has_result()) return;
   const std::set<std::string> revoked = revoked_voters(sql, id.job, id.run);
   for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) {
     recount_task(connection, id, revoked, task);
   }
   sql << "DELETE FROM results" + of_run, soci::use(id.job);
   write_row(sql, row);
+}
+
+pb::JobRow lock_run(soci::session& sql, const RunId& id) {
+  const std::string of_run = " WHERE job = :job AND run = " + std::to_string(id.run);
+  sql << "UPDATE jobs SET total = total" + of_run, soci::use(id.job);
+  std::string text;
+  sql << "SELECT row FROM jobs" + of_run, soci::use(id.job), soci::into(text);
+  pb::JobRow row;
+  return from_text(text, row) ? row : pb::JobRow();
 }
 
 }  // namespace muster::io

@@ -11,4 +11,8 @@ namespace muster::io {
 // Reads all items of the run. Call it in a transaction. Throws what SOCI throws.
 void recount_run(Connection& connection, const RunId& id);
 
+// Reads a run and locks it until the transaction ends, because a recount and a report both rewrite
+// finished runs. Empty if its row cannot be read.
+pb::JobRow lock_run(soci::session& sql, const RunId& id);
+
 }  // namespace muster::io

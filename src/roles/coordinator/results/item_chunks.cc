@@ -7,6 +7,7 @@
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "wire/envelope.h"
+#include "wire/results/merge_scores.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -71,6 +72,16 @@ void ItemChunks::note(const Items::Indices& changed) {
     } else if (before <= chunk.said) {
       MUSTER_PROBE("a late vote changes what the server keeps of an item");
     }
+  }
+}
+
+void ItemChunks::add_scores(const pb::ItemScores& scores) {
+  scores_[scores.task()] = scores;
+  for (Chunk& chunk : chunks_) {
+    if (tasks_[chunk.task] != scores.task()) continue;
+    if (chunk.is_kept()) --kept_;
+    ++chunk.revision;
+    chunk.hurry();
   }
 }
 
@@ -153,6 +164,9 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
     if (chunk.is_whole() || is_new) result = item_result(items[i], task.scoring, wanted_);
+    if (const auto scores = scores_.find(task.task); scores != scores_.end()) {
+      merge_scores(scores->second.items(static_cast<int>(chunk.first + i - chunk.begin)), result);
+    }
   }
   return envelope;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -42,6 +43,9 @@ class ItemChunks {
   void cut(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
   void note(const Items::Indices& changed);
+  // The scores of all items of a task, once they are settled. Its chunks are then sent again.
+  void add_scores(const pb::ItemScores& scores);
+  [[nodiscard]] bool has_scores() const { return !scores_.empty(); }
   void on_committed(const pb::ItemsCommitted& committed);
   // The server may be another one, on an older copy of the database.
   void say_again();
@@ -92,6 +96,7 @@ class ItemChunks {
   std::vector<Chunk> chunks_;      // In item order.
   std::vector<uint64_t> changed_;  // By item: in which revision of its chunk; 0: it is open.
   std::vector<std::string> tasks_;
+  std::map<std::string, pb::ItemScores> scores_;  // By task.
   size_t kept_ = 0;
   std::optional<Instant> begun_due_;  // None: no chunk has begun yet.
   size_t next_begun_ = 0;             // The chunk whose turn it is.

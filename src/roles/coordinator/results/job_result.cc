@@ -8,6 +8,7 @@
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/state/judging.h"
 #include "wire/records/run_key.h"
+#include "wire/results/merge_scores.h"
 #include "wire/results/task_notes.h"
 
 namespace muster::roles::coordinator {
@@ -56,6 +57,7 @@ uint32_t prompt_cut_to(const Item& item) {
 bool is_ended_by_limit(const Item& item) {
   if (!item.generates() || item.value.responses.empty()) return false;
   const pb::Response& response = item.value.responses.front();
+  if (response.ending() != pb::ENDING_UNSPECIFIED) return response.ending() == pb::ENDING_LIMIT;
   if (static_cast<uint32_t>(response.token_ids_size()) < item.max_tokens) return false;
   const eval::Generation& asked = item.item->requests.front().generation;
   const auto is_in_text = [&](const std::string& stop) {
@@ -65,6 +67,39 @@ bool is_ended_by_limit(const Item& item) {
          std::ranges::none_of(asked.until, is_in_text);
 }
 
+void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
+  int64_t unmarked = 0;
+  for (const Item& item : items) {
+    if (!item.generates() || item.value.responses.empty()) continue;
+    const pb::Response& response = item.value.responses.front();
+    const eval::Request& request = item.item->requests.front();
+    if (request.generation.thinks()) {
+      if (!response.has_answer_offset()) out.set_unfinished_thinking(out.unfinished_thinking() + 1);
+    } else if (response.text().find("think>") != std::string::npos ||
+               request.context.ends_with("<think>\n")) {
+      ++unmarked;
+    }
+  }
+  if (unmarked == 0) return;
+  add_note("the thinking in " + std::to_string(unmarked) + " of " + std::to_string(items.size()) +
+               " texts counts as their answer; pass --model_args think_end_token='</think>'",
+           out);
+}
+
+// Perplexity has no prompt, and the pool cannot tell whether `muster ask` got rendered ones.
+pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
+  const bool has_prompts = std::ranges::any_of(tasks, [](const FrozenTask& task) {
+    const eval::Output output = task.scoring.external.value_or(task.scoring.output);
+    return output != eval::Output::kRolling && output != eval::Output::kUnscored;
+  });
+  if (!has_prompts || !row.model().has_chat_template() ||
+      row.request().lm_eval().apply_chat_template())
+    return {};
+  return wire::make_note(pb::Note::CHAT_TEMPLATE,
+                         "the model has a chat template, which this run does not use; for an "
+                         "instruct model, add --apply_chat_template");
+}
+
 void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskResult& out) {
   for (const Item& item : items) {
     if (const uint32_t length = prompt_cut_to(item)) {
@@ -72,6 +107,7 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
       out.set_cut_to(length);
     }
   }
+  add_thinking(items, out);
   out.set_cut_texts(std::ranges::count_if(items, is_ended_by_limit));
   wire::add_notes({wire::make_note(pb::Note::CUTS, wire::note_on_cuts(out))}, out);
   const uint32_t limit = model.generation().max_tokens();
@@ -122,6 +158,7 @@ pb::TaskResult describe_task(const FrozenTask& task) {
   pb::TaskResult out;
   out.set_task(task.task);
   out.set_alias(task.alias);
+  out.set_gated(task.gated);
   out.set_version(task.version);
   out.set_num_fewshot(task.num_fewshot);
   out.set_documents(task.documents);
@@ -138,16 +175,13 @@ Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks>
   auto responses = std::make_shared<SettledResponses>(tasks->size());
   for (const Item& item : items) (*responses)[item.task].push_back(item.value.responses);
   const auto& groups = row.request().groups();
-  return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}};
+  return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}, row};
 }
 
 void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result) {
   MUSTER_CHECK(evaluated.tasks_size() == result.tasks_size());
   for (int i = 0; i < result.tasks_size(); ++i) {
-    pb::TaskResult& task = *result.mutable_tasks(i);
-    *task.mutable_metrics() = evaluated.tasks(i).metrics();
-    task.set_documents_digest(evaluated.tasks(i).documents_digest());
-    wire::add_notes(wire::notes_of(evaluated.tasks(i)), task);
+    merge_scores(evaluated.tasks(i), *result.mutable_tasks(i));
   }
   *result.mutable_groups() = evaluated.groups();
 }
@@ -174,6 +208,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
   }
   wire::set_notes(notes, out);
+  wire::add_notes({note_on_template(row, items.tasks())}, out);
   *out.mutable_model() = row.model();
   out.set_seconds(seconds);
   for (const std::string& name : items.answered_classes()) out.add_numeric_classes(name);

@@ -21,6 +21,7 @@ namespace muster::roles::server {
   wire::Needs everything;
   for (const int feature : wire::own_capabilities().features())
     everything.features.set(static_cast<size_t>(feature));
+  everything.features.reset(pb::FEATURE_LM_EVAL);  // It matters only to the jobs that need it.
   for (const std::string& machine : nodes.coordinators()) {
     const pb::Capabilities& capabilities = nodes.find(machine)->hello.capabilities();
     const std::pair rank{wire::unmet(capabilities, everything).features.count(),

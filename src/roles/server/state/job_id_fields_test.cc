@@ -89,6 +89,26 @@ TEST(JobIdFields, EveryGenerationSettingChangesTheId) {
   }
 }
 
+TEST(JobIdFields, EverySettingOfAChatRunChangesTheId) {
+  pb::JobRequest request;
+  request.add_tasks("gsm8k");
+  request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  std::set<std::string> ids = {job_id(request, {}).value()};
+  const auto* type = request.mutable_lm_eval()->GetDescriptor();
+  EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second);
+  for (int i = 0; i < type->field_count(); ++i) {
+    set_variant(type->field(i), 1, *request.mutable_lm_eval());
+    EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second) << type->field(i)->name();
+  }
+  for (const char* name :
+       {"repeats", "think_end_token", "gen_kwargs", "fewshot_seed", "sampling_seed", "limit"}) {
+    set_variant(pb::JobRequest::descriptor()->FindFieldByName(name), 1, request);
+    EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second) << name;
+  }
+  request.set_num_fewshot(0);
+  EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second);
+}
+
 TEST(JobIdFields, TheOptionsDigestKeepsItsReleasedFormat) {
   const auto digest = [](const std::vector<std::string>& fields) {
     Hasher hasher;

@@ -50,7 +50,25 @@ Status hash_task(const std::string& name, const eval::TaskOptions& options, Hash
   return {};
 }
 
+// A Hub model's commit covers its template, and an upload's manifest covers the rendered prompts.
+void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
+    if (request.repeats() > 1) hasher.add_field("repeats " + text_of(request.repeats()));
+    if (!request.think_end_token().empty()) hasher.add_field("think " + request.think_end_token());
+  }
+  if (!request.has_lm_eval()) return;
+  const eval::TaskOptions options = wire::task_options(request);
+  hasher.add_field("lm-eval " + request.lm_eval().SerializeAsString());
+  for (const std::string& field :
+       {text_of(options.num_fewshot.value_or(-1)), text_of(options.fewshot_seed),
+        text_of(options.sampling_seed), options.gen_kwargs}) {
+    hasher.add_field(field);
+  }
+}
+
 Status hash_tasks(const pb::JobRequest& request, const std::string& researcher, Hasher& hasher) {
+  hash_chat_options(request, hasher);
+  if (wire::needs_lm_eval(request)) return {};
   if (wire::is_upload(request)) {
     hasher.add_field("upload");
     hasher.add_field(key_of(researcher));

@@ -1,0 +1,90 @@
+#include "cli/jobs/submit_job.h"
+
+#include "base/cause.h"
+#include "cli/local/local_run.h"
+#include "client/job_pages.h"
+#include "eval/tasks/task_group.h"
+
+namespace muster::cli {
+namespace {
+
+// Empty if a coordinator may be able to build the tasks.
+std::string reason_to_build_here(const RunPlan& plan) {
+  if (!plan.run.lm_eval) return "";
+  if (plan.chat.score_locally) return "--score_locally is given";
+  if (!plan.chat.local.include_path.empty()) return "a coordinator does not read --include_path";
+  const bool shares_template = plan.share && plan.run.lm_eval->apply_chat_template();
+  return shares_template ? "a coordinator does not read a shared model's chat template" : "";
+}
+
+// Without lm-eval, an unknown name may also be a typing error.
+Status check_can_build_here(const RunPlan& plan, const std::string& reason) {
+  const auto known = eval::select_tasks(plan.run.tasks);
+  const std::string need =
+      known ? "these flags need lm-eval"
+            : known.error().message +
+                  " ('muster ls tasks' lists the built-in tasks). Other tasks need lm-eval";
+  return client::check_has_lm_eval(runs_locally() ? need : need + ", but " + reason);
+}
+
+Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest request,
+                         const std::string& reason, const SubmitRequest& submit) {
+  MUSTER_TRY_STATUS(check_can_build_here(plan, reason));
+  MUSTER_TRY(const auto tasks, client::build_local_tasks(plan.chat.local, request));
+  if (!runs_locally())
+    pool.on_news("lm-eval builds and scores the tasks on this machine, so the run is not ranked: " +
+                 reason);
+  return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
+}
+
+Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan,
+                            const pb::JobRequest& pinned, const SubmitRequest& submit) {
+  MUSTER_TRY(const auto request, client::upload_job_data(pool, pinned, {}, plan.share));
+  Status done = submit(request);
+  const auto fallback =
+      done ? std::nullopt : client::without_default_examples(request, done.error());
+  if (!fallback) return done;
+  pool.on_news(
+      "warning: running tinyHellaswag with 0 few-shot examples instead of lm-eval's 10, so its "
+      "score is not lm-eval's. Pass --num_fewshot 0 to hide this warning. Cause: " +
+      done.error().message);
+  return submit(*fallback);
+}
+
+Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,
+                    const SubmitRequest& submit) {
+  // A large file is copied only if its items change.
+  if (!pinned.has_lm_eval() && pinned.repeats() == 0 && pinned.think_end_token().empty()) {
+    return client::upload_job_data(pool, pinned, plan.files, plan.share).and_then(submit);
+  }
+  MUSTER_TRY(const auto files, client::complete_files(plan.chat.local, pinned, plan.files));
+  return client::upload_job_data(pool, pinned, files, plan.share).and_then(submit);
+}
+
+}  // namespace
+
+Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
+                  const SubmitRequest& submit) {
+  if (auto cache = plan.cache) {
+    cache->say = pool.on_news;
+    MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
+  }
+  if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
+  std::string reason = reason_to_build_here(plan);
+  if (reason.empty()) {
+    Status done = submit_built_by_pool(pool, plan, pinned, submit);
+    if (done || done.error().cause != Cause::kNeedsClient) return done;
+    reason = done.error().message;
+  }
+  return submit_built_here(pool, plan, std::move(pinned), reason, submit);
+}
+
+Status check_task_names(client::PoolClient& pool, const RunPlan& plan,
+                        const pb::JobRequest& pinned) {
+  if (!plan.files.empty() || !plan.run.lm_eval || plan.share || plan.cache) return {};
+  Status known = pool.check_job(pinned);
+  if (known || known.error().cause != Cause::kNeedsClient) return known;
+  return check_can_build_here(plan, known.error().message);
+}
+
+}  // namespace muster::cli

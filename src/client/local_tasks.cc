@@ -1,0 +1,78 @@
+#include "client/local_tasks.h"
+
+#include <cstdlib>
+
+#include "client/score_report.h"
+#include "eval/model_name.h"
+#include "host/lm_eval/lm_eval.h"
+#include "host/tasks/sampled_tasks.h"
+#include "wire/task_options.h"
+
+namespace muster::client {
+namespace {
+
+host::LmEvalSettings local_settings(const LocalLmEval& options) {
+  const char* data_dir = std::getenv("MUSTER_DATA_DIR");
+  return {.program = host::find_lm_eval(),
+          .data_dir = expanded(data_dir != nullptr && options.data_dir.empty() ? data_dir
+                                                                               : options.data_dir),
+          .include_path = expanded(options.include_path),
+          .proxy = options.proxy,
+          .confirm_run_unsafe_code = options.confirm_run_unsafe_code};
+}
+
+pb::JobRow unsubmitted_job(const pb::JobRequest& request) {
+  pb::JobRow job;
+  *job.mutable_request() = request;
+  pb::ModelPin& model = *job.mutable_model() = request.directory_pin();
+  *model.mutable_options() = request.options();
+  if (const auto hub = eval::parse_model_name(request.model()); hub && model.path().empty()) {
+    model.set_name(hub->name);
+    model.set_revision(hub->revision);
+  }
+  return job;
+}
+
+}  // namespace
+
+Status check_has_lm_eval(const std::string& reason) {
+  if (!host::find_lm_eval().empty()) return {};
+  return fail(Code::kUnsupported,
+              reason + ", and lm-eval is not installed here; " + host::kInstallLmEval);
+}
+
+Result<Json> list_local_tasks(const LocalLmEval& options) {
+  MUSTER_TRY_STATUS(check_has_lm_eval("only lm-eval knows its tasks"));
+  return host::list_lm_eval_tasks(local_settings(options));
+}
+
+Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
+                                                      pb::JobRequest& request) {
+  pb::JobRow job = unsubmitted_job(request);
+  auto tasks = host::build_lm_eval_tasks(local_settings(options), job);
+  request = job.request();
+  return tasks;
+}
+
+Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
+                                                   const pb::JobRequest& request,
+                                                   std::vector<eval::TaskData> files) {
+  if (request.lm_eval().apply_chat_template()) {
+    MUSTER_TRY_STATUS(
+        host::apply_chat_template(local_settings(options), unsubmitted_job(request), files));
+  }
+  MUSTER_TRY_STATUS(host::apply_thinking_and_repeats(request, files));
+  return files;
+}
+
+Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
+                                     const pb::JobRow& row) {
+  if (!wire::is_upload(row.request()) || row.request().lm_eval().selection().empty()) return row;
+  auto scored = score_and_report(pool, local_settings(options), row);
+  if (scored) return scored;
+  return fail(scored.error().code,
+              scored.error().message + ". Job " + row.job() +
+                  " keeps its answers, and the same command scores them again");
+}
+
+}  // namespace muster::client

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+#include "wire/pb.h"
+
+// Tasks that are built on the researcher's machine and then uploaded.
+namespace muster::client {
+
+class PoolClient;
+
+// How lm-eval runs on this machine.
+struct LocalLmEval {
+  std::string include_path;
+  bool confirm_run_unsafe_code = false;
+  std::string proxy;
+  std::string data_dir;  // Empty: MUSTER_DATA_DIR.
+};
+
+// kUnsupported, with `reason` and the command that installs it, if lm-eval is not installed.
+Status check_has_lm_eval(const std::string& reason);
+
+// lm-eval's tasks, groups and tags, as lists of names under these keys.
+Result<Json> list_local_tasks(const LocalLmEval& options);
+
+// Builds the tasks that the request selects, and records lm-eval's version in it.
+Result<std::vector<eval::TaskData>> build_local_tasks(const LocalLmEval& options,
+                                                      pb::JobRequest& request);
+
+// Benchmark files with the request's chat template, thinking and --repeats.
+Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
+                                                   const pb::JobRequest& request,
+                                                   std::vector<eval::TaskData> files);
+
+// If build_local_tasks() built the finished run, this scores it and reports the scores to the pool.
+Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
+                                     const pb::JobRow& row);
+
+}  // namespace muster::client

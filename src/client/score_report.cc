@@ -1,0 +1,120 @@
+#include "client/score_report.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "client/job_pages.h"
+#include "client/outage.h"
+#include "host/lm_eval/lm_eval.h"
+#include "muster/v1/pages.pb.h"
+#include "wire/results/report.h"
+
+namespace muster::client {
+namespace {
+
+constexpr int kScoredItemsPerCall = 128;
+
+void add_reported_metrics(const std::string& name,
+                          const google::protobuf::RepeatedPtrField<pb::Metric>& metrics,
+                          Json& list) {
+  for (const pb::Metric& metric : metrics) {
+    const size_t comma = metric.name().find(',');
+    list.push_back(
+        {{"task", name},
+         {"metric", metric.name().substr(0, comma)},
+         {"filter", comma == std::string::npos ? "none" : metric.name().substr(comma + 1)},
+         {"value", metric.value()},
+         {"stderr", metric.has_stderr() ? Json(metric.stderr()) : Json()},
+         {"higher_is_better", !metric.traits().lower_is_better()}});
+  }
+}
+
+// The metrics as a wire::Report, which /api/v1 serves. Empty if they exceed its limits.
+std::string plain_report(const pb::JobResult& scores, const std::string& source) {
+  Json report{{"source", source.empty() ? Json() : Json(source)}};
+  for (const auto& task : scores.tasks())
+    add_reported_metrics(task.task(), task.metrics(), report["metrics"]);
+  for (const auto& group : scores.groups())
+    add_reported_metrics(group.group(), group.metrics(), report["metrics"]);
+  const std::string text = report.dump();
+  return wire::parse_report(text) ? text : "";
+}
+
+Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
+                       const host::JobEvaluation& evaluation, const std::string& source,
+                       const pb::JobRequest& settings) {
+  pb::PutReport call;
+  call.set_job(row.job());
+  call.set_run(row.run());
+  const auto send = [&] { return through_outage(pool, [&] { return pool.put_report(call); }); };
+  for (const pb::ItemScores& task : evaluation.items) {
+    for (int first = 0; first < task.items_size(); first += kScoredItemsPerCall) {
+      const int end = std::min(first + kScoredItemsPerCall, task.items_size());
+      pb::ItemScores& part = *call.mutable_items();
+      part.set_task(task.task());
+      part.set_first(static_cast<uint32_t>(first));
+      part.mutable_items()->Assign(task.items().begin() + first, task.items().begin() + end);
+      MUSTER_TRY_STATUS(send());
+    }
+  }
+  call.clear_items();
+  call.set_report(plain_report(evaluation.result, source));
+  *call.mutable_scores() = evaluation.result;
+  *call.mutable_settings() = settings;
+  return send();
+}
+
+Result<std::vector<std::vector<pb::Response>>> read_settled(PoolClient& pool, const pb::JobRow& row,
+                                                            const eval::TaskData& task) {
+  std::vector<std::vector<pb::Response>> settled;
+  while (settled.size() < task.items.size()) {
+    MUSTER_TRY(const pb::ItemChunk chunk, through_outage(pool, [&] {
+                 return pool.answers(row.job(), row.run(), task.task,
+                                     static_cast<uint32_t>(settled.size()));
+               }));
+    if (chunk.first() != settled.size() || chunk.results().empty()) {
+      return fail(Code::kDataLoss, "the server lacks answers of " + task.task + "; use --force");
+    }
+    for (const pb::ItemResult& item : chunk.results())
+      settled.emplace_back(item.responses().begin(), item.responses().end());
+  }
+  return settled;
+}
+
+}  // namespace
+
+Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
+                     host::JobScores scores) {
+  MUSTER_TRY(const pb::ItemsReply found, pool.items(job, run));
+  const pb::JobRow& row = found.row();
+  MUSTER_TRY(const auto tasks, read_job_tasks(pool, row, ""));
+  const std::string source = scores.source;
+  const pb::JobRequest settings = scores.settings;
+  MUSTER_TRY(auto evaluation,
+             host::evaluation_from_scores(tasks, std::move(scores), row.request().repeats()));
+  if (Status able = pool.require_feature(pb::FEATURE_DOCUMENT_SCORES, "store scores"); !able) {
+    if (able.error().code != Code::kUnsupported) return able;
+    evaluation.items.clear();
+  }
+  return send_evaluation(pool, row, evaluation, source, settings);
+}
+
+Result<pb::JobRow> score_and_report(PoolClient& pool, const host::LmEvalSettings& lm_eval,
+                                    const pb::JobRow& row) {
+  const auto tasks = std::make_shared<roles::FrozenTasks>();
+  const auto responses = std::make_shared<roles::SettledResponses>();
+  MUSTER_TRY(*tasks, read_job_tasks(pool, row, ""));
+  for (const eval::TaskData& task : *tasks) {
+    MUSTER_TRY(responses->emplace_back(), read_settled(pool, row, task));
+  }
+  MUSTER_TRY(
+      const auto evaluation,
+      host::score_lm_eval_tasks(lm_eval, {.tasks = tasks, .responses = responses, .row = row}));
+  MUSTER_TRY_STATUS(
+      send_evaluation(pool, row, evaluation, "lm-eval " + row.request().lm_eval().version(), {}));
+  MUSTER_TRY(const pb::ItemsReply scored,
+             through_outage(pool, [&] { return pool.items(row.job(), row.run()); }));
+  return scored.row();
+}
+
+}  // namespace muster::client

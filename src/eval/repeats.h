@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+
+// Several samples of each document (--repeats).
+namespace muster::eval {
+
+// The samples that each document of the task has in a job with this --repeats; at least 1.
+uint32_t samples_per_document(const TaskData& task, uint32_t repeats);
+
+// Replaces each item of a generating task by its samples. A sample does not depend on `repeats`, so
+// a job with more of them reuses it. kUnsupported: the task is greedy, or has several items per
+// document.
+Status add_samples(uint32_t repeats, TaskData& task);
+
+// The unbiased estimate that at least one of k samples is right (Chen et al. 2021, arXiv
+// 2107.03374): 1 - C(samples - right, k) / C(samples, k). Requires 1 <= k <= samples.
+double pass_at_k(uint32_t samples, uint32_t right, uint32_t k);
+
+// The first sample with the most frequent answer. Empty answers do not vote.
+std::optional<size_t> majority_sample(const std::vector<std::string_view>& answers);
+
+}  // namespace muster::eval

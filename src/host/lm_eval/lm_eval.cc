@@ -1,0 +1,190 @@
+#include "host/lm_eval/lm_eval.h"
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "base/python_program.h"
+#include "eval/repeats.h"
+#include "eval/tasks/evaluate.h"
+#include "host/lm_eval/step_request.h"
+#include "host/tasks/sampled_tasks.h"
+#include "wire/bounds.h"
+#include "wire/pages/asked_items.h"
+#include "wire/pages/item_requests.h"
+#include "wire/task_options.h"
+
+namespace muster::host {
+namespace {
+
+constexpr std::chrono::seconds kResolveTimeout{55};  // The server waits 60 s for a look-up.
+constexpr std::chrono::hours kStepTimeout{2};
+
+Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed) {
+  const std::string& wanted = job.request().lm_eval().version();
+  if (wanted.empty() || wanted == installed) return {};
+  return fail(Code::kUnsupported, "the job began with lm-eval " + wanted + ", but " +
+                                      printable(installed) + " is installed here; submit it again");
+}
+
+std::vector<std::string> strings_in_reply(const Json& reply, const char* key) {
+  std::vector<std::string> names;
+  for (const Json& name : get_or_null(reply, key)) {
+    if (name.is_string()) names.push_back(name.get<std::string>());
+  }
+  return names;
+}
+
+void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskData& task) {
+  task.alias = printable(get_string(json, "alias").value_or(""), 60);
+  task.version = printable(get_string(json, "version").value_or(""), 60);
+  task.note = printable(get_string(json, "note").value_or(""));
+  task.num_fewshot = static_cast<int32_t>(get_int(json, "num_fewshot").value_or(0));
+  task.documents = get_int(json, "documents").value_or(task.documents);
+  task.gated = get_or_null(json, "gated") == true;
+  task.config = get_or_null(json, "config");
+  task.scoring.external = eval::to_output(get_string(json, "output_type").value_or(""))
+                              .value_or(eval::Output::kUnscored);
+  const bool is_greedy = !task.items.front().requests.front().generation.do_sample.value_or(true);
+  if (is_greedy && get_or_null(gen_kwargs, "temperature") > 0) {
+    task.note.append(task.note.empty() ? "" : "; ")
+        .append("temperature has no effect without do_sample=True, as in lm-eval");
+  }
+}
+
+Result<std::vector<eval::TaskData>> read_built_items(const Path& file) {
+  wire::AskedItemsReader reader;
+  const Status read = read_pieces(file, [&](std::string_view piece) { return reader.add(piece); });
+  auto asked = read.and_then([&] { return reader.finish(); });
+  if (asked) return std::move(asked->tasks);
+  return fail(Code::kUnsupported,
+              "the pool cannot take lm-eval's requests: " + asked.error().message);
+}
+
+Json answered_round(const eval::Item& item, const std::vector<pb::Response>& settled) {
+  const eval::Request& request = item.requests.front();
+  Json round = Json::array();
+  for (const eval::Response& response : wire::to_responses(settled)) {
+    round.push_back(
+        request.kind == eval::Kind::kGenerate
+            ? Json{{"text", eval::answer_text(request.generation, response)}}
+            : Json{{"loglikelihood", response.loglikelihood}, {"is_greedy", response.is_greedy}});
+  }
+  return round;
+}
+
+Status write_answer_lines(const roles::Evaluate& command, const Sink& sink) {
+  for (size_t index = 0; index < command.tasks->size(); ++index) {
+    const eval::TaskData& task = (*command.tasks)[index];
+    const uint32_t rounds = eval::samples_per_document(task, command.row.request().repeats());
+    for (size_t first = 0; first + rounds <= task.items.size(); first += rounds) {
+      const eval::Item& item = task.items[first];
+      Json line{{"task", task.task}, {"doc_id", item.doc_id}, {"doc", item.doc}};
+      for (size_t i = first; i < first + rounds; ++i) {
+        line["rounds"].push_back(answered_round(item, command.responses->at(index).at(i)));
+      }
+      MUSTER_TRY_STATUS(sink(line.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"));
+    }
+  }
+  return {};
+}
+
+// As in lm-eval, no space separates a template's prompt from a choice.
+void set_rendered_prompt(const std::string& prompt, eval::Item& item) {
+  item.examples_bytes = 0;
+  for (eval::Request& request : item.requests) {
+    request.context = prompt;
+    request.continuation.erase(0, 1);
+  }
+}
+
+}  // namespace
+
+Path find_lm_eval() {
+  return find_python_program({"muster-lm-eval", "MUSTER_LM_EVAL", "transformers"}).program;
+}
+
+Result<Json> list_lm_eval_tasks(const LmEvalSettings& settings) {
+  MUSTER_TRY(const Json request, step_request(settings, {}));
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  return process.run(settings, "list", request, kStepTimeout);
+}
+
+Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
+                                                const pb::JobRow& job) {
+  MUSTER_TRY(const Json request, step_request(settings, job));
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  MUSTER_TRY(const Json reply, process.run(settings, "resolve", request, kResolveTimeout));
+  pb::ResolvedTasks resolved;
+  MUSTER_TRY(*resolved.mutable_version(), get_string(reply, "version"));
+  for (const std::string& name : strings_in_reply(reply, "tasks")) resolved.add_tasks(name);
+  for (const std::string& name : strings_in_reply(reply, "groups")) resolved.add_groups(name);
+  for (const std::string& name : strings_in_reply(reply, "kinds")) {
+    resolved.add_kinds(
+        wire::kind_of_output(eval::to_output(name).value_or(eval::Output::kLoglikelihood)));
+  }
+  if (wire::check_bounds(resolved)) return resolved;
+  return fail(Code::kUnsupported, "--tasks selects " + std::to_string(resolved.tasks_size()) +
+                                      " tasks in " + std::to_string(resolved.groups_size()) +
+                                      " groups, but a job has at most 256 tasks and 64 groups; "
+                                      "select fewer, or use 'lm_eval --model muster'");
+}
+
+Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& settings,
+                                                        pb::JobRow& job) {
+  MUSTER_TRY(const Json request, step_request(settings, job));
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  MUSTER_TRY(const Json reply, process.run(settings, "build", request, kStepTimeout));
+  MUSTER_TRY(const std::string version, get_string(reply, "version"));
+  MUSTER_TRY_STATUS(check_lm_eval_version(job, version));
+  job.mutable_request()->mutable_lm_eval()->set_version(version);
+  MUSTER_TRY(auto tasks, read_built_items(process.file("items.jsonl")));
+  for (const Json& entry : get_or_null(reply, "tasks")) {
+    MUSTER_TRY(const std::string name, get_string(entry, "task"));
+    const auto task = std::ranges::find(tasks, name, &eval::TaskData::task);
+    if (task == tasks.end()) return fail(Code::kUnsupported, printable(name) + " has no documents");
+    describe_built_task(entry, request["gen_kwargs"], *task);
+  }
+  MUSTER_TRY_STATUS(apply_thinking_and_repeats(job.request(), tasks));
+  return tasks;
+}
+
+Result<JobEvaluation> score_lm_eval_tasks(const LmEvalSettings& settings,
+                                          const roles::Evaluate& command) {
+  MUSTER_TRY(const Json request, step_request(settings, command.row));
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  MUSTER_TRY_STATUS(write_file_atomically(process.file("answers.jsonl"), [&](const Sink& sink) {
+    return write_answer_lines(command, sink);
+  }));
+  MUSTER_TRY(const Json reply, process.run(settings, "score", request, kStepTimeout));
+  MUSTER_TRY(JobScores scores, read_job_scores(reply));
+  MUSTER_TRY_STATUS(
+      check_lm_eval_version(command.row, scores.source.substr(scores.source.rfind(' ') + 1)));
+  MUSTER_TRY(auto evaluation, evaluation_from_scores(*command.tasks, std::move(scores),
+                                                     command.row.request().repeats()));
+  if (evaluation.result.tasks_size() == std::ssize(*command.tasks)) return evaluation;
+  return fail(Code::kFailed, "lm-eval did not score every task of the job");
+}
+
+Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,
+                           std::vector<eval::TaskData>& tasks) {
+  MUSTER_TRY(Json request, step_request(settings, job));
+  std::vector<eval::Item*> items;
+  for (eval::TaskData& task : tasks) {
+    for (eval::Item& item : task.items) {
+      if (item.messages.is_null()) continue;
+      items.push_back(&item);
+      request["conversations"].push_back(item.messages);
+    }
+  }
+  if (items.empty()) return {};
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  MUSTER_TRY(const Json reply, process.run(settings, "render", request, kStepTimeout));
+  const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
+  if (prompts.size() != items.size())
+    return fail(Code::kFailed, "lm-eval did not render every prompt");
+  for (size_t i = 0; i < items.size(); ++i) set_rendered_prompt(prompts[i], *items[i]);
+  for (eval::TaskData& task : tasks) task.note = printable(get_string(reply, "note").value_or(""));
+  return {};
+}
+
+}  // namespace muster::host

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+#include "host/lm_eval/task_process.h"
+#include "host/tasks/job_evaluation.h"
+#include "roles/role.h"
+
+// Tasks that lm-eval builds and scores, for a coordinator or a client. Each function runs one child
+// process and is thread-safe. Cause::kNeedsClient: only the researcher's machine can run the tasks.
+namespace muster::host {
+
+// The end of a message about a missing lm-eval.
+inline constexpr char kInstallLmEval[] =
+    "install it with: pip install \"$(ls dist/*.whl)[lm-eval]\" (muster's wheel), or in a checkout "
+    "with './dev setup transformers'";
+
+// The program muster-lm-eval, or an empty path. MUSTER_LM_EVAL names it; an empty value disables
+// it.
+Path find_lm_eval();
+
+// {version, tasks, groups, tags}, with lists of names.
+Result<Json> list_lm_eval_tasks(const LmEvalSettings& settings);
+
+// `job` has the request and the model. A Hub model without a commit is read at its revision.
+Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
+                                                const pb::JobRow& job);
+
+// Includes thinking and --repeats. It fails if the request names another version of lm-eval, and
+// sets the version if it names none.
+Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& settings,
+                                                        pb::JobRow& job);
+
+// The result has every task, in order.
+Result<JobEvaluation> score_lm_eval_tasks(const LmEvalSettings& settings,
+                                          const roles::Evaluate& command);
+
+// Replaces the context of each item that has `messages` by their rendering in the model's template.
+Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,
+                           std::vector<eval::TaskData>& tasks);
+
+}  // namespace muster::host

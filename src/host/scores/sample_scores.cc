@@ -1,0 +1,142 @@
+#include "host/scores/sample_scores.h"
+
+#include <algorithm>
+
+#include "eval/scoring.h"
+#include "wire/json_fields.h"
+#include "wire/results/merge_scores.h"
+#include "wire/results/notes.h"
+
+namespace muster::host {
+namespace {
+
+std::string short_label(const Json& object, const char* key) {
+  return printable(get_string(object, key).value_or(""), 60);
+}
+
+Status read_name_list(const Json& list, google::protobuf::RepeatedPtrField<std::string>& names) {
+  for (const Json& name : list) {
+    if (!name.is_string()) return fail(Code::kDataLoss, "a name must be a string");
+    names.Add(name.get<std::string>());
+  }
+  return {};
+}
+
+Result<pb::Metric> read_scored_metric(const Json& json) {
+  pb::Metric metric;
+  MUSTER_TRY(const std::string name, get_string(json, "metric"));
+  const std::string filter = get_string(json, "filter").value_or("none");
+  metric.set_name(eval::Metric{.name = name, .filter = {.name = filter}}.key());
+  MUSTER_TRY(const double value, get_number(json, "value"));
+  metric.set_value(value);
+  MUSTER_TRY(const auto error, wire::get_optional(json, "stderr", get_number));
+  if (error) metric.set_stderr(*error);
+  pb::MetricTraits& traits = *metric.mutable_traits();
+  traits.set_is_main(get_or_null(json, "is_main") == true);
+  traits.set_is_mean(get_or_null(json, "is_mean") == true);
+  traits.set_lower_is_better(get_or_null(json, "higher_is_better") == false);
+  return metric;
+}
+
+template <typename Entry>
+Status read_scored_entry(const Json& json, Entry& entry) {
+  entry.set_alias(short_label(json, "alias"));
+  entry.set_version(short_label(json, "version"));
+  for (const Json& metric : get_or_null(json, "metrics")) {
+    MUSTER_TRY(*entry.add_metrics(), read_scored_metric(metric));
+  }
+  return {};
+}
+
+// A metric keeps its value_index only if every sample has a number for it.
+Result<SampleScore> read_sample(const Json& json, pb::TaskResult& task) {
+  SampleScore sample;
+  MUSTER_TRY(sample.doc_id, get_int(json, "doc_id"));
+  const Json &values = get_or_null(json, "values"), &answers = get_or_null(json, "answers");
+  if (std::ssize(values) != task.metrics_size() || std::ssize(answers) != task.filters_size()) {
+    return fail(Code::kDataLoss, "a sample needs one value per metric and one answer per filter");
+  }
+  for (const Json& value : values) {
+    if (!value.is_number() && !value.is_null())
+      return fail(Code::kDataLoss, "a sample's value must be a number or null");
+    auto& traits = *task.mutable_metrics(static_cast<int>(sample.values.size()))->mutable_traits();
+    if (value.is_null()) traits.clear_value_index();
+    if (value != 0 && value != 1) traits.set_is_proportion(false);
+    sample.values.push_back(value.is_null() ? 0 : value.get<double>());
+  }
+  for (const Json& answer : answers) {
+    sample.answers.push_back(answer.is_string() ? answer.get<std::string>() : "");
+  }
+  return sample;
+}
+
+Status read_task_scores(const Json& json, TaskScores& task) {
+  pb::TaskResult& result = task.result;
+  MUSTER_TRY(*result.mutable_task(), get_string(json, "task"));
+  MUSTER_TRY_STATUS(read_scored_entry(json, result));
+  MUSTER_TRY_STATUS(read_name_list(get_or_null(json, "filters"), *result.mutable_filters()));
+  result.set_num_fewshot(static_cast<int32_t>(get_int(json, "num_fewshot").value_or(0)));
+  result.set_documents(std::clamp<int64_t>(get_int(json, "documents").value_or(0), 0, INT32_MAX));
+  if (const std::string type = short_label(json, "output_type"); eval::to_output(type))
+    result.set_output_type(type);
+  wire::set_notes({wire::make_note(pb::Note::OTHER, get_string(json, "note").value_or(""))},
+                  result);
+  for (uint32_t index = 0; pb::Metric & metric : *result.mutable_metrics()) {
+    metric.mutable_traits()->set_value_index(index++);
+    metric.mutable_traits()->set_is_proportion(metric.traits().is_mean());
+  }
+  for (const Json& sample : get_or_null(json, "samples")) {
+    MUSTER_TRY(task.samples.emplace_back(), read_sample(sample, result));
+  }
+  return {};
+}
+
+Result<GroupScores> read_group_scores(const Json& json) {
+  GroupScores group{.weight_by_size = get_or_null(json, "weight_by_size") != false};
+  MUSTER_TRY(*group.result.mutable_group(), get_string(json, "group"));
+  MUSTER_TRY_STATUS(read_scored_entry(json, group.result));
+  MUSTER_TRY_STATUS(
+      read_name_list(get_or_null(json, "children"), *group.result.mutable_children()));
+  return group;
+}
+
+pb::JobRequest read_reported_settings(const Json& json, const std::string& source) {
+  const auto object_text = [&](const char* key) {
+    const Json& value = get_or_null(json, key);
+    return value.is_object() && !value.empty() ? nlohmann::json(value).dump() : "";
+  };
+  pb::JobRequest request;
+  request.set_gen_kwargs(object_text("gen_kwargs"));
+  if (const Json& token = get_or_null(json, "think_end_token"); !token.is_null()) {
+    request.set_think_end_token(token.is_string() ? token.get<std::string>() : token.dump());
+  }
+  pb::LmEvalOptions& options = *request.mutable_lm_eval();
+  options.set_version(source.substr(source.rfind(' ') + 1));
+  options.set_apply_chat_template(get_or_null(json, "apply_chat_template") == true);
+  options.set_fewshot_as_multiturn(get_or_null(json, "fewshot_as_multiturn") == true);
+  options.set_system_instruction(get_string(json, "system_instruction").value_or(""));
+  options.set_template_args(object_text("template_args"));
+  return request;
+}
+
+}  // namespace
+
+Result<JobScores> read_job_scores(const Json& json) {
+  MUSTER_TRY_STATUS(wire::check_keys(json, {"source", "version", "tasks", "groups", "settings"}));
+  JobScores scores{.source = short_label(json, "source")};
+  for (const Json& entry : get_or_null(json, "tasks")) {
+    const Status read = read_task_scores(entry, scores.tasks.emplace_back());
+    if (!read) return fail(read.error().in("task '" + short_label(entry, "task") + "'"));
+  }
+  pb::JobResult groups;
+  for (const Json& entry : get_or_null(json, "groups")) {
+    MUSTER_TRY(scores.groups.emplace_back(), read_group_scores(entry));
+    *groups.add_groups() = scores.groups.back().result;
+  }
+  MUSTER_TRY_STATUS(wire::check_scores(groups));
+  if (json.contains("settings"))
+    scores.settings = read_reported_settings(json["settings"], scores.source);
+  return scores;
+}
+
+}  // namespace muster::host

@@ -1,0 +1,75 @@
+#include "host/tasks/sampled_tasks.h"
+
+#include <charconv>
+
+#include "eval/repeats.h"
+#include "wire/pages/page_item.h"
+#include "wire/task_options.h"
+
+namespace muster::host {
+namespace {
+
+// A template turns thinking off by ending the prompt with the marker, and a prefilled answer may
+// follow that. The model then never writes one.
+bool has_closed_thinking(const eval::Item& item, const std::string& marker) {
+  const std::string& prompt = item.requests.front().context;
+  size_t end = prompt.size();
+  if (!item.messages.empty() && get_or_null(item.messages.back(), "role") == "assistant") {
+    end = prompt.rfind(get_string(item.messages.back(), "content").value_or(""));
+  }
+  const std::string_view start = std::string_view(prompt).substr(0, end);
+  return start.substr(0, start.find_last_not_of(" \n") + 1).ends_with(marker);
+}
+
+void set_thinking_end(const std::string& marker, eval::Item& item) {
+  if (item.requests.front().kind != eval::Kind::kGenerate) return;
+  eval::Generation& generation = item.requests.front().generation;
+  uint32_t id = 0;
+  const char* end = marker.data() + marker.size();
+  if (const auto read = std::from_chars(marker.data(), end, id);
+      read.ec == std::errc() && read.ptr == end) {
+    generation.think_end_id = id;
+  } else if (!has_closed_thinking(item, marker)) {
+    generation.think_end = marker;
+  }
+}
+
+// Checks the limits of a job's pages before the samples take memory.
+Status check_sampled_size(uint32_t repeats, const std::vector<eval::TaskData>& tasks) {
+  wire::JobSize size;
+  for (const eval::TaskData& task : tasks) {
+    const uint32_t samples = eval::samples_per_document(task, repeats);
+    for (const eval::Item& item : task.items) {
+      const pb::PageItem packed = wire::to_page_item(item);
+      Status fits;
+      for (uint32_t i = 0; i < samples && fits; ++i) fits = size.add(packed);
+      if (!fits)
+        return fail(Code::kUnsupported, task.task + ": " + fits.error().message +
+                                            "; use --limit, fewer tasks or fewer --repeats");
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status apply_thinking_and_repeats(const pb::JobRequest& request,
+                                  std::vector<eval::TaskData>& tasks) {
+  const std::optional<bool> thinks = wire::enables_thinking(request);
+  const std::string marker = thinks.value_or(true) ? request.think_end_token() : "";
+  if (request.repeats() > 1) MUSTER_TRY_STATUS(check_sampled_size(request.repeats(), tasks));
+  for (eval::TaskData& task : tasks) {
+    for (eval::Item& item : task.items) {
+      if (thinks.value_or(false) && item.requests.front().kind == eval::Kind::kLoglikelihood) {
+        return fail(Code::kUnsupported,
+                    "enable_thinking=True works only for tasks that generate text; run " +
+                        task.task + " without it");
+      }
+      if (!marker.empty()) set_thinking_end(marker, item);
+    }
+    MUSTER_TRY_STATUS(eval::add_samples(request.repeats(), task));
+  }
+  return {};
+}
+
+}  // namespace muster::host

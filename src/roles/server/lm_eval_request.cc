@@ -1,0 +1,69 @@
+#include "roles/server/lm_eval_request.h"
+
+#include "base/printable.h"
+#include "eval/generation_kwargs.h"
+#include "wire/results/score_limits.h"
+#include "wire/task_options.h"
+
+namespace muster::roles::server {
+namespace {
+
+constexpr int kMaxSelectionWords = 64;
+
+Status check_selection(const google::protobuf::RepeatedPtrField<std::string>& words) {
+  if (words.size() > kMaxSelectionWords) {
+    return fail(Code::kInvalidArgument, "--tasks has more than 64 names; use groups or patterns");
+  }
+  for (const std::string& word : words) {
+    if (!word.empty() && printable(word) == word && word.find('/') == std::string::npos) continue;
+    return fail(Code::kInvalidArgument, "'" + printable(word) + "' is not the name of a task");
+  }
+  return {};
+}
+
+}  // namespace
+
+Status check_chat_options(const pb::JobRequest& request) {
+  if (request.repeats() > wire::kMaxRepeats) {
+    return fail(Code::kInvalidArgument,
+                "--repeats must be at most " + std::to_string(wire::kMaxRepeats));
+  }
+  const pb::LmEvalOptions& options = request.lm_eval();
+  if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
+    return fail(args.error().in("chat_template_args"));
+  }
+  if (wire::enables_thinking(request).value_or(false) && request.think_end_token().empty()) {
+    return fail(
+        Code::kUnsupported,
+        "enable_thinking=True requires think_end_token, such as think_end_token='</think>'");
+  }
+  if (!wire::needs_lm_eval(request)) return {};
+  const auto generation =
+      eval::parse_gen_kwargs(request.gen_kwargs()).and_then(eval::to_generation);
+  if (!generation) return fail(generation.error().in("--gen_kwargs"));
+  return check_selection(options.selection().empty() ? request.tasks() : options.selection());
+}
+
+Result<pb::JobRequest> with_resolved_tasks(pb::JobRequest request, const pb::Pinned& found) {
+  if (!wire::needs_lm_eval(request)) return request;
+  const pb::ResolvedTasks& resolved = found.tasks();
+  if (resolved.tasks().empty())
+    return fail(Code::kUnsupported, "--tasks selects no task of lm-eval");
+  pb::LmEvalOptions& options = *request.mutable_lm_eval();
+  options.set_version(resolved.version());
+  if (options.selection().empty()) *options.mutable_selection() = request.tasks();
+  *request.mutable_tasks() = resolved.tasks();
+  *request.mutable_groups() = resolved.groups();
+  *request.mutable_kinds() = resolved.kinds();
+  request.set_keeps_token_limit(true);
+  request.clear_features();
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
+    request.add_features(pb::FEATURE_LONG_GENERATION);  // The tasks' settings are not known yet.
+  } else {
+    request.clear_gen_kwargs();
+    request.clear_repeats();
+  }
+  return request;
+}
+
+}  // namespace muster::roles::server

@@ -1,0 +1,101 @@
+#include "wire/results/merge_scores.h"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+
+#include "base/printable.h"
+#include "wire/bounds.h"
+#include "wire/results/item_marks.h"
+#include "wire/results/notes.h"
+
+namespace muster::wire {
+namespace {
+
+Status check_score_bounds(const google::protobuf::Message& message) {
+  const Status fits = check_bounds(message);
+  return fits ? fits : fail(Code::kDataLoss, fits.error().message);
+}
+
+Status check_score_metrics(const google::protobuf::RepeatedPtrField<pb::Metric>& metrics) {
+  std::set<std::string> names;
+  for (const pb::Metric& metric : metrics) {
+    const std::string name = printable(metric.name());
+    if (name.empty() || name != metric.name() || !names.insert(name).second ||
+        !std::isfinite(metric.value()) || !std::isfinite(metric.stderr())) {
+      return fail(Code::kDataLoss,
+                  "the metric '" + name + "' needs a unique, printable name and finite numbers");
+    }
+  }
+  return {};
+}
+
+Status check_group_trees(const pb::JobResult& scores) {
+  std::set<std::string> groups, placed;
+  for (const pb::GroupResult& group : scores.groups()) {
+    if (!groups.insert(group.group()).second)
+      return fail(Code::kDataLoss, "a group is listed twice");
+  }
+  for (const pb::GroupResult& group : scores.groups()) {
+    placed.insert(group.group());
+    for (const std::string& child : group.children()) {
+      if (!groups.contains(child) || placed.insert(child).second) continue;
+      return fail(Code::kDataLoss,
+                  "the group " + printable(child) + " must follow its only parent");
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status check_scores(const pb::JobResult& scores) {
+  MUSTER_TRY_STATUS(check_score_bounds(scores));
+  if (scores.ByteSizeLong() > kMaxEnvelopeBytes / 2) {
+    return fail(Code::kDataLoss, "the metrics exceed 512 KiB; run fewer tasks at once");
+  }
+  for (const pb::TaskResult& task : scores.tasks())
+    MUSTER_TRY_STATUS(check_score_metrics(task.metrics()));
+  for (const pb::GroupResult& group : scores.groups())
+    MUSTER_TRY_STATUS(check_score_metrics(group.metrics()));
+  return check_group_trees(scores);
+}
+
+Status check_scores(const pb::ItemScores& scores) {
+  for (const pb::ItemScore& score : scores.items()) {
+    pb::ItemResult item;
+    merge_scores(score, item);
+    MUSTER_TRY_STATUS(check_score_bounds(item));
+    for (const double value : score.values()) {
+      if (!std::isfinite(value)) return fail(Code::kDataLoss, "an item's value is not finite");
+    }
+  }
+  return {};
+}
+
+void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
+  *task.mutable_metrics() = scores.metrics();
+  *task.mutable_filters() = scores.filters();
+  task.set_documents_digest(scores.documents_digest());
+  task.set_repeats(scores.repeats());
+  task.set_evaluated_documents(std::min(scores.evaluated_documents(), task.items()));
+  if (!scores.output_type().empty()) task.set_output_type(scores.output_type());
+  if (!scores.alias().empty()) task.set_alias(scores.alias());
+  if (!scores.version().empty()) task.set_version(scores.version());
+  if (scores.num_fewshot() > 0) task.set_num_fewshot(scores.num_fewshot());
+  if (scores.documents() > 0) task.set_documents(scores.documents());
+  Notes added = notes_of(scores);
+  for (const pb::Note& known : task.notes()) {
+    std::erase_if(added, [&](const pb::Note& note) { return note.text() == known.text(); });
+  }
+  add_notes(added, task);
+}
+
+void merge_scores(const pb::ItemScore& score, pb::ItemResult& item) {
+  *item.mutable_values() = score.values();
+  *item.mutable_answers() = score.answers();
+  item.set_continues_document(score.continues_document());
+  item.set_marks((item.marks() & ~item_mark::kRight) | (score.is_right() ? item_mark::kRight : 0));
+}
+
+}  // namespace muster::wire

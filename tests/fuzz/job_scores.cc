@@ -1,0 +1,45 @@
+// The scores of lm-eval's child and of `muster report` (host/scores/sample_scores.h). Accepted
+// scores have every value and answer that their metrics and filters refer to.
+#include "base/check.h"
+#include "host/tasks/job_evaluation.h"
+#include "target.h"
+
+namespace muster::fuzz {
+namespace {
+
+void check_evaluation(const host::JobScores& scores, uint32_t repeats) {
+  const eval::Item item{.requests = {{.kind = eval::Kind::kGenerate}}};
+  const auto job =
+      host::evaluation_from_scores({{.task = "t", .items = {item, item}}}, scores, repeats);
+  if (!job || job->items.empty()) return;
+  const pb::TaskResult& task = job->result.tasks(0);
+  MUSTER_CHECK(job->items[0].items_size() == 2);
+  for (const pb::ItemScore& score : job->items[0].items()) {
+    MUSTER_CHECK(score.answers_size() == task.filters_size());
+    for (const pb::Metric& metric : task.metrics())
+      MUSTER_CHECK(std::cmp_less(metric.traits().value_index(), score.values_size()));
+  }
+}
+
+}  // namespace
+
+void run(std::string_view input) {
+  const auto scores = parse_json(input, input.size()).and_then(host::read_job_scores);
+  if (!scores) return;
+  for (const uint32_t repeats : {1u, 2u}) check_evaluation(*scores, repeats);
+}
+
+std::vector<std::string> seeds() {
+  const std::string metrics =
+      R"("metrics":[{"metric":"m","filter":"f","value":0.5,"stderr":0.1,"is_mean":true,"is_main":true}])";
+  const std::string start =
+      R"({"source":"lm-eval 1","settings":{"think_end_token":7,"gen_kwargs":{"a":1}},)"
+      R"("groups":[{"group":"h","children":["g"]},{"group":"g","children":["t"],)" +
+      metrics + R"(}],"tasks":[{"task":"t","documents":2,"filters":["f"],)" + metrics +
+      R"(,"samples":[{"doc_id":0,"values":[1],"answers":["a"]})";
+  return {start + "]}]}", start + R"(,{"doc_id":0,"values":[0],"answers":[null]}]}]})"};
+}
+
+std::vector<std::string> words() { return {"null", "1e308", "-1", "[]", "{}", "\"g\",", "pass@1"}; }
+
+}  // namespace muster::fuzz

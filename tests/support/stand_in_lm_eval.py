@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""A stand-in for muster-lm-eval that starts at once. Every name is a task with two documents, of which the first is
+always right. The task STEP_crashes or STEP_hangs does so in that step, and a coordinator refuses `unsafe`."""
+
+import json
+import os
+import signal
+import sys
+from pathlib import Path
+
+PROGRAM = os.path.abspath(__file__)
+KINDS = {"arc_easy": "loglikelihood", "wikitext": "loglikelihood_rolling"}
+
+
+def request_of(task, doc, settings):
+    kind = KINDS.get(task, "generate_until")
+    text = f"{task} {doc}"
+    if kind == "generate_until":
+        sampling = {key: value for key, value in settings.items() if key != "max_gen_toks"}
+        return {"kind": kind, "context": text, "max_tokens": 2, **sampling}
+    return {"kind": kind} | ({"context": text, "continuation": "x"} if kind == "loglikelihood" else {"text": text})
+
+
+def build(request, folder):
+    with (folder / "items.jsonl").open("w") as items:
+        for task in request["tasks"]:
+            for doc in range(2):
+                requests = [request_of(task, doc, request["gen_kwargs"])]
+                print(json.dumps({"task": task, "doc_id": doc, "doc": {"n": doc}, "requests": requests}), file=items)
+    config = {"variables": sorted(os.environ), "request": request}
+    return [
+        {"task": task, "output_type": KINDS.get(task, "generate_until"), "documents": 2, "config": config}
+        for task in request["tasks"]
+    ]
+
+
+def score(task, folder):
+    lines = [json.loads(line) for line in (folder / "answers.jsonl").read_text().splitlines()]
+    documents = [line["doc_id"] for line in lines if line["task"] == task for _ in line["rounds"]]
+    metric = {"metric": "acc", "value": documents.count(0) / len(documents), "is_mean": True, "is_main": True}
+    return {"task": task, "metrics": [metric], "samples": [{"doc_id": n, "values": [1 - n]} for n in documents]}
+
+
+def reply_to(step, request, folder):
+    tasks = request["tasks"]
+    if f"{step}_crashes" in tasks:
+        sys.exit("MemoryError")
+    if f"{step}_hangs" in tasks:
+        signal.pause()
+    if "unsafe" in tasks and request["stock_only"]:
+        return {"error": {"code": "unsupported", "message": "it runs code", "needs_client": True}}
+    if step == "resolve":
+        return {"tasks": tasks, "kinds": [KINDS.get(task, "generate_until") for task in tasks]}
+    if step == "render":
+        return {"prompts": [json.dumps(messages) for messages in request["conversations"]]}
+    if step == "build":
+        return {"tasks": build(request, folder)}
+    return {"source": "lm-eval 0", "tasks": [score(task, folder) for task in tasks]}
+
+
+def main():
+    folder = Path(sys.argv[2])
+    reply = reply_to(sys.argv[1], json.loads((folder / "request.json").read_text()), folder)
+    (folder / "reply.json").write_text(json.dumps({"version": "0"} | reply))
+
+
+if __name__ == "__main__":
+    main()

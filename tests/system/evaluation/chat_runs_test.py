@@ -1,0 +1,88 @@
+"""Where lm-eval's child runs and what its failures cost, and --repeats and thinking through a real pool."""
+
+import json
+import unittest
+from pathlib import Path
+
+from tests.faults.models import Model
+from tests.support import stand_in_lm_eval
+from tests.support.programs import DATASETS
+from tests.support.test_cases import PoolTest
+
+CHILD = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
+SAMPLING = ("--gen_kwargs", "do_sample=True,temperature=0.6,max_gen_toks=3")
+
+
+class ChatRuns(PoolTest):
+    reuse = True
+
+    def begin(self, **env):
+        self.model = self.path("model")
+        Model("gpt_neox").write(self.model)
+        self.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=env)
+
+    def done(self, *flags, env=None):
+        return self.run_job(*flags, model=self.model, env=env)[-1]
+
+    def attempt(self, *flags, env=None):
+        return self.muster("run", "--llm_name", self.model, *flags, env=env)
+
+    def test_a_coordinator_scores_stock_tasks_without_secrets_or_the_researchers_paths(self):
+        self.begin(**CHILD, DATABASE_PASSWORD="secret", MUSTER_DATA_DIR=DATASETS)
+        results = self.done("--tasks", "quiz,arc_easy", "--limit", "2")["results"]
+        self.assertEqual(list(results["results"]), ["arc_easy", "quiz"])
+        self.assertEqual(results["results"]["quiz"]["acc,none"], 0.5)
+        self.assertFalse(results["muster"]["uploaded"])
+        seen = json.dumps(results["configs"]["quiz"])
+        self.assertIn("PATH", seen)
+        for hidden in ("MUSTER_", "DATABASE_PASSWORD", self.model):
+            self.assertNotIn(hidden, seen)
+
+    def test_the_client_scores_what_the_coordinator_must_not(self):
+        self.begin(**CHILD)
+        for flags in (["unsafe"], ["quiz", "--apply_chat_template"], ["quiz", "--include_path", self.folder]):
+            self.assert_fails(self.attempt("--tasks", *flags), 78, "pip install", "[lm-eval]")
+            results = self.done("--tasks", *flags, "--repeats", "2", *SAMPLING, env=CHILD)["results"]
+            self.assertTrue(results["muster"]["uploaded"])
+            self.assertEqual(results["results"][flags[0]]["acc_pass@2,none"], 0.5)
+            later = self.muster("results", results["muster"]["job"], "--json").stdout
+            self.assertEqual(json.loads(later)["results"]["results"], results["results"])
+
+    def test_without_lm_eval_an_unknown_name_starts_no_job(self):
+        self.begin()
+        done = self.attempt("--tasks", "tinyMMLU,pika")
+        self.assert_fails(done, 78, "the closest built-in task is piqa", "coordinator does not have", "[lm-eval]")
+        self.assertEqual(self.muster("jobs", "--json").stdout, "")
+
+    def test_the_coordinator_outlives_a_child_that_crashes_or_hangs(self):
+        self.begin(**CHILD, MUSTER_LM_EVAL_TIMEOUT="5")
+        for step in ("resolve", "build", "score"):
+            self.assert_fails(self.attempt("--tasks", f"{step}_crashes"), 1, f"step '{step}' failed", "MemoryError")
+        self.assert_fails(self.attempt("--tasks", "score_hangs"), 1, "did not finish within 5 s")
+        self.assert_fails(self.attempt("--tasks", "score_crashes", "--score_locally", env=CHILD), 1, "keeps its answers")
+        self.assertEqual(self.done("--tasks", "quiz")["state"], "done")
+
+    def test_more_repeats_compute_only_the_new_samples(self):
+        self.begin(MUSTER_DATA_DIR=DATASETS)
+        job = ("--tasks", "gsm8k", "--limit", "2", "--num_fewshot", "0", "--repeats")
+        self.assertIn("do_sample=True", self.attempt(*job, "8").stderr)
+        self.assertNotIn("reused", self.done(*job, "8", *SAMPLING)["table"])
+        more = self.done(*job, "16", *SAMPLING)
+        self.assertRegex(more["table"], r"16 of 32 \w+ were reused")
+        for metric in ("avg@16", "pass@4", "maj@16"):
+            self.assertIn(f"exact_match_{metric}_stderr,strict-match", more["results"]["results"]["gsm8k"])
+
+    def test_the_table_counts_unfinished_thinking_and_names_an_unused_template(self):
+        self.begin()
+        Path(self.path("sums.csv")).write_text("question,target\n1+1=,2\n")
+        job = ("--tasks", self.path("sums.csv"), *SAMPLING, "--model_args", "think_end_token=</think>")
+        table = self.done(*job)["table"]
+        self.assertRegex(table, "1 of 1 .*never finished thinking")
+        self.assertNotIn("chat template", table)
+        Path(self.model, "chat_template.jinja").write_text("{{ messages }}")
+        self.assertIn("add --apply_chat_template", self.done(*job, "--force")["table"])
+        self.assertNotIn("add --apply", self.done(*job, "--apply_chat_template", env=CHILD)["table"])
+
+
+if __name__ == "__main__":
+    unittest.main()
