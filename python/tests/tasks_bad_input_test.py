@@ -58,6 +58,21 @@ def test_notes_on_a_dropped_system_message_and_on_the_date(child):
     assert reply["prompts"] == ["U%"] and "without the system message" in reply["note"] and "date" in reply["note"]
 
 
+def test_only_a_404_means_that_a_file_is_absent(child):
+    model = publish(child, chat_template="old")
+    path = f"/{model['name']}/resolve/main/chat_template.jinja"
+    offline = "import huggingface_hub; huggingface_hub.constants.HF_HUB_OFFLINE = True"
+    check_error(render(child, model, before=offline), "not found", "HF_HUB_OFFLINE", True)
+    for page, code, message in (
+        ((503, ""), "try later", "does not answer"),
+        ((403, "GatedRepo"), "not found", "gated"),
+    ):
+        child.hub.pages[path] = page
+        check_error(render(child, model), code, message, True)
+    child.hub.pages[path] = (404, "")
+    assert render(child, model)["prompts"] == render(child, model, before=offline)["prompts"] == ["old"]
+
+
 def test_named_templates(child):
     model = publish(child, chat_template=[{"name": name, "template": name} for name in ("default", "rag")])
     assert [render(child, model, template_name=name)["prompts"] for name in ("", "rag")] == [["default"], ["rag"]]

@@ -75,7 +75,9 @@ class ChatTemplate:
             files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
             if not text and not request.template_name and request.template_args.get("tools") is not None:
                 text = files.template("tool_use")
-            text, tokens = text or files.template(name), files.special_tokens()
+            if not (text := text or files.template(name)):
+                files.check_complete()
+            tokens = files.special_tokens()
             if not tokens.get("pad_token"):  # lm-eval then chooses one.
                 tokens.pop("pad_token", None)
             if tokens.keys() >= set(_STANDARD_TOKEN.findall(text)):  # Others are defaults of the tokenizer's class.

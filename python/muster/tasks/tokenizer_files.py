@@ -3,6 +3,7 @@
 AutoTokenizer would pass the model's settings to a class of the model's choice, and some settings name files to open.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -10,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from muster.tasks.errors import Code, TaskError
-from muster.tasks.hub import is_refusal
+from muster.tasks.hub import http_status, is_refusal
 from muster.tasks.request import TokenizerSource
 
 _MAX_FILE_BYTES = 32 << 20
@@ -21,7 +22,10 @@ class TokenizerFiles:
     """With `hub_only`, the name never means a directory of this machine."""
 
     def __init__(self, source: TokenizerSource, hub_only: bool) -> None:
+        if not source.name:
+            raise TaskError(Code.UNSUPPORTED, "the model's chat template is not on the Hub", needs_client=True)
         self._source = source
+        self._uncached: list[str] = []  # In offline mode, the files that may exist on the Hub.
         self._is_directory = not hub_only and os.path.isdir(source.name)
         parts = (source.name, source.revision or "main", source.subfolder.rstrip("/") or "top")
         if not self._is_directory and not all(map(_RELATIVE_PATH.fullmatch, parts)):
@@ -42,6 +46,13 @@ class TokenizerFiles:
         elif name != "default" and found is self._settings.get("chat_template"):
             return ""
         return found if isinstance(found, str) else ""
+
+    def check_complete(self) -> None:
+        """Fails if a file that was looked for may be missing only because of offline mode."""
+        if self._uncached:
+            file, name = self._uncached[0], self._source.name
+            message = f"{name} has no chat template in the Hugging Face cache; unset HF_HUB_OFFLINE to look for {file}"
+            raise TaskError(Code.NOT_FOUND, message, needs_client=True)
 
     def special_tokens(self) -> dict[str, str | None]:
         """By names such as `bos_token`. None: the model declares that it has no such token."""
@@ -81,26 +92,26 @@ class TokenizerFiles:
 
     def _download(self, file: str) -> Path | None:
         import huggingface_hub as hub
-        from huggingface_hub.errors import EntryNotFoundError, LocalEntryNotFoundError
+        from huggingface_hub.errors import EntryNotFoundError, RepositoryNotFoundError, RevisionNotFoundError
 
         name, revision = self._source.name, self._source.revision or "main"
         path = str(Path(self._source.subfolder, file))
         cached = hub.try_to_load_from_cache(name, path, revision=revision)
-        if hub.constants.HF_HUB_OFFLINE and cached is None and file == "tokenizer_config.json":
-            message = f"{file} of {name} is not in the Hugging Face cache, and HF_HUB_OFFLINE is set"
-            raise TaskError(Code.NOT_FOUND, message, needs_client=True)
+        if hub.constants.HF_HUB_OFFLINE and cached is None:
+            self._uncached.append(file)
         if hub.constants.HF_HUB_OFFLINE or (cached is not None and re.fullmatch(r"[0-9a-f]{40}", revision)):
             return Path(cached) if isinstance(cached, str) else None
         try:
             if cached is None:
-                self._check_size(
-                    file, hub.get_hf_file_metadata(hub.hf_hub_url(name, path, revision=revision)).size or 0
-                )
+                url = hub.hf_hub_url(name, path, revision=revision)
+                with contextlib.suppress(EntryNotFoundError):  # The download records that in the cache.
+                    self._check_size(file, hub.get_hf_file_metadata(url).size or 0)
             return Path(hub.hf_hub_download(name, path, revision=revision))
         except TaskError:
             raise
         except Exception as error:
-            if isinstance(error, EntryNotFoundError) and not isinstance(error, LocalEntryNotFoundError):
+            # A mirror need not say what was not found.
+            if http_status(error) == 404 and not isinstance(error, RepositoryNotFoundError | RevisionNotFoundError):
                 return None
             if is_refusal(error) or isinstance(error, hub.errors.HFValidationError):
                 message = f"cannot read the chat template of {name}: the model is gated or missing; check HF_TOKEN"
