@@ -2,6 +2,8 @@
 
 import dataclasses
 import json
+import os
+import sys
 from collections.abc import Iterator
 from typing import Any
 
@@ -26,6 +28,7 @@ _DEFAULT_SEED = 1234
 _JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "private", "share_weights", "share_with")
 _SERVER_FLAGS = ("token_file", "insecure")
 _IGNORED = ("batch_size", "max_batch_size", "device")  # lm-eval adds them to every model's arguments.
+_GPU_DRIVERS = ("/dev/nvidiactl", "/dev/kfd", "/dev/dxg")
 
 Response = dict[str, Any]
 
@@ -77,7 +80,7 @@ class MusterLM(LM):  # type: ignore[misc]
         self._job_flags = _take_flags(arguments, _JOB_FLAGS)
         self._is_local = bool(local)
         if local:
-            if arguments.get("device") == "cuda:0":  # This is the default of lm-eval, also without a GPU.
+            if arguments.get("device") == "cuda:0" and not _user_chose_first_card():
                 arguments["device"] = "auto"
             self._job_flags += ["--local", *_take_flags(arguments, ("device",))]
         hub_token = token if isinstance(token, str) else None
@@ -241,6 +244,12 @@ def _take_flags(arguments: dict[str, Any], names: tuple[str, ...]) -> list[str]:
             if value is not None and value is not False:
                 flags.append(f"--{name}" if value is True else f"--{name}={value}")
     return flags
+
+
+def _user_chose_first_card() -> bool:
+    """cuda:0 is also the default of lm-eval's command, even without a GPU. Its Python API has no default."""
+    has_gpu = any(map(os.path.exists, _GPU_DRIVERS))
+    return has_gpu and ("lm_eval._cli" not in sys.modules or any("cuda:0" in word for word in sys.argv))
 
 
 def _seed_of_lm_eval() -> int:

@@ -198,7 +198,17 @@ def test_chat_template(muster, llama):
     assert MusterLM(str(llama), chat_template_args={"strict": True}).apply_chat_template(chat) == "[user]U;[assistant]"
 
 
-def test_local_passes_the_device_unless_it_is_the_default_of_lm_eval(muster):
+def test_local_keeps_a_first_card_that_the_user_chose(muster, monkeypatch, tmp_path):
+    monkeypatch.setattr("lm_eval_muster.model._GPU_DRIVERS", (tmp_path,))
+    monkeypatch.setitem(sys.modules, "lm_eval._cli", None)
+    for words in ([], ["--device", "cuda:0"]):
+        monkeypatch.setattr(sys, "argv", ["lm_eval", *words])
+        MusterLM("lab/tiny", local=True, device="cuda:0").loglikelihood([instance("Q", "a")])
+    assert [call["arguments"][-1] for call in muster.calls] == ["--device=auto", "--device=cuda:0"]
+
+
+def test_local_passes_the_device_unless_it_is_the_default_of_lm_eval(muster, monkeypatch):
+    monkeypatch.setattr("lm_eval_muster.model._GPU_DRIVERS", ())
     for device in ("cuda:0", "cpu"):
         lm = MusterLM.create_from_arg_string("pretrained=lab/tiny,local=True", {"device": device})
         lm.loglikelihood([instance("Q", "a")])
