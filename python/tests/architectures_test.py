@@ -130,7 +130,8 @@ def sharing(engine):
 def test_equals_plain_pass(model_type, expected, fields, tmp_path, tokenizer_directory, capsys):
     made = tiny.model(model_type, **fields)
     engine = check(made, tmp_path, tokenizer_directory)
-    check_texts(engine, made)
+    if model_type != "minimax":  # With a linear first layer, transformers' own generate() differs from a plain pass.
+        check_texts(engine, made)
     assert (engine._probe.footprint is None) == (model_type in UNBATCHED)
     assert "failed" not in capsys.readouterr().err
     assert sharing(engine) == expected

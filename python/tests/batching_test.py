@@ -100,6 +100,7 @@ def test_segments_continue_from_the_cache_in_bounded_passes(family, saved):
         (answer,) = checked_results(made, generator, [request])
         assert checked_results(made, checker, [replace(request, drafts=(answer.token_ids,))])[0].draft == 0
         prefix += answer.token_ids
+    assert generator._texts.prefixes.find(generator.tasks(request)[0].tokens[:-2])[0] == len(EXAMPLES)
     for inputs in watched:
         assert (computed(inputs), max(ids.numel() for ids in inputs) <= 16) == (len(EXAMPLES) + 60, True)
 

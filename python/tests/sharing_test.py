@@ -143,6 +143,15 @@ def test_batched_generation_equals_single(llama):
     assert len({generation.tokens for generation in together}) > 1
 
 
+def test_products_with_few_rows_equal_plain_ones(tmp_path, monkeypatch):
+    monkeypatch.setattr(products, "_MIN_WEIGHTS", 0)
+    monkeypatch.setattr(products, "_MIN_SWAPPED_FEATURES", 0)
+    made = tiny.model("llama", attention_bias=True)
+    engine = tiny.load(tiny.save(made, tmp_path))
+    for length in (3, 20):
+        tiny.assert_equals_plain(engine, made, [Loglikelihood("=", EXAMPLES[:length])])
+
+
 def test_empty_rolling_text(llama):
     assert dataclasses.astuple(tiny.results(tiny.load(llama, add_bos_token=False), [Rolling("")])[0]) == (0, True, 0, 0)
 

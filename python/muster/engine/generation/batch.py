@@ -7,7 +7,7 @@ import torch
 
 from muster.engine.generation.continuation import Continuation, advance
 from muster.engine.scoring.fork import ForkRunner, Input, PassLimits, Span
-from muster.engine.scoring.rows import Rows
+from muster.engine.scoring.rows import Rows, State
 from muster.engine.scoring.sequences import Tokens
 
 
@@ -43,8 +43,9 @@ class Batch:
             if not one.needs_logits and not one.is_abandoned:
                 self._ready.append(one)
                 continue
-            self._runner.remember(one.tokens, one.state)
-            checked.append(self.starting.pop(one))
+            checked.append(row := self.starting.pop(one))
+            if row.has_ended and (*row.prompt.tokens, *row.tokens[:-1]) == one.tokens:
+                self._keep_for_next_segment(row, one.state)
         if len(self._ready) == len(self.starting):
             self._cache.join([one.state for one in self._ready])
             self.running += [self.starting.pop(one) for one in self._ready]
@@ -72,9 +73,14 @@ class Batch:
         for index in indices:
             row = self.running[index]
             if _fills_segment(row, len(row.tokens)):
-                self._runner.remember((*row.prompt.tokens, *row.tokens), self._cache.state(index))
+                self._keep_for_next_segment(row, self._cache.state(index))
         if indices:
             self.running = [self.running[index] for index in self._cache.remove(indices)]
+
+    def _keep_for_next_segment(self, row: Continuation, state: State) -> None:
+        if row.prompt.prefix:  # Keeping the state after every segment would take quadratic memory.
+            self._runner.prefixes.discard(row.prompt.tokens[:-1])
+        self._runner.remember((*row.prompt.tokens, *row.tokens), state)
 
     def _compute(self, ids: list[Tokens], arguments: dict[str, Any], spans: list[Span]) -> None:
         rows = [position + span.offset for span in spans for position in range(span.begin, span.end)]

@@ -121,6 +121,12 @@ class Scheduler:
     def _configured(self) -> Decoding | None:
         return local.configured_decoding(self._network)
 
+    @functools.cached_property
+    def _can_batch(self) -> bool:
+        if self._probe.footprint is None:
+            log("batches could not be verified for this model and dtype; generating one text at a time")
+        return self._probe.footprint is not None
+
     def _row(self, prompt: Prompt) -> Continuation:
         if prompt not in self._rows:
             complete = replace(prompt, decoding=prompt.decoding or self._configured)
@@ -129,7 +135,7 @@ class Scheduler:
         return self._rows[prompt]
 
     def _is_batched(self, prompt: Prompt) -> bool:
-        if prompt in self._suspects or not (prompt.decoding or self._configured) or self._probe.footprint is None:
+        if prompt in self._suspects or not (prompt.decoding or self._configured) or not self._can_batch:
             return False
         row = self._row(prompt)
         length = known_length(row)

@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import torch
 
-from muster.engine.scoring.products import fast_products
+from muster.engine.scoring.products import fast_products, speed_up_few_rows
 from muster.engine.scoring.sequences import Indices, Tokens, TokenScores
 
 _MAX_LOGITS = 1 << 25  # Elements that the head computes at once.
@@ -41,6 +41,7 @@ class Network:
             if self.embeddings in module.modules() and self._head not in module.modules()
         ]
         self._body_outputs: dict[torch.nn.Module, Any] = {}
+        speed_up_few_rows(base)
         for layers in base.modules():
             for layer in layers if isinstance(layers, torch.nn.ModuleList) else ():
                 if layer is not None:

@@ -42,7 +42,7 @@ class PrefixCache(Generic[_State]):
         if self._can_cut:
             # Items with the same few-shot examples need only one entry.
             for key in [key for key in self._entries if 2 * common_length(key, tokens) > len(key)]:
-                self.size_bytes -= self._entries.pop(key)[1]
+                self.discard(key)
         self._entries[tokens] = (state, size_bytes)
         self.size_bytes += size_bytes
         self.resize(self._max_bytes)
@@ -50,8 +50,11 @@ class PrefixCache(Generic[_State]):
     def resize(self, max_bytes: int) -> None:
         self._max_bytes = max_bytes
         while self.size_bytes > self._max_bytes or len(self._entries) > _MAX_ENTRIES:
-            _, (_, size_bytes) = self._entries.popitem(last=False)
-            self.size_bytes -= size_bytes
+            self.discard(next(iter(self._entries)))
+
+    def discard(self, tokens: Tokens) -> None:
+        if entry := self._entries.pop(tokens, None):
+            self.size_bytes -= entry[1]
 
     def clear(self) -> None:
         self._entries.clear()

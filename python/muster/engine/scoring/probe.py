@@ -158,7 +158,9 @@ class Probe:
             self._short: (half - 2 * _STEPS, half),
         }
         expected = {whole: self._expected[whole][begin:end] for whole, (begin, end) in spans.items()}
-        if not self.confirms(self._decode_in_changing_batch, expected):
+        # Nemotron-H's code for one token differs slightly from its code for several, with or without a batch.
+        threshold = min(max(self._threshold, _MIN_TOLERANCE / 2), _MAX_THRESHOLD)
+        if not self.is_causal or not self._agrees(self._decode_in_changing_batch, expected, threshold):
             return None
         return Footprint(self._states([self._short], 2)[0])
 

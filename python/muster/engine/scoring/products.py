@@ -1,6 +1,7 @@
-"""Speeds up 16-bit matrix products on CPUs that have no instructions for them."""
+"""Speeds up matrix products on x86 CPUs: those with few rows, and 16-bit ones that lack instructions."""
 
 import contextlib
+import functools
 import platform
 from collections.abc import Callable
 from typing import Any
@@ -13,6 +14,36 @@ _NARROW = (torch.bfloat16, torch.float16)
 _MAX_BLOCK_ELEMENTS = 1 << 21  # Of a weight matrix, widened at once.
 _MIN_ROWS = 4  # With fewer, widening the weights costs more than it saves.
 _PRODUCTS = (functional.scaled_dot_product_attention, torch.matmul, torch.Tensor.matmul, torch.addmm, torch.bmm)
+_FEW_ROWS = range(2, 65)
+_MIN_SWAPPED_ROWS, _MIN_SWAPPED_FEATURES = 16, 512
+_MIN_WEIGHTS = 1 << 17  # For smaller matrices, calling oneDNN costs more than it saves.
+
+
+def speed_up_few_rows(model: torch.nn.Module) -> None:
+    """Lets oneDNN compute the float32 products of a generation step, for which PyTorch's default library is slow."""
+    if platform.machine() != "x86_64" or not hasattr(torch.ops.mkldnn, "_linear_pointwise"):
+        return
+    for module in model.modules():
+        if type(module) is not torch.nn.Linear or "forward" in vars(module):  # A quantizer may have replaced it.
+            continue
+        weight = getattr(module, "weight", None)
+        is_plain = type(weight) is torch.nn.Parameter and weight.is_cpu and weight.dtype == torch.float32
+        if is_plain and module.weight.numel() >= _MIN_WEIGHTS:
+            vars(module)["forward"] = functools.partial(_few_rows_linear, module)
+
+
+def _few_rows_linear(module: torch.nn.Linear, inputs: torch.Tensor) -> torch.Tensor:
+    count = inputs.numel() // module.in_features
+    if count not in _FEW_ROWS:
+        return functional.linear(inputs, module.weight, module.bias)
+    rows, product = inputs.reshape(count, -1).contiguous(), torch.ops.mkldnn._linear_pointwise
+    output: torch.Tensor
+    if count < _MIN_SWAPPED_ROWS or module.in_features < _MIN_SWAPPED_FEATURES:
+        output = product(rows, module.weight, None, "none", [], "")
+    else:  # Passing the larger matrix first saves more than transposing the result costs.
+        output = product(module.weight, rows, None, "none", [], "").T.contiguous()
+    output = output if module.bias is None else output + module.bias
+    return output.view(*inputs.shape[:-1], -1)
 
 
 def fast_products(device: torch.device, dtype: torch.dtype) -> contextlib.AbstractContextManager[object]:
