@@ -13,6 +13,16 @@ constexpr auto kSpinTime = std::chrono::microseconds(40);
 
 thread_local int nesting_depth = 0;  // The number of tasks that this thread is inside of.
 
+// The mutex is held for far less time than it takes to sleep and wake up.
+void acquire(std::unique_lock<std::mutex>& lock) {
+  if (lock.try_lock()) return;
+  const auto deadline = std::chrono::steady_clock::now() + kSpinTime;
+  while (std::chrono::steady_clock::now() < deadline) {
+    if (lock.try_lock()) return;
+  }
+  lock.lock();
+}
+
 }  // namespace
 
 struct ThreadPool::Loop {
@@ -53,15 +63,33 @@ void ThreadPool::for_each(int64_t count, const std::function<void(int64_t)>& tas
     return;
   }
   Loop loop{task, count, nesting_depth};
-  std::unique_lock lock(mutex_);
+  std::unique_lock lock(mutex_, std::defer_lock);
+  acquire(lock);
   loops_.push_back(&loop);
   announce_change();
   lock.unlock();
   run_tasks(loop);
-  lock.lock();
+  acquire(lock);
   std::erase(loops_, &loop);
   help_until(lock, [&] { return loop.helpers == 0; });
   if (loop.error) std::rethrow_exception(loop.error);
+}
+
+void ThreadPool::for_each_in_runs(int64_t count, const std::function<void(int64_t)>& task) {
+  struct alignas(64) Run {
+    std::atomic<int64_t> taken = 0;
+  };
+  const int64_t size = std::min<int64_t>(count, threads());
+  std::vector<Run> runs(static_cast<size_t>(size));
+  for_each(size, [&](int64_t own) {
+    for (int64_t turn = 0; turn < size; ++turn) {
+      const int64_t run = (own + turn) % size;
+      const int64_t begin = count * run / size, end = count * (run + 1) / size;
+      std::atomic<int64_t>& taken = runs[run].taken;
+      if (begin + taken >= end) continue;
+      for (int64_t i = begin + taken++; i < end; i = begin + taken++) task(i);
+    }
+  });
 }
 
 void ThreadPool::wait_until(const std::function<bool()>& is_ready) {
@@ -104,7 +132,7 @@ void ThreadPool::help_until(std::unique_lock<std::mutex>& lock,
     ++loop.helpers;
     lock.unlock();
     run_tasks(loop);
-    lock.lock();
+    acquire(lock);
     if (--loop.helpers == 0) announce_change();
   }
 }
@@ -116,7 +144,7 @@ void ThreadPool::sleep_until_change(std::unique_lock<std::mutex>& lock) {
   const auto deadline = std::chrono::steady_clock::now() + kSpinTime;
   while (changes_ == seen && std::chrono::steady_clock::now() < deadline) {
   }
-  lock.lock();
+  acquire(lock);
   changed_.wait(lock, [&] { return changes_ != seen; });
   --idle_;
 }

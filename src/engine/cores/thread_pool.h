@@ -28,6 +28,9 @@ class ThreadPool {
 
   // Calls task(0) to task(count - 1), starting them in this order. Rethrows a task's exception.
   void for_each(int64_t count, const std::function<void(int64_t)>& task);
+  // For independent tasks. Each thread takes a run of consecutive ones, so that it reads memory in
+  // order, and then helps with the other runs.
+  void for_each_in_runs(int64_t count, const std::function<void(int64_t)>& task);
 
   // For a task that depends on one that started earlier, which calls notify() after each change.
   void wait_until(const std::function<bool()>& is_ready);

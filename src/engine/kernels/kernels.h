@@ -13,6 +13,12 @@ namespace muster::engine {
 // The numbers from one output's weights to the next in Product::weights.
 inline constexpr int64_t kWeightStride = 400;
 
+// The keys or the values of one head, or rows of weights: vector j starts at tokens[j] + offset.
+struct CachedVectors {
+  const char* const* tokens;
+  int64_t count, offset, size;
+};
+
 // out[row][o] = the sum of weights[o][k] x in[row][k], as one chain of fused multiply-adds in order
 // of k. `in` and `out` are laid out as Panels.
 struct Product {
@@ -21,22 +27,40 @@ struct Product {
   float* out;
   int64_t in_stride, out_stride;
   int64_t rows, outputs, depth;
-  bool accumulate;  // The chain continues from `out` instead of starting at 0.
+  bool accumulate;              // The chain continues from `out` instead of starting at 0.
+  CachedVectors upcoming = {};  // To prefetch. Its size counts bytes.
 };
 
-// RMSNorm, or LayerNorm if it subtracts the mean, over `size` lines.
+// A Product for one panel that reads the weights where they are stored. Input k of a row is
+// in[k * in_step + row], and its result o is out[o * out_step + row * out_row_step].
+struct StreamedProduct {
+  CachedVectors weights;  // Aligned to their elements.
+  int64_t upcoming;       // weights.tokens has so many further entries, to prefetch.
+  Dtype dtype;
+  const float* in;
+  int64_t rows, in_step;  // As in Panels, whose padding may be read.
+  float* out;
+  int64_t out_step, out_row_step;
+  bool accumulate;
+};
+
+// RMSNorm, or LayerNorm if it subtracts the mean, over `size` columns of a panel.
 struct Normalization {
   const float* weights;
   const float* biases;  // Null: none.
   int64_t size;
   double epsilon;
   bool subtracts_mean;
+  int64_t step = kLanes;  // Panels::step().
 };
 
-// The keys or the values of one head: those of token j start at tokens[j] + offset.
-struct CachedVectors {
-  const char* const* tokens;
-  int64_t count, offset, size;
+// For each of a few queries, out[row][i] = the chain of weights[row][j] x value j[i], and sums[row]
+// = the sum of its weights in order of j.
+struct RowMix {
+  const float* weights;
+  int64_t rows, stride;
+  CachedVectors values;
+  float *out, *sums;
 };
 
 // The state of a log-sum-exp over logits that arrive in blocks.
@@ -62,9 +86,11 @@ struct DeltaStep {
 // in use may skip the others.
 struct Kernels {
   const char* name;
+  int64_t max_streamed_rows;  // Products of more rows use `multiply` instead of `stream`.
 
   void (*widen)(const char* in, Dtype dtype, int64_t count, float* out);
   void (*multiply)(const Product& product);
+  void (*stream)(const StreamedProduct& product);
   // Adds one bias to all lanes of each line.
   void (*add_biases)(const float* biases, int64_t lines, float* x);
   // x[i] -= other[i], at any alignment.
@@ -82,6 +108,9 @@ struct Kernels {
                    float* sums);
   // out[i] = the chain of weights[j] x value j[i].
   void (*mix)(const float* weights, int64_t lanes, const CachedVectors& values, float* out);
+  // As `soften`, in place and without the sum, for the `lines` x kLanes scores of one query.
+  void (*soften_row)(float* scores, int64_t lines, float scale);
+  void (*mix_rows)(const RowMix& mix);
 
   // In place, on `lines` x kLanes numbers.
   void (*silu)(float* x, int64_t lines);

@@ -121,6 +121,41 @@ class KernelTest : public testing::Test {
     }
   }
 
+  // The weights end with their allocation, so a sanitizer finds a read beyond them.
+  void check_stream(const Kernels& kernels, Dtype dtype, int64_t rows, int64_t depth) {
+    const int64_t outputs = 1 + (7 * rows + depth) % 37, shift = (rows + depth) % 32;
+    const bool accumulate = outputs % 2 == 0;
+    Matrix weights{nullptr, dtype, outputs, depth, depth};
+    const int64_t bytes = weights.element_bytes();
+    std::vector<uint16_t> halves((shift + outputs * depth) * bytes / 2);
+    for (uint16_t& half : halves) half = static_cast<uint16_t>((rng_.next() & 0x87FF) | 0x3800);
+    weights.data = reinterpret_cast<const char*>(halves.data()) + shift * bytes;
+    std::vector<const char*> addresses(outputs);
+    for (int64_t o = 0; o < outputs; ++o) addresses[o] = weights.address(o, 0);
+    Panels in;
+    in.resize(rows, depth);
+    std::generate_n(in.panel(0), in.stride(), [&] { return random(); });
+    const int64_t last = in.panels() - 1, used = rows - last * kLanes;
+    std::vector<float> out(outputs * used, 0.5F);
+    kernels.stream({{addresses.data(), outputs, 0, depth},
+                    0,
+                    dtype,
+                    in.panel(0),
+                    used,
+                    in.step(),
+                    out.data(),
+                    used,
+                    1,
+                    accumulate});
+    for (int64_t n = 0; n < outputs * used; ++n) {
+      float sum = accumulate ? 0.5F : 0;
+      for (int64_t k = 0; k < depth; ++k) {
+        sum = multiply_add(weights.at(n / used, k), in.row(n % used)[k * in.step()], sum);
+      }
+      ASSERT_EQ(out[n], sum) << rows << " rows, depth " << depth;
+    }
+  }
+
  private:
   Rng rng_{1};
   bool has_fma_ = true;
@@ -152,7 +187,7 @@ TEST_F(KernelTest, WidensEveryValueOfBoth16BitTypesAtAnyAlignment) {
 
 TEST_F(KernelTest, AProductIsOneChainPerResult) {
   for_each_set([&](const Kernels& kernels) {
-    for (int64_t rows = 1; rows < 130; rows += 7) {
+    for (int64_t rows = kFewRows + 1; rows < 130; rows += 7) {
       const int64_t outputs = 1 + rows % 23, depth = 1 + rows % 11;
       const bool accumulate = rows % 2 == 0;
       LaneBuffer<float> buffer;
@@ -173,6 +208,45 @@ TEST_F(KernelTest, AProductIsOneChainPerResult) {
           sum = multiply_add(weights[o * kWeightStride + k], in.row(row)[k * kLanes], sum);
         }
         ASSERT_EQ(out.row(row)[o * kLanes], sum) << rows << " rows";
+      }
+    }
+  });
+}
+
+TEST_F(KernelTest, AStreamedProductIsTheSameChain) {
+  for_each_set([&](const Kernels& kernels) {
+    for (const Dtype dtype : {Dtype::kFloat32, Dtype::kFloat16, Dtype::kBFloat16}) {
+      for (int64_t rows = 1; rows < kLanes + 6; ++rows) {
+        for (const int64_t depth : {5, 32, 107}) check_stream(kernels, dtype, rows, depth);
+      }
+      for (const int64_t rows : {1, 2, 7}) check_stream(kernels, dtype, rows, 1024);
+    }
+  });
+}
+
+TEST_F(KernelTest, AttentionOfFewQueriesHasTheBitsOfAttentionInLanes) {
+  for_each_set([&](const Kernels& kernels) {
+    for (int64_t rows = 1; rows <= kFewRows; ++rows) {
+      LaneBuffer<float> value_buffer, lane_buffer, row_buffer, out_buffer;
+      const CachedVectors values = cached(value_buffer, 11 * rows - 10, 160 - 15 * rows);
+      const int64_t lines = divide_up(values.count, kLanes), stride = lines * kLanes;
+      float* in_lanes = random_lines(lane_buffer, values.count, 8);
+      float* in_rows = row_buffer.reserve(rows * lines);
+      for (int64_t row = 0; row < rows; ++row) {
+        for (int64_t j = 0; j < stride; ++j) {
+          in_rows[row * stride + j] = j < values.count ? in_lanes[j * kLanes + row] : -INFINITY;
+        }
+        kernels.soften_row(in_rows + row * stride, lines, 0.3F);
+      }
+      std::vector<float> out(rows * values.size, 1), sums(rows, 1);
+      kernels.mix_rows({in_rows, rows, stride, values, out.data(), sums.data()});
+      float *expected_sums = out_buffer.reserve(values.size + 1),
+            *expected = expected_sums + kLanes;
+      kernels.soften(in_lanes, rows, values.count, 0.3F, in_lanes, expected_sums);
+      kernels.mix(in_lanes, rows, values, expected);
+      EXPECT_EQ(sums, std::vector(expected_sums, expected_sums + rows));
+      for (int64_t n = 0; n < rows * values.size; ++n) {
+        ASSERT_EQ(out[n], expected[n % values.size * kLanes + n / values.size]);
       }
     }
   });

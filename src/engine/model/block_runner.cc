@@ -84,7 +84,7 @@ void BlockRunner::embed() {
     if (!weights_.positions.empty()) read(weights_.positions, rows_[r].position, position);
     float* to = residual_.row(r);
     for (int64_t c = 0; c < spec.hidden; ++c) {
-      to[c * kLanes] = token[c] * spec.embedding_scale + position[c];
+      to[c * residual_.step()] = token[c] * spec.embedding_scale + position[c];
     }
   }
 }

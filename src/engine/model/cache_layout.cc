@@ -7,6 +7,8 @@ namespace muster::engine {
 CacheLayout::CacheLayout(const DecoderSpec& spec)
     : key_bytes_(spec.head_dim * (spec.float64_attention ? 8 : 4)),
       entry_bytes_(divide_up(key_bytes_ + spec.head_dim * 4, 8) * 8),
+      token_step_(spec.float64_attention ? entry_bytes_ : key_bytes_),
+      value_distance_(spec.float64_attention ? key_bytes_ : kChunkTokens * key_bytes_),
       head_state_size_(spec.delta_net.key_dim * divide_up(spec.delta_net.value_dim, kLanes) *
                        kLanes) {
   const DeltaNetSpec& delta = spec.delta_net;

@@ -28,10 +28,13 @@ struct Compute {
   void multiply(const Matrix& weight, const Panels& in, Panels& out,
                 std::span<const float> bias = {}) const;
   void project(const Linear& linear, const Panels& in, Panels& out) const;
-  // Outputs `first` to `first + count`, at most kOutputBlock, on the calling thread. `out` is the
-  // place of the first of them in panel 0. `center`, unless empty, is taken from each weight row.
+  // out = activation(gate(in)) x up(in), or activation(up(in)) if there is no gate.
+  void expand(const MlpWeights& mlp, const Panels& in, Panels& out) const;
+  // Outputs `first` to `first + count`, at most kOutputBlock, on the calling thread. They go to the
+  // columns of `out` from `column` on. `center`, unless empty, is taken from each weight row.
+  // Prefetches the weights of the following outputs.
   void multiply_block(const Matrix& weight, std::span<const float> center, int64_t first,
-                      int64_t count, const Panels& in, float* out, int64_t out_stride) const;
+                      int64_t count, const Panels& in, Panels& out, int64_t column) const;
 
   // Normalizes each group of scales.weight.size() columns; copies if there is no norm. `out` may be
   // `in`.

@@ -25,11 +25,11 @@ void for_each_state(std::span<const Row> rows, int64_t offset, int64_t size, con
 }
 
 // Reads out.size() columns of a row and scales them to the given length.
-void read_with_length(const float* in, double length, std::vector<float>& out) {
+void read_with_length(const float* in, int64_t step, double length, std::vector<float>& out) {
   double squares = 1e-6;
-  for (size_t i = 0; i < out.size(); ++i) squares += double{in[i * kLanes]} * in[i * kLanes];
+  for (size_t i = 0; i < out.size(); ++i) squares += double{in[i * step]} * in[i * step];
   const auto factor = static_cast<float>(length / std::sqrt(squares));
-  for (size_t i = 0; i < out.size(); ++i) out[i] = in[i * kLanes] * factor;
+  for (size_t i = 0; i < out.size(); ++i) out[i] = in[i * step] * factor;
 }
 
 double softplus(double x) { return x > 20 ? x : portable::log(1 + portable::exp(x)); }
@@ -71,7 +71,7 @@ void DeltaNet::convolve(int64_t layer, const DeltaNetWeights& weights, std::span
   for_each_state(rows, offset, channels * past, [&](int64_t row, float* history) {
     for (int64_t c = first_channel; c < first_channel + channels; ++c, history += past) {
       const float* taps = weights.convolution.data() + c * spec.convolution;
-      float& value = qkv_.row(row)[c * kLanes];
+      float& value = qkv_.row(row)[c * qkv_.step()];
       float sum = 0;
       for (int64_t t = 0; t < past; ++t) {
         sum += taps[t] * history[t];
@@ -90,23 +90,23 @@ void DeltaNet::advance_head(int64_t layer, const DeltaNetWeights& weights,
   const double rate = portable::exp(weights.decay_log[head]);
   std::vector<float> query(static_cast<size_t>(spec.key_dim)), key(query.size());
   alignas(64) float value[kLanes] = {}, out[kLanes];
-  const int64_t size = layout_.head_state_size();
+  const int64_t size = layout_.head_state_size(), step = qkv_.step();
   for_each_state(
       rows, layout_.state_offset(layer) + head * size, size, [&](int64_t row, float* state) {
         const float* in = qkv_.row(row);
-        read_with_length(in + query_column * kLanes, 1 / std::sqrt(spec.key_dim), query);
-        read_with_length(in + (keys_start + query_column) * kLanes, 1, key);
-        const double time = softplus(decay_.row(row)[head * kLanes] + weights.decay_bias[head]);
+        read_with_length(in + query_column * step, step, 1 / std::sqrt(spec.key_dim), query);
+        read_with_length(in + (keys_start + query_column) * step, step, 1, key);
+        const double time = softplus(decay_.row(row)[head * step] + weights.decay_bias[head]);
         const auto decay = static_cast<float>(portable::exp(-rate * time));
         const auto strength =
-            static_cast<float>(1 / (1 + portable::exp(-strength_.row(row)[head * kLanes])));
+            static_cast<float>(1 / (1 + portable::exp(-strength_.row(row)[head * step])));
         for (int64_t done = 0; done < spec.value_dim; done += kLanes) {
           const int64_t count = std::min(kLanes, spec.value_dim - done);
           const int64_t column = head * spec.value_dim + done;
-          for (int64_t i = 0; i < count; ++i) value[i] = in[(2 * keys_start + column + i) * kLanes];
+          for (int64_t i = 0; i < count; ++i) value[i] = in[(2 * keys_start + column + i) * step];
           compute_.kernels.delta_step({query.data(), key.data(), value, spec.key_dim, decay,
                                        strength, state + done * spec.key_dim, out});
-          for (int64_t i = 0; i < count; ++i) mixed_.row(row)[(column + i) * kLanes] = out[i];
+          for (int64_t i = 0; i < count; ++i) mixed_.row(row)[(column + i) * step] = out[i];
         }
       });
 }

@@ -16,9 +16,11 @@ struct Assignment {
   std::vector<float> weights;
 };
 
-void route_row(const ExpertsSpec& spec, const float* logits, int64_t row,
+void route_row(const ExpertsSpec& spec, const Panels& logits, int64_t row,
                std::vector<Assignment>& assignments) {
-  const auto logit = [&](int64_t expert) -> double { return logits[expert * kLanes]; };
+  const auto logit = [&](int64_t expert) -> double {
+    return logits.row(row)[expert * logits.step()];
+  };
   std::vector<int64_t> order(static_cast<size_t>(spec.count));
   std::iota(order.begin(), order.end(), 0);
   if (!std::all_of(order.begin(), order.end(),
@@ -54,14 +56,7 @@ void FeedForward::run(const LayerWeights& layer, const Panels& in, Panels& out) 
 }
 
 void FeedForward::run_mlp(const MlpWeights& mlp, const Panels& in, Panels& out) {
-  compute_.project(mlp.up, in, up_);
-  if (mlp.gate.weight.empty()) {
-    compute_.activate(compute_.spec.activation, up_);
-  } else {
-    compute_.project(mlp.gate, in, gate_);
-    compute_.activate(compute_.spec.activation, gate_);
-    Compute::scale(gate_, up_);
-  }
+  compute_.expand(mlp, in, up_);
   compute_.add_noise(up_);
   compute_.project(mlp.down, up_, out);
 }
@@ -71,7 +66,7 @@ void FeedForward::run_experts(const LayerWeights& layer, const Panels& in, Panel
   compute_.project(layer.router, in, gate_);
   std::vector<Assignment> assignments(layer.experts.size());
   for (int64_t row = 0; row < in.rows(); ++row) {
-    route_row(compute_.spec.experts, gate_.row(row), row, assignments);
+    route_row(compute_.spec.experts, gate_, row, assignments);
   }
   out.resize(in.rows(), in.columns());
   std::fill_n(out.panel(0), out.panels() * out.stride(), 0.0F);
@@ -84,7 +79,7 @@ void FeedForward::run_experts(const LayerWeights& layer, const Panels& in, Panel
       const float* from = expert_out_.row(i);
       float* to = out.row(assignment.rows[i]);
       for (int64_t c = 0; c < out.columns(); ++c) {
-        to[c * kLanes] += from[c * kLanes] * assignment.weights[i];
+        to[c * out.step()] += from[c * expert_out_.step()] * assignment.weights[i];
       }
     }
   }

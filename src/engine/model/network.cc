@@ -11,7 +11,7 @@ namespace {
 
 // Each block widens all weights once, which costs about as much as computing a few rows. The number
 // is a multiple of every instruction set's tile.
-constexpr int64_t kBlockRows = 288;
+constexpr int64_t kBlockRows = 384;
 // With fewer rows per thread, the threads share a block's products instead.
 constexpr int64_t kMinBlockRows = 96;
 constexpr int64_t kRunnerBytes = int64_t{160} << 20;  // For all runners.
@@ -87,7 +87,8 @@ int64_t Network::efficient_batch_tokens() const {
   // A small model gets more blocks, since a call's last block keeps only one thread fully busy.
   const int64_t parameters = compute_.spec.parameters();
   const int64_t blocks = parameters < 100'000'000 ? 8 : parameters < 1'000'000'000 ? 2 : 1;
-  return blocks * usable_runners(0) * max_block_rows_;
+  // Callers exceed the number a little, which should not add blocks.
+  return divide_up(blocks * usable_runners(0) * max_block_rows_ * 3, 4);
 }
 
 void Network::report_progress() {

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 
 #include "engine/math/portable_math.h"
 
 namespace muster::engine {
 namespace {
 
-constexpr int64_t kHeadRows = 288;
+constexpr int64_t kHeadRows = 384;
 // An observer of logits needs several times their memory, so few run at once.
 constexpr int64_t kDeliveryTasks = 4;
 // The tokens of one task. It fixes the order of the sums, so changing it changes the numeric class,
@@ -43,10 +44,10 @@ void OutputHead::add(const Call& call, const Batch& batch, std::span<const Row> 
     if (row == 0) hidden_.resize(kHeadRows, hidden.columns());
     const float* from = hidden.row(r);
     float* to = hidden_.row(row);
-    for (int64_t c = 0; c < hidden.columns(); ++c) to[c * kLanes] = from[c * kLanes];
+    for (int64_t c = 0; c < hidden.columns(); ++c) to[c * kLanes] = from[c * hidden.step()];
     Pending pending{0, -1};
     for (size_t c = 0; c < center_.size(); ++c)
-      pending.offset += double{center_[c]} * from[c * kLanes];
+      pending.offset += double{center_[c]} * from[c * hidden.step()];
     for (int32_t w = rows[r].last_want; w >= 0; w = batch.wants()[w].previous) {
       const Want& want = batch.wants()[w];
       const Sequence& sequence = call.sequences[want.sequence];
@@ -67,6 +68,11 @@ void OutputHead::finish(const Call& call) {
 void OutputHead::flush(const Call& call) {
   if (rows_.empty()) return;
   hidden_.keep_rows(static_cast<int64_t>(rows_.size()));
+  if (hidden_.rows() <= kFewRows) {
+    std::vector<int64_t> all(rows_.size());
+    std::iota(all.begin(), all.end(), 0);
+    gather_rows(hidden_, all, few_hidden_);
+  }
   const int64_t ranges = divide_up(head_.rows, kRangeTokens);
   summaries_.resize(static_cast<size_t>(ranges * hidden_.panels()));
   logits_.resize(static_cast<size_t>(logit_rows_ * head_.rows));
@@ -94,11 +100,12 @@ void OutputHead::deliver(const Call& call, const Output& output) const {
 void OutputHead::summarize_range(int64_t range) {
   thread_local Panels block;
   const int64_t begin = range * kRangeTokens, end = std::min(head_.rows, begin + kRangeTokens);
+  const Panels& hidden = hidden_.rows() <= kFewRows ? few_hidden_ : hidden_;
   const float cap = compute_.spec.logit_cap;
   for (int64_t first = begin; first < end; first += kOutputBlock) {
-    block.resize(hidden_.rows(), std::min(kOutputBlock, end - first));
-    compute_.multiply_block(head_, center_, first, block.columns(), hidden_, block.panel(0),
-                            block.stride());
+    block.resize(hidden.panels() * kLanes, std::min(kOutputBlock, end - first));
+    block.keep_rows(hidden.rows());  // A summary needs one row per lane.
+    compute_.multiply_block(head_, center_, first, block.columns(), hidden, block, 0);
     // A plain computation rounds the logits of the head as it is stored, before centering.
     for (int64_t row = 0; compute_.noise.unit_roundoff > 0 && row < block.rows(); ++row) {
       for (int64_t c = 0; c < block.columns(); ++c) {

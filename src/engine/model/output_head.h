@@ -55,7 +55,7 @@ class OutputHead {
   std::vector<Pending> rows_;
   std::vector<Output> outputs_;
   int64_t logit_rows_ = 0;
-  Panels hidden_;
+  Panels hidden_, few_hidden_;           // The second is a copy in the layout for few rows.
   std::vector<float> logits_;            // [slot][vocabulary]
   std::vector<LogitSummary> summaries_;  // [range][panel]
 };

@@ -14,7 +14,7 @@ constexpr int64_t kNodeBytes = 160;  // The tree and a batch's rows, per token.
 constexpr int64_t kSnapshotsPerSequence = 3;
 constexpr int64_t kMaxNodes = int64_t{1} << 30;
 constexpr int64_t kSlabBytes = int64_t{32} << 20;
-constexpr size_t kHugePageBytes = size_t{2} << 20;
+constexpr size_t kHugePageBytes = size_t{2} << 20, kCacheLineBytes = 64;
 
 uint64_t child_key(NodeId parent, TokenId token) {
   return uint64_t{static_cast<uint32_t>(parent)} << 32 | static_cast<uint32_t>(token);
@@ -89,7 +89,7 @@ int64_t PrefixCache::add(std::span<const TokenId> tokens, bool is_long,
 
 char* PrefixCache::address(NodeId node) const {
   return chunks_[node / CacheLayout::kChunkTokens] +
-         node % CacheLayout::kChunkTokens * layout_.entry_bytes();
+         node % CacheLayout::kChunkTokens * layout_.token_step();
 }
 
 std::shared_ptr<Snapshot> PrefixCache::snapshot(NodeId node) const {
@@ -115,6 +115,11 @@ void PrefixCache::find(std::span<const TokenId> tokens, bool is_long,
                        std::vector<NodeId>& nodes) const {
   nodes.clear();
   for (const TokenId token : tokens) {
+    const NodeId likely = nodes.empty() ? kNoNode : nodes_[nodes.back()].last_child;
+    if (likely != kNoNode && nodes_[likely].token == token) {
+      nodes.push_back(likely);
+      continue;
+    }
     const auto found =
         children_.find(child_key(nodes.empty() ? root_of(is_long) : nodes.back(), token));
     if (found == children_.end()) return;
@@ -130,7 +135,9 @@ void PrefixCache::add_slab() {
   const int64_t fitting = kSlabBytes / std::max<int64_t>(1, chunk_bytes);
   const int64_t count = std::max<int64_t>(1, std::min({std::ssize(chunks_), fitting, allowed}));
   const auto bytes = static_cast<size_t>(count * chunk_bytes);
-  char* slab = slabs_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get();
+  char* slab =
+      slabs_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes + kCacheLineBytes)).get();
+  slab += -reinterpret_cast<uintptr_t>(slab) % kCacheLineBytes;
   ask_for_huge_pages(slab, bytes);
   for (int64_t i = 0; i < count; ++i) chunks_.push_back(slab + i * chunk_bytes);
 }
@@ -148,6 +155,7 @@ NodeId PrefixCache::create(NodeId parent, TokenId token) {
   if (parent >= 0) {
     nodes_[id].position = nodes_[parent].position + 1;
     ++nodes_[parent].children;
+    nodes_[parent].last_child = id;
   }
   children_.emplace(child_key(parent, token), id);
   return id;
@@ -177,7 +185,11 @@ void PrefixCache::evict_oldest() {
   unlink(id);
   children_.erase(child_key(node.parent, node.token));
   snapshots_.erase(id);
-  if (node.parent >= 0) --nodes_[node.parent].children;
+  if (node.parent >= 0) {
+    Node& parent = nodes_[node.parent];
+    --parent.children;
+    if (parent.last_child == id) parent.last_child = kNoNode;
+  }
   free_.push_back(id);
 }
 

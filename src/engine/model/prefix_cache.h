@@ -58,6 +58,7 @@ class PrefixCache {
     NodeId parent = kNoNode;
     TokenId token = 0;
     int32_t position = 0, children = 0;
+    NodeId last_child = kNoNode;  // Saves most look-ups in children_.
     NodeId newer = kNoNode, older = kNoNode;
     uint64_t batch = 0;  // The last one that used it.
   };

@@ -24,15 +24,21 @@ void add_predictions(Hasher& hasher, uint64_t seed, const Kernels& kernels) {
   Rng rng(seed);
   const std::vector<TokenId> tokens = model.random_tokens(rng, 71);
   const std::span<const TokenId> all(tokens);
-  const Sequence sequence{.tokens = all.first(70), .first_output = 51, .targets = all.subspan(52)};
   ThreadPool pool;
   Network network(model.spec(), model.weights(), kernels, pool, {});
-  const auto predictions = network.predict({&sequence, 1});
-  for (const Prediction& prediction : predictions[0]) {
-    add_bits(hasher, prediction.log_sum_exp);
-    add_bits(hasher, prediction.second);
-    add_bits(hasher, prediction.top_token);
-    add_bits(hasher, prediction.target);
+  size_t first = 51;
+  for (const size_t end : {64, 69, 70}) {  // Many rows and few rows have different kernels.
+    const Sequence sequence{.tokens = all.first(end),
+                            .first_output = static_cast<int64_t>(first),
+                            .targets = all.subspan(first + 1, end - first)};
+    const auto predictions = network.predict({&sequence, 1});
+    for (const Prediction& prediction : predictions[0]) {
+      add_bits(hasher, prediction.log_sum_exp);
+      add_bits(hasher, prediction.second);
+      add_bits(hasher, prediction.top_token);
+      add_bits(hasher, prediction.target);
+    }
+    first = end;
   }
 }
 

@@ -22,7 +22,9 @@ struct Matrix {
   [[nodiscard]] bool empty() const { return data == nullptr; }
   [[nodiscard]] int64_t element_bytes() const { return dtype == Dtype::kFloat32 ? 4 : 2; }
   [[nodiscard]] const char* address(int64_t row, int64_t column) const {
-    const int64_t start = row / group_rows * group_stride + row % group_rows * row_stride;
+    const int64_t start = row < group_rows
+                              ? row * row_stride
+                              : row / group_rows * group_stride + row % group_rows * row_stride;
     return data + (start + column * column_stride) * element_bytes();
   }
   [[nodiscard]] float at(int64_t row, int64_t column) const;

@@ -8,7 +8,8 @@
 #include "engine/kernels/kernels.h"
 
 // Unrolls a short loop fully, so that the arrays which it indexes stay in registers.
-#define MUSTER_UNROLL _Pragma("GCC unroll 16")
+#define MUSTER_UNROLL _Pragma("GCC unroll 24")
+#define MUSTER_NO_UNROLL _Pragma("GCC unroll 1")
 
 HWY_BEFORE_NAMESPACE();
 namespace muster::engine::HWY_NAMESPACE {
@@ -25,6 +26,13 @@ template <typename Number>
 inline constexpr int kLineVectors = kLanes / kWidth<Number>;
 
 using Floats = Vector<float>;
+
+// Highway's emulation of float16 turns infinities and NaN into finite numbers.
+inline constexpr bool kHasFloat16 =
+    HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_AVX2 || HWY_TARGET == HWY_NEON;
+
+// Into the second-level cache.
+HWY_INLINE void prefetch(const char* address) { __builtin_prefetch(address, 0, 2); }
 
 template <typename Number>
 HWY_INLINE Vector<Number> splat(Number value) {

@@ -2,6 +2,7 @@
 
 // Matrix products. Each result is one chain of fused multiply-adds, however the work is tiled.
 #include <algorithm>
+#include <type_traits>
 
 #include "engine/kernels/vector/lanes.h"
 #include "engine/weights/matrix.h"
@@ -24,10 +25,25 @@ struct Strip {
   bool accumulate;
 };
 
+// Fetches the next product's weights, a few rows before each tile of this one.
+struct Prefetcher {
+  CachedVectors left;
+  int64_t rows_per_tile;
+
+  HWY_INLINE void advance() {
+    for (int64_t i = 0; i < rows_per_tile && left.count > 0; ++i, --left.count) {
+      const char* row = *left.tokens++ + left.offset;
+      for (int64_t byte = 0; byte < left.size; byte += 64) prefetch(row + byte);
+      prefetch(row + left.size - 1);
+    }
+  }
+};
+
 // Three sources of the numbers that multiply all lanes. at(first, i, k) is factor k of output
 // first + i.
 struct WidenedWeights {
   const float* data;
+  Prefetcher* prefetcher;
   [[nodiscard]] HWY_INLINE float at(int64_t first, int i, int64_t k) const {
     return (data + first * kWeightStride + k)[i * kWeightStride];
   }
@@ -81,6 +97,7 @@ HWY_NOINLINE void multiply_strip(const Strip<Number>& strip, const Factors& fact
   constexpr int kOutputs = std::min(8, kTileSums / kVectors);
   int64_t done = 0;
   for (; done + kOutputs <= outputs; done += kOutputs) {
+    if constexpr (std::is_same_v<Factors, WidenedWeights>) factors.prefetcher->advance();
     multiply_tile<kVectors, kOutputs>(strip, factors, done);
   }
   if (done + 4 <= outputs) {
@@ -121,7 +138,9 @@ HWY_INLINE void multiply_panel(const Number* in, int64_t lanes, int64_t depth,
 }
 
 inline void multiply(const Product& p) {
-  const WidenedWeights weights{p.weights};
+  const int64_t tiles = divide_up(p.rows * p.outputs, kTileSums * kWidth<float>);
+  Prefetcher prefetcher{p.upcoming, divide_up(p.upcoming.count, std::max<int64_t>(1, tiles))};
+  const WidenedWeights weights{p.weights, &prefetcher};
   if constexpr (kWidth<float> == kLanes) {  // A vector is a panel, so a tile spans several.
     multiply_vectors<kTileVectors>(
         Strip<float>{p.in, p.out, p.in_stride, p.out_stride, p.depth, p.accumulate},
@@ -166,9 +185,6 @@ inline void widen_row(const char* in, Dtype dtype, int64_t count, float* out) {
     return;
   }
   int64_t done = 0;
-  // Highway's emulation of float16 turns infinities and NaN into finite numbers.
-  constexpr bool kHasFloat16 =
-      HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_AVX2 || HWY_TARGET == HWY_NEON;
   if (reinterpret_cast<uintptr_t>(in) % 2 == 0) {
     if (dtype == Dtype::kBFloat16) done = widen_vectors<hwy::bfloat16_t>(in, count, out);
     if (dtype == Dtype::kFloat16 && kHasFloat16) {
