@@ -2,6 +2,7 @@
 
 The native engine and llama.cpp are timed as whole processes, and the pool as one `muster run`. lm-eval's hf backend and
 the transformers engine are timed from the first request to the last answer, tokenizing included.
+The cases texts-N and context-N time only generation steps, beside the memory limit and llama.cpp in Q8_0.
 Exits with 1 if the answers differ or a target is missed.
 """
 
@@ -13,13 +14,15 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from pathlib import Path
 
-from bench.contenders.cases import CASES, DEFAULT_CASES
+from bench.contenders.cases import CASES, DEFAULT_CASES, STEP_CASES
 
 CONTENDERS = ("native", "pool", "llama.cpp", "transformers", "lm-eval")
 
 
 def names_from(known: Collection[str]) -> Callable[[str], list[str]]:
     def parse(text: str) -> list[str]:
+        if text == "all":
+            return list(known)
         if unknown := set(text.split(",")) - set(known):
             raise argparse.ArgumentTypeError(f"unknown name '{min(unknown)}'; choose from {', '.join(known)}")
         return text.split(",")
@@ -38,8 +41,13 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("bin", type=Path, help="Directory of muster and muster-engine")
     add("models", type=Path, help="Directory of the models")
-    add("--cases", type=names_from(CASES), default=DEFAULT_CASES, help=f"{','.join(CASES)} [all but the last]")
-    add("--contenders", type=names_from(CONTENDERS), default=CONTENDERS, help=f"{','.join(CONTENDERS)} [all]")
+    cases = [*STEP_CASES, *CASES]
+    add("--cases", type=names_from(cases), default=DEFAULT_CASES, help=f"{','.join(cases)} [all but the last]")
+    add(
+        "--contenders",
+        type=names_from(CONTENDERS),
+        help=f"{','.join(CONTENDERS)} or all [native, with llama.cpp for generation steps and the pool for gsm8k]",
+    )
     add(
         "--batch_sizes",
         type=lambda text: [positive(size) for size in text.split(",")],
@@ -64,20 +72,21 @@ def main() -> int:
     # PyTorch and NumPy read OMP_NUM_THREADS when they are imported.
     from bench.contenders.cases import make_work
     from bench.contenders.comparison import Comparison, show
-    from bench.contenders.limit import matrix_product_rates
+    from bench.contenders.step_comparison import compare_steps
 
-    rates = matrix_product_rates()
-    listed = ", ".join(f"{library} {rate / 1e9:.0f}" for library, rate in rates.items())
-    show(f"{cpu_name()}, {arguments.threads} threads; best matrix-product rate in GFLOP/s: {listed}")
+    show(f"{cpu_name()}, {arguments.threads} threads, load average {os.getloadavg()[0]:.1f}")
     passed = []
-    for name in arguments.cases:
+    if names := [name for name in arguments.cases if name in STEP_CASES]:
+        passed += compare_steps(names, arguments.contenders or CONTENDERS, arguments.bin.resolve(), arguments.threads)
+    for name in filter(CASES.__contains__, arguments.cases):
         case = replace(CASES[name], items=arguments.items or CASES[name].items)
         show(f"{name}: {case.items} items, load average {os.getloadavg()[0]:.1f}")
         comparison = Comparison(case, make_work(arguments.bin.resolve(), arguments.models, arguments.threads, case))
+        contenders = arguments.contenders or (["native", "pool"] if comparison.work.generates else ["native"])
         for _ in range(arguments.times):
-            comparison.run(arguments.contenders, arguments.batch_sizes, arguments.every_batch_size)
+            comparison.run(contenders, arguments.batch_sizes, arguments.every_batch_size)
         comparison.check_answers()
-        comparison.check_speeds(max(rates.values()), with_targets=case == CASES[name])
+        comparison.check_speeds(with_targets=case == CASES[name])
         passed.append(comparison.passed)
     show(f"{sum(passed)} passed, {len(passed) - sum(passed)} failed")
     return 0 if all(passed) else 1

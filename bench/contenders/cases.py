@@ -28,15 +28,33 @@ class Case:
 
 
 CASES = {
-    "pythia-mmlu": Case(PYTHIA, "tinyMMLU", 100, native_speed=12, share_of_limit=0.4),
-    "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200, native_speed=7, share_of_limit=0.5),
-    "smol-mmlu": Case(SMOL, "tinyMMLU", 30, native_speed=2, share_of_limit=0.7),
-    "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, native_speed=2.8, share_of_limit=0.7, speed_over_llama_cpp=2),
-    "smol-hellaswag-10": Case(SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.7, transformers_speed=1.8),
+    "pythia-mmlu": Case(PYTHIA, "tinyMMLU", 100, native_speed=12, share_of_limit=0.6),
+    "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200, native_speed=7, share_of_limit=0.7),
+    "smol-mmlu": Case(SMOL, "tinyMMLU", 30, native_speed=2, share_of_limit=0.75),
+    "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, native_speed=2.8, share_of_limit=0.75, speed_over_llama_cpp=2),
+    "smol-hellaswag-10": Case(SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.75, transformers_speed=1.8),
     "smol-gsm8k": Case(SMOL, "gsm8k", 32, native_speed=2, transformers_speed=0),
     "smol-mmlu-100": Case(SMOL, "tinyMMLU", 100, transformers_speed=1.8),
 }
-DEFAULT_CASES = [name for name in CASES if name != "smol-mmlu-100"]
+
+
+@dataclass(frozen=True)
+class StepCase:
+    """Generation steps of so many texts, each after `context` tokens. The other fields are targets."""
+
+    texts: int
+    context: int
+    share_of_limit: float
+    speed_over_llama_cpp: float = 0
+
+
+STEP_CASES = {
+    "texts-1": StepCase(1, 32, 0.7),
+    "texts-4": StepCase(4, 32, 0.7, 2),
+    "texts-16": StepCase(16, 32, 0.5, 2),
+    "context-8192": StepCase(1, 8192, 0.6),
+}
+DEFAULT_CASES = [name for name in (*STEP_CASES, *CASES) if name != "smol-mmlu-100"]
 
 
 @dataclass(frozen=True)

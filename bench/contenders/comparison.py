@@ -25,6 +25,7 @@ class Comparison:
         self.case, self.work = case, work
         self.outcomes: dict[str, Outcome] = {}
         self.passed = True
+        self.rate = 0.0  # Of matrix products, around the native engine's fastest run.
 
     @cached_property
     def lm_eval(self) -> "LmEval":
@@ -44,14 +45,22 @@ class Comparison:
         show(f"  {name:14}{outcome.seconds:8.2f} s  {outcome.note}")
         self.outcomes[name] = min(self.outcomes.get(name, outcome), outcome, key=lambda one: one.seconds)
 
+    def run_native(self) -> None:
+        """The host's speed varies, so the limit is measured just before and after."""
+        before = limit.matrix_product_rate()
+        outcome = engines.time_native(self.work)
+        self.record("native", outcome)
+        if self.outcomes["native"] is outcome:
+            self.rate = (before + limit.matrix_product_rate()) / 2
+
     def run(self, contenders: Collection[str], batch_sizes: list[int], every_batch_size: bool) -> None:
         (self.work.model / "model.safetensors").read_bytes()  # So that the first contender does not wait for the disk.
         if "native" in contenders:
-            self.record("native", engines.time_native(self.work))
+            self.run_native()
         if "pool" in contenders:
             self.record("pool", engines.time_pool(self.work))
         if "llama.cpp" in contenders and self.case.speed_over_llama_cpp:
-            if program := llama_cpp.find_program():
+            if program := llama_cpp.find_program("llama-perplexity"):
                 self.record("llama.cpp", llama_cpp.time_llama_cpp(program, self.work))
             else:
                 show("  llama.cpp is not installed")
@@ -107,11 +116,12 @@ class Comparison:
         right = [values[item.gold] == max(values) for values, item in zip(choices, self.work.items, strict=True)]
         return sum(right) / len(right)
 
-    def check_speeds(self, rate: float, with_targets: bool) -> None:
+    def check_speeds(self, with_targets: bool) -> None:
         if not self.outcomes:
             return
+        rate = self.rate or limit.matrix_product_rate()
         operations = limit.necessary_operations(self.work, self.sequences)
-        show(f"  {'limit':14}{operations / rate:8.2f} s  {operations / 1e9:.1f} GFLOP are necessary")
+        show(f"  {'limit':14}{operations / rate:8.2f} s  {operations / 1e9:.1f} GFLOP at {rate / 1e9:.0f} GFLOP/s")
         seconds = {name: outcome.seconds for name, outcome in self.outcomes.items()} | {"the limit": operations / rate}
         for name, other, target in (
             ("native", "lm-eval", self.case.native_speed),

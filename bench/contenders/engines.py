@@ -97,7 +97,7 @@ def receive(stream: BinaryIO) -> Any:
     while True:
         message = cbor2.loads(stream.read(int.from_bytes(stream.read(4), "big")))
         if message["type"] == "failed":
-            sys.exit(f"the transformers engine failed: {message['message']}")
+            sys.exit(f"the engine failed: {message['message']}")
         if message["type"] != "progress":
             return message
 

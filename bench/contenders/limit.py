@@ -15,7 +15,7 @@ from bench.contenders.cases import Work
 
 # Rows, inner size and columns: two products of a small model, one of a large model, and a square one.
 SHAPES = ((480, 576, 3072), (480, 1536, 576), (480, 2048, 8192), (1536, 1536, 1536))
-SECONDS_PER_SHAPE = 0.4
+SECONDS_PER_SHAPE = 0.1
 
 
 @dataclass(frozen=True)
@@ -35,8 +35,8 @@ def shortest_time(product: Callable[[], object]) -> float:
     return min(times)
 
 
-def matrix_product_rates() -> dict[str, float]:
-    """The best float32 rate of each library, in operations per second. Which one is faster depends on the CPU."""
+def matrix_product_rate() -> float:
+    """The best float32 rate of two libraries, in operations per second. Which one is faster depends on the CPU."""
     rates = {"PyTorch": 0.0, "NumPy": 0.0}
     for library in rates:
         for rows, inner, columns in SHAPES:
@@ -46,7 +46,7 @@ def matrix_product_rates() -> dict[str, float]:
             else:
                 seconds = shortest_time(partial(numpy.matmul, left.numpy(), right.numpy(), out=out.numpy()))
             rates[library] = max(rates[library], 2 * rows * inner * columns / seconds)
-    return rates
+    return max(rates.values())
 
 
 def token_sequences(work: Work, texts: Iterable[str]) -> list[Sequence]:

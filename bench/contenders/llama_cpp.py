@@ -1,4 +1,4 @@
-"""Times `llama-perplexity --hellaswag` on a float32 GGUF copy of SmolLM2."""
+"""Times `llama-perplexity --hellaswag` on a float32 GGUF copy of SmolLM2, and generation in Q8_0."""
 
 import json
 import re
@@ -14,11 +14,11 @@ import gguf
 import torch
 from safetensors.torch import load_file
 
-from bench.contenders.cases import DEPS, Outcome, Work
+from bench.contenders.cases import DEPS, Outcome, StepCase, Work
 
 
-def find_program() -> str | None:
-    return shutil.which("llama-perplexity", path=DEPS / "llama.cpp/bin") or shutil.which("llama-perplexity")
+def find_program(name: str) -> str | None:
+    return shutil.which(name, path=DEPS / "llama.cpp/bin") or shutil.which(name)
 
 
 def add_settings(writer: gguf.GGUFWriter, config: dict[str, Any]) -> None:
@@ -70,6 +70,29 @@ def write_gguf(model: Path, path: Path) -> None:
     writer.write_kv_data_to_file()
     writer.write_tensors_to_file()
     writer.close()
+
+
+def output_of(command: list[str]) -> str:
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
+    if done.returncode != 0:
+        sys.exit(f"{command[0]} failed:\n{done.stderr[-2000:]}")
+    return done.stdout
+
+
+def write_q8_0(program: str, model: Path, path: Path) -> None:
+    """Uses the llama-quantize beside `program`."""
+    wide = path.with_suffix(".float32")
+    write_gguf(model, wide)
+    output_of([str(Path(program).with_name("llama-quantize")), str(wide), str(path), "Q8_0"])
+    wide.unlink()
+
+
+def generation_speed(program: str, model: Path, threads: int, case: StepCase, steps: int) -> float:
+    """The tokens per second that llama-batched-bench reports. They exclude the prompts and the choice of tokens."""
+    command = [program, "--model", str(model), "--threads", str(threads), "--output-format", "jsonl"]
+    command += ["--ctx-size", str(case.texts * (case.context + steps))]
+    output = output_of([*command, "-npp", str(case.context), "-ntg", str(steps), "-npl", str(case.texts)])
+    return float(json.loads(next(line for line in output.splitlines() if line.startswith("{")))["speed_tg"])
 
 
 def write_items(work: Work, path: Path) -> None:

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 #: bench parity        muster-engine against transformers on the reference items of two tiny tasks; --device cuda
-#: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limit: --cases A,B --contenders A,B --items N
+#: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
 #: bench agreement     workers that compute differently, and one that swaps choices, in one pool: --model NAME --dtype D --tasks A,B --items N
 #: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
 #: bench memory        a worker's peak memory with a random bfloat16 model of 3 B parameters; needs 6 GB of disk
