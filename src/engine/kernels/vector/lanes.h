@@ -7,9 +7,14 @@
 
 #include "engine/kernels/kernels.h"
 
-// Unrolls a short loop fully, so that the arrays which it indexes stay in registers.
-#define MUSTER_UNROLL _Pragma("GCC unroll 24")
 #define MUSTER_NO_UNROLL _Pragma("GCC unroll 1")
+// Unrolls a short loop fully, so that the arrays which it indexes stay in registers. With a
+// sanitizer's checks, the unrolled code would take minutes to compile.
+#if HWY_IS_ASAN || HWY_IS_TSAN
+#define MUSTER_UNROLL MUSTER_NO_UNROLL
+#else
+#define MUSTER_UNROLL _Pragma("GCC unroll 24")
+#endif
 
 HWY_BEFORE_NAMESPACE();
 namespace muster::engine::HWY_NAMESPACE {
