@@ -16,7 +16,9 @@ from tests.support.evaluation import score_command, write_requests
 
 CONTEXTS = (4000, 8000, 16000, 32000)
 SHORT_CONTEXT = 12
-LARGE = Llama(hidden_size=4096, intermediate_size=11008, num_hidden_layers=32, num_attention_heads=32, num_key_value_heads=32)
+LARGE = Llama(
+    hidden_size=4096, intermediate_size=11008, num_hidden_layers=32, num_attention_heads=32, num_key_value_heads=32
+)
 SMALL = Llama(hidden_size=64, intermediate_size=128, num_hidden_layers=3, num_attention_heads=1, num_key_value_heads=1)
 
 

@@ -32,7 +32,9 @@ CASES = {
     "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200, native_speed=7, share_of_limit=0.7),
     "smol-mmlu": Case(SMOL, "tinyMMLU", 30, native_speed=2, share_of_limit=0.75),
     "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, native_speed=2.8, share_of_limit=0.75, speed_over_llama_cpp=2),
-    "smol-hellaswag-10": Case(SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.75, transformers_speed=1.8),
+    "smol-hellaswag-10": Case(
+        SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.75, transformers_speed=1.8
+    ),
     "smol-gsm8k": Case(SMOL, "gsm8k", 32, native_speed=2, transformers_speed=0),
     "smol-mmlu-100": Case(SMOL, "tinyMMLU", 100, transformers_speed=1.8),
 }
