@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/digest.h"
+#include "results/run_settings.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
@@ -18,9 +19,15 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
   hasher.add_field(std::to_string(task.items()));
   hasher.add_field(std::to_string(task.num_fewshot()));
   hasher.add_field(task.num_fewshot() > 0 ? std::to_string(options.fewshot_seed) : "");
-  hasher.add_field(request.manifest());
+  // What lm-eval builds depends on the model, through its chat template and its end token.
+  const bool is_from_lm_eval = request.has_lm_eval() || task.reported();
+  hasher.add_field(is_from_lm_eval ? (task.uploaded() ? "uploaded" : "") : request.manifest());
+  Json settings = score_settings(request, task);
+  settings.erase("gen_kwargs");
+  if (!settings.empty()) hasher.add_field(settings_id(settings));
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) {
-    return hasher.add_field(task.task_digest());
+    return hasher.add_field(request.lm_eval().apply_chat_template() ? task.documents_digest()
+                                                                    : task.task_digest());
   }
   // The digest of generation requests includes the model's own defaults.
   hasher.add_field(task.documents_digest());
@@ -52,6 +59,7 @@ std::vector<MainScore> main_scores(const pb::JobRow& run) {
     MainScore& score = scores.emplace_back();
     score.metric = main != nullptr ? *main : task.metrics(0);
     score.task = std::move(task);
+    score.settings = describe_settings(score_settings(run.request(), score.task));
     score.key = key_of_score(run, outline, score);
   }
   return scores;

@@ -14,6 +14,7 @@ struct MainScore {
   // Equal for two scores only if they measure the same: the same task, metric, items, prompts and
   // generation settings. It does not depend on the model. 16 hex digits.
   std::string key;
+  std::string settings;  // As describe_settings() gives them.
 };
 
 // One score for each requested group, and for each task that is in no such group.

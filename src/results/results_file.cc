@@ -1,6 +1,8 @@
 #include "results/results_file.h"
 
+#include "base/digest.h"
 #include "eval/model_name.h"
+#include "results/run_settings.h"
 #include "results/score_sections.h"
 #include "wire/model/option_values.h"
 #include "wire/results/seconds_taken.h"
@@ -40,7 +42,8 @@ Json run_config(const pb::JobRow& row, const TypedNames& names) {
 void add_environment(const pb::JobRow& row, Json& out) {
   out["pretty_env_info"] = "muster " MUSTER_VERSION;
   out["transformers_version"] = "N/A";
-  out["lm_eval_version"] = "N/A";
+  const std::string& lm_eval = row.request().lm_eval().version();
+  out["lm_eval_version"] = lm_eval.empty() ? "N/A" : lm_eval;
   for (const char* key : {"upper_git_hash", "tokenizer_pad_token", "tokenizer_eos_token",
                           "tokenizer_bos_token", "eot_token_id", "max_length"}) {
     out[key] = nullptr;
@@ -48,12 +51,33 @@ void add_environment(const pb::JobRow& row, Json& out) {
   if (const uint32_t length = row.model().options().max_length()) out["max_length"] = length;
 }
 
+void add_chat_settings(const pb::LmEvalOptions& chat, const Json& configs, Json& out) {
+  const auto add_with_hash = [&](const std::string& key, const std::string& text) {
+    out[key] = text.empty() ? Json() : Json(text);
+    out[key + "_sha"] = text.empty() ? Json() : Json(sha256(text).hex());
+  };
+  std::string chat_template;
+  for (const Json& config : configs) {
+    const Json& text = get_or_null(config, "chat_template");
+    if (text.is_string()) chat_template = text.get<std::string>();
+  }
+  add_with_hash("system_instruction", chat.system_instruction());
+  out["fewshot_as_multiturn"] =
+      chat.apply_chat_template() ? Json(chat.fewshot_as_multiturn()) : Json();
+  add_with_hash("chat_template", chat_template);
+}
+
+template <typename Value>
+Json by_task(const pb::JobRow& row, Value (pb::TaskResult::*field)() const) {
+  Json values = Json::object();
+  for (const pb::TaskResult& task : row.result().tasks()) values[task.task()] = (task.*field)();
+  return values;
+}
+
 Json about_muster(const pb::JobRow& row) {
   Json votes = Json::object(), references = Json::object();
   Json tolerance = Json::object(), ties = Json::object(), task_notes = Json::object();
-  Json reused = Json::object();
   for (const auto& task : row.result().tasks()) {
-    reused[task.task()] = task.reused();
     references[task.task()] = Json::array();
     for (const std::string& name : task.numeric_classes()) references[task.task()].push_back(name);
     votes[task.task()] = {{"wanted", task.wanted_votes()},
@@ -79,7 +103,12 @@ Json about_muster(const pb::JobRow& row) {
       {"tolerance", std::move(tolerance)},
       {"ties", std::move(ties)},
       {"task_notes", std::move(task_notes)},
-      {"reused", std::move(reused)},
+      {"reused", by_task(row, &pb::TaskResult::reused)},
+      {"samples", by_task(row, &pb::TaskResult::items)},
+      {"cut_texts", by_task(row, &pb::TaskResult::cut_texts)},
+      {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
+      {"reported", by_task(row, &pb::TaskResult::reported)},
+      {"settings", run_settings(row.request())},
       {"uploaded", wire::is_upload(row.request())}};
 }
 
@@ -146,10 +175,7 @@ Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& co
   out["model_source"] = "hf";
   out["model_name"] = names.result_name();
   out["model_name_sanitized"] = folder_name(names.result_name());
-  for (const char* key : {"system_instruction", "system_instruction_sha", "fewshot_as_multiturn",
-                          "chat_template", "chat_template_sha"}) {
-    out[key] = nullptr;
-  }
+  add_chat_settings(row.request().lm_eval(), configs, out);
   out["total_evaluation_time_seconds"] = std::to_string(wire::seconds_taken(row));
   out["muster"] = about_muster(row);
   return out;

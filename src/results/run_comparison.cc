@@ -6,7 +6,10 @@
 #include <limits>
 #include <map>
 
+#include "eval/metric.h"
 #include "eval/statistics/holm.h"
+#include "results/run_settings.h"
+#include "wire/results/document_count.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
@@ -22,7 +25,12 @@ struct ComparedTask {
   const pb::TaskResult& result;
   const pb::TaskMarks& marks;
 
-  [[nodiscard]] size_t items() const { return marks.marks().size(); }
+  [[nodiscard]] size_t documents() const {
+    const int64_t count = result.evaluated_documents();
+    return count > 0 ? static_cast<size_t>(count) : marks.marks().size();
+  }
+  [[nodiscard]] bool has_samples() const { return documents() < marks.marks().size(); }
+  [[nodiscard]] Json settings() const { return score_settings(run.row.request(), result); }
 };
 
 std::optional<ComparedTask> compared_task(const RunItems& run, const std::string& task) {
@@ -43,6 +51,22 @@ std::vector<double> values_of(const std::string& marks, size_t count) {
   return values;
 }
 
+// "exact_match_avg@8,strict-match" becomes "exact_match,strict-match".
+std::string without_average(std::string name) {
+  const size_t at = name.find("_avg@");
+  if (at != std::string::npos) name.erase(at, name.find(',', at) - at);
+  return name;
+}
+
+// The average over any number of samples estimates the same as the value of a single sample.
+const pb::Metric* counterpart_in(const pb::TaskResult& task, const std::string& name) {
+  if (const pb::Metric* same = wire::find_metric(task.metrics(), name)) return same;
+  for (const pb::Metric& metric : task.metrics()) {
+    if (without_average(metric.name()) == without_average(name)) return &metric;
+  }
+  return nullptr;
+}
+
 struct PairedValues {
   std::vector<double> a, b;
 };
@@ -54,16 +78,20 @@ class RunComparer {
 
   TaskComparison compare_task(const ComparedTask& a, const ComparedTask& b) {
     TaskComparison out{.task = a.result.task(),
-                       .items_a = static_cast<int64_t>(a.items()),
-                       .items_b = static_cast<int64_t>(b.items())};
+                       .items_a = static_cast<int64_t>(a.documents()),
+                       .items_b = static_cast<int64_t>(b.documents())};
+    out.has_samples = a.has_samples() || b.has_samples();
+    out.reported = a.result.reported() || b.result.reported();
+    out.settings_difference = describe_difference(a.settings(), b.settings());
     const bool same_prompts = a.marks.task_digest() == b.marks.task_digest();
     const std::string &of_a = a.result.documents_digest(), &of_b = b.result.documents_digest();
-    out.same_items =
-        a.items() == b.items() && (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
+    out.same_items = a.documents() == b.documents() &&
+                     (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
     if (!out.same_items && !begin_alike(a, b)) return out;
     out.common = std::min(out.items_a, out.items_b);
-    out.prompts_differ =
-        out.same_items ? !same_prompts : a.result.num_fewshot() != b.result.num_fewshot();
+    out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
+                             ? !same_prompts
+                             : a.result.num_fewshot() != b.result.num_fewshot();
     auto values = paired_values(a, b, out);
     const auto result = values.and_then(test_values);
     if (!result) {
@@ -90,6 +118,9 @@ class RunComparer {
       out.common += part.common;
       out.same_items = out.same_items && part.same_items;
       out.prompts_differ = out.prompts_differ || part.prompts_differ;
+      out.has_samples = out.has_samples || part.has_samples;
+      out.reported = out.reported || part.reported;
+      if (out.settings_difference.empty()) out.settings_difference = part.settings_difference;
       all.a.insert(all.a.end(), values.a.begin(), values.a.end());
       all.b.insert(all.b.end(), values.b.begin(), values.b.end());
     }
@@ -105,17 +136,21 @@ class RunComparer {
 
   [[nodiscard]] bool is_bundled(const ComparedTask& side) const {
     return !side.result.uploaded() && is_ours_(side.result.task(), side.result.num_fewshot(),
-                                               side.marks.task_digest(), side.items());
+                                               side.marks.task_digest(), side.documents());
   }
 
   [[nodiscard]] bool begin_alike(const ComparedTask& a, const ComparedTask& b) const {
     if (a.result.num_fewshot() == b.result.num_fewshot() && is_bundled(a) && is_bundled(b)) {
       return true;
     }
-    const ComparedTask &shorter = a.items() < b.items() ? a : b, &longer = &shorter == &a ? b : a;
+    const ComparedTask &shorter = a.documents() < b.documents() ? a : b,
+                       &longer = &shorter == &a ? b : a;
     const std::string& digest = shorter.result.documents_digest();
-    return a.items() != b.items() && !digest.empty() && sources_.first_documents &&
-           sources_.first_documents(longer.run, longer.result, shorter.items()) == digest;
+    return a.documents() != b.documents() && !digest.empty() && sources_.first_documents &&
+           sources_.first_documents(
+               longer.run, longer.result,
+               shorter.documents() *
+                   static_cast<size_t>(wire::items_per_document(longer.result))) == digest;
   }
 
   // Also sets the metric of `out`. A's main metric is the default.
@@ -124,7 +159,9 @@ class RunComparer {
     const pb::Metric* main = wire::main_metric(a.result);
     out.metric = sources_.metric.empty() && main != nullptr ? main->name() : sources_.metric;
     const pb::Metric* metric = wire::find_metric(a.result.metrics(), out.metric);
-    out.by_loglikelihood = metric != nullptr && metric->traits().lower_is_better();
+    out.by_loglikelihood =
+        metric != nullptr && metric->traits().lower_is_better() && !metric->traits().is_mean();
+    out.lower_is_better = metric != nullptr && metric->traits().lower_is_better();
     PairedValues values;
     MUSTER_TRY(values.a, item_values(a, out.metric, static_cast<size_t>(out.common)));
     MUSTER_TRY(values.b, item_values(b, out.metric, static_cast<size_t>(out.common)));
@@ -138,12 +175,21 @@ class RunComparer {
     // The marks of release 1 are always those of a proportion.
     if (name.empty() && task.output_type().empty()) return values_of(side.marks.marks(), count);
     if (wire::is_unscored(task)) return fail(Code::kFailed, "the pool computed no metrics");
-    const pb::Metric* metric = wire::find_metric(task.metrics(), name);
+    const pb::Metric* metric = counterpart_in(task, name);
     if (metric == nullptr) {
       return fail(Code::kFailed, "a run lacks " + (name.empty() ? "its main metric" : name));
     }
     const pb::MetricTraits traits = wire::traits_of(task.task(), *metric);
-    if (traits.is_main() && traits.is_proportion()) return values_of(side.marks.marks(), count);
+    auto marked = traits.is_main() ? values_from_marks(task, side.marks.marks()) : std::nullopt;
+    if (marked && marked->size() >= count) {
+      marked->resize(count);
+      return *std::move(marked);
+    }
+    const bool is_from_lm_eval = side.run.row.request().has_lm_eval() || task.reported();
+    if (is_from_lm_eval &&
+        !(traits.has_value_index() && (traits.is_mean() || traits.lower_is_better()))) {
+      return fail(Code::kFailed, name + " is not a mean over documents");
+    }
     if (!traits.is_mean() && !traits.lower_is_better()) {
       return fail(Code::kFailed, name + " is an estimate for the whole task; use its raw mean");
     }
@@ -179,10 +225,6 @@ std::string in_thousands(int64_t count) {
     text += digits[i];
   }
   return text;
-}
-
-std::string counted(int64_t count) {
-  return in_thousands(count) + (count == 1 ? " item" : " items");
 }
 
 // Rounded as browsers do it: halves go up, so that 0.625 is 0.63 everywhere.
@@ -241,7 +283,29 @@ std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
   return all;
 }
 
+std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,
+                                                     const std::string& marks) {
+  const pb::Metric* main = wire::main_metric(task);
+  const auto samples = static_cast<size_t>(wire::items_per_document(task));
+  if (main == nullptr || samples == 0) return std::nullopt;
+  const pb::MetricTraits traits = wire::traits_of(task.task(), *main);
+  std::vector<double> of_items = values_of(marks, marks.size());
+  if (samples == 1 && traits.is_proportion() && !traits.lower_is_better()) return of_items;
+  // Partial credit, which a mark cannot hold, would show as a difference between the means.
+  if (samples == 1 || marks.empty() || !traits.is_mean() ||
+      std::abs(eval::mean(of_items) - main->value()) > 1e-12)
+    return std::nullopt;
+  std::vector<double> values(of_items.size() / samples);
+  for (size_t i = 0; i < values.size() * samples; ++i) values[i / samples] += of_items[i];
+  for (double& value : values) value /= static_cast<double>(samples);
+  return values;
+}
+
 std::string sentence_of(const TaskComparison& comparison) {
+  const auto counted = [&](int64_t count) {
+    return in_thousands(count) + (comparison.has_samples ? " document" : " item") +
+           (count == 1 ? "" : "s");
+  };
   if (comparison.common > 0 && !comparison.result) {
     return "The " + counted(comparison.common) +
            " that both answered cannot be compared: " + comparison.obstacle + ".";
@@ -256,7 +320,8 @@ std::string sentence_of(const TaskComparison& comparison) {
   const double p = comparison.p_adjusted;
   if (comparison.by_loglikelihood)
     return on + about_loglikelihoods(comparison.result->difference, p);
-  if (!comparison.result->counts) return on + about_values(comparison.result->difference, p);
+  if (!comparison.result->counts || comparison.lower_is_better)
+    return on + about_values(comparison.result->difference, p);
   return on + about_counts(*comparison.result->counts, p);
 }
 

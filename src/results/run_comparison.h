@@ -17,7 +17,8 @@ struct RunItems {
   std::vector<pb::TaskMarks> tasks;
 };
 
-// Two runs on one task or group that both have, by one metric.
+// Two runs on one task or group that both have, by one metric. All counts are of documents:
+// one with several samples has the mean of their values.
 struct TaskComparison {
   std::string task;
   int64_t items_a = 0, items_b = 0;
@@ -34,6 +35,10 @@ struct TaskComparison {
   bool prompts_differ = false;    // The same documents were asked in other words.
   bool is_group = false;
   std::string obstacle;  // Why common items cannot be compared; else empty.
+  bool lower_is_better = false;
+  bool has_samples = false;         // A run has several items per document.
+  bool reported = false;            // A run's scores were computed by its submitter.
+  std::string settings_difference;  // See describe_difference().
 };
 
 // Whether a digest is that of the first so many items of a task with so many examples, as this
@@ -43,12 +48,12 @@ using IsOurs = std::function<bool(const std::string& task, int64_t shots, const 
 
 struct CompareSources {
   std::string metric;  // Empty: each task's main metric. Else A's tasks without it are skipped.
-  // ItemResult.values[index] of the first `count` items. Without it, only a main metric that is a
-  // proportion can be compared.
+  // As read_document_values(). Without it, only a main metric by which each item is right or wrong
+  // can be compared.
   std::function<Result<std::vector<double>>(const RunItems& run, const pb::TaskResult& task,
                                             uint32_t index, size_t count)>
       values;
-  // eval::documents_digest() of the first `count` items; empty if it is not known. May be null.
+  // first_documents_digest() of the first `count` items; empty if it is not known. May be null.
   std::function<std::string(const RunItems& run, const pb::TaskResult& task, size_t count)>
       first_documents;
   bool with_groups = false;  // Append the groups that aggregate the compared metric.
@@ -59,6 +64,10 @@ struct CompareSources {
 // one has a smaller --limit, `is_ours` or `first_documents` shows that it begins like the other.
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
                                          const IsOurs& is_ours, const CompareSources& sources = {});
+
+// The main metric's value for each of the task's documents. None unless the marks determine them.
+std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,
+                                                     const std::string& marks);
 
 // "On the same 100 items, B answers 6 more correctly than A; that may be chance (p = 0.26)."
 std::string sentence_of(const TaskComparison& comparison);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "eval/tasks/task.h"
+#include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
 #include "wire/task_options.h"
@@ -30,19 +31,21 @@ void add_scores(const wire::Metrics& metrics, Json& entry) {
 Json task_scores(const pb::TaskResult& task) {
   Json entry{{"name", task.task()},
              {"alias", task.alias().empty() ? task.task() : task.alias()},
-             {"sample_len", task.items()}};
+             {"sample_len", wire::document_count(task)}};
   add_scores(task.metrics(), entry);
   return entry;
 }
 
-Json group_scores(const pb::GroupResult& group) {
+Json group_scores(const wire::OutlineEntry& outline) {
+  const pb::GroupResult& group = *outline.group;
+  const int64_t documents = wire::document_count(wire::entry_as_task(outline));
   Json entry{{"alias", group.alias().empty() ? group.group() : group.alias()},
              {"name", group.group()}};
   if (group.metrics().empty()) return entry;
-  entry["sample_len"] = group.items();
+  entry["sample_len"] = documents;
   add_scores(group.metrics(), entry);
   for (const pb::Metric& metric : group.metrics()) {
-    entry["sample_count"][score_key(metric)] = group.items();
+    entry["sample_count"][score_key(metric)] = documents;
   }
   return entry;
 }
@@ -61,13 +64,14 @@ Json directions_of(const std::vector<const pb::TaskResult*>& tasks) {
 
 Json catalog_config(const pb::JobRow& row, const pb::TaskResult& task) {
   const auto known = eval::find_task(task.task());
-  if (task.uploaded() || !known) return nullptr;
+  if (task.uploaded() || row.request().has_lm_eval() || !known) return nullptr;
   return eval::task_config(**known, wire::task_options(row.request())).value_or(nullptr);
 }
 
 // The given configuration, completed by what the result itself shows.
 Json completed_config(Json config, const pb::TaskResult& task) {
   if (!config.is_object()) config = Json::object();
+  config.erase("chat_template");  // The results file has it once, at its top level.
   config["task"] = task.task();
   config["num_fewshot"] = task.num_fewshot();
   Json metrics = Json::array();
@@ -90,14 +94,15 @@ void add_task_sections(const pb::TaskResult& task, Json config, Json& out) {
   out["versions"][name] = version_number(task.version());
   out["n-shot"][name] = task.num_fewshot();
   out["higher_is_better"][name] = directions_of({&task});
-  out["n-samples"][name] = {{"original", task.documents()}, {"effective", task.items()}};
+  out["n-samples"][name] = {{"original", task.documents()},
+                            {"effective", wire::document_count(task)}};
 }
 
 void add_group_sections(const wire::OutlineEntry& entry, Json& out) {
   const pb::GroupResult& group = *entry.group;
   const std::string& name = group.group();
-  out["results"][name] = group_scores(group);
-  if (!group.metrics().empty()) out["groups"][name] = group_scores(group);
+  out["results"][name] = group_scores(entry);
+  if (!group.metrics().empty()) out["groups"][name] = group_scores(entry);
   out["group_subtasks"][name] =
       std::vector<std::string>(group.children().begin(), group.children().end());
   out["versions"][name] = group.version().empty() ? "N/A" : group.version();

@@ -35,8 +35,9 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
     const auto step = find_step(run);
     if (!step || run.state() != pb::JOB_STATE_DONE) return;
     for (MainScore& score : main_scores(run)) {
-      // An upload must not pass for a built-in task.
-      if (wire::is_upload(run.request()) && eval::select_tasks({score.task.task()})) continue;
+      // An upload must not pass for a built-in task. Reported scores are labelled as such.
+      const bool is_own_file = wire::is_upload(run.request()) && !score.task.reported();
+      if (is_own_file && eval::select_tasks({score.task.task()})) continue;
       const std::string id = series_id(run, *step, score);
       if (is_anchor && index_by_id.try_emplace(id, all.size()).second) {
         all.push_back({id, step->unit, step->pattern, {}});

@@ -8,6 +8,7 @@
 
 #include "results/checkpoint_step.h"
 #include "results/csv_cell.h"
+#include "wire/results/document_count.h"
 #include "wire/results/task_notes.h"
 
 namespace muster::results {
@@ -44,7 +45,7 @@ Json summary_score_json(const MainScore& score) {
           {"stderr", score.metric.has_stderr() ? finite_or_null(score.metric.stderr()) : Json()},
           {"metric", score.metric.name()},
           {"shots", score.task.num_fewshot()},
-          {"n", score.task.items()},
+          {"n", wire::document_count(score.task)},
           {"votes", score.task.least_votes()}};
 }
 
@@ -125,8 +126,11 @@ std::vector<std::string> Summary::legend() const {
     const pb::Metric& metric = column.first().metric;
     std::string line = column.name + ": " + metric.name() + " ± standard error, " +
                        std::to_string(task.num_fewshot()) + "-shot, " +
-                       std::to_string(task.items()) + " of " + std::to_string(task.documents()) +
-                       " items";
+                       std::to_string(wire::document_count(task)) + " of " +
+                       std::to_string(task.documents()) +
+                       (task.repeats() > 1 ? " documents" : " items");
+    if (!column.first().settings.empty()) line += "; " + column.first().settings;
+    if (task.reported()) line += "; reported by the submitter";
     if (metric.traits().lower_is_better()) line += "; lower is better";
     if (column.name != task.task()) {
       line += "; its items or settings differ, so it is not comparable with " + task.task();
@@ -162,6 +166,8 @@ Json Summary::json() const {
     const MainScore& score = column.first();
     out["columns"].push_back({{"name", column.name},
                               {"task", score.task.task()},
+                              {"settings", score.settings},
+                              {"reported", score.task.reported()},
                               {"higher_is_better", !score.metric.traits().lower_is_better()}});
   }
   for (size_t i = 0; i < rows_.size(); ++i) {
@@ -171,6 +177,8 @@ Json Summary::json() const {
       if (score == nullptr) continue;
       scores[column.name] = summary_score_json(*score);
       scores[column.name]["note"] = score->task.note();
+      scores[column.name]["cut_texts"] = score->task.cut_texts();
+      scores[column.name]["unfinished_thinking"] = score->task.unfinished_thinking();
     }
     Json row = summary_row_json(rows_[i]);
     row["scores"] = std::move(scores);

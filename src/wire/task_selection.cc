@@ -8,6 +8,9 @@
 namespace muster::wire {
 
 std::vector<std::string> selection_of(const pb::JobRequest& request) {
+  const auto& typed = request.lm_eval().selection();
+  if (!typed.empty()) return {typed.begin(), typed.end()};
+
   std::map<std::string, std::string> group_of;
   for (const std::string& name : request.groups()) {
     const eval::Group* group = eval::find_group(name);

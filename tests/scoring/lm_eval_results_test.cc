@@ -128,7 +128,7 @@ std::vector<Json> sample_lines(size_t index) {
     return chunk;
   };
   std::stringstream text;
-  EXPECT_TRUE(results::write_sample_lines(job().command.tasks->at(index), read,
+  EXPECT_TRUE(results::write_sample_lines(job().command.tasks->at(index), {}, read,
                                           [&](std::string_view lines) {
                                             text << lines;
                                             return Status();
@@ -152,7 +152,7 @@ TEST(LmEval, SamplesAndTheirHashesAreEqual) {
       for (Json& line : lines) line.erase("arguments");
     }
     expect_same(lines, expected, task.task);
-    EXPECT_EQ(results::task_hash(task),
+    EXPECT_EQ(results::task_hash(task, {}),
               lm_eval("file")["task_hashes"][task.task].get<std::string>());
   }
   EXPECT_EQ(compared, lm_eval("samples").size());

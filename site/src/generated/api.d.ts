@@ -334,7 +334,7 @@ export interface paths {
         };
         /**
          * Get the leaderboard
-         * @description Each row is the strongest full run of a (model, commit, dtype): the one with the most votes, and of those the latest. Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed or gen_kwargs changed. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
+         * @description Each row is the strongest full run of a (model, commit, dtype): the one with the most votes, and of those the latest. Runs with model options, such as a PEFT adapter, another tokenizer or max_length, are not on the leaderboard. Neither are uploads, nor scores that another seed changed. Each set of ScoreSettings has its own columns. A column may be a group, such as mmlu. Ranks cover the whole column, regardless of filters. An unknown task or pinned run returns 404. A pinned run that is not done returns 409, and one without per-item results returns 410. A pinned upload returns 422. If the pinned run has no items of the column, every row is incomparable.
          */
         get: operations["getLeaderboard"];
         put?: never;
@@ -468,7 +468,7 @@ export interface paths {
         };
         /**
          * Compare two runs on their common items
-         * @description Returns 409 if either run is not done, or if only one of them is an upload.
+         * @description Returns 409 if either run is not done, or if only one of them is an upload and that has no reported scores.
          */
         get: operations["compare"];
         put?: never;
@@ -2077,6 +2077,10 @@ export interface components {
             private?: boolean;
             /** @description Whether the submitter built the requests, with the lm-eval plugin or from a file. Such a job is never ranked, whatever its tasks are called. */
             uploaded?: boolean;
+            /** @description The settings of chat and generation in words. */
+            settings_label?: string;
+            /** @description Present if the submitter computed its scores. */
+            reported?: boolean;
         };
         /** @description A two-sided confidence interval. */
         Interval: {
@@ -2128,7 +2132,7 @@ export interface components {
             chance: number | null;
             /**
              * Format: int64
-             * @description The number of items evaluated.
+             * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
             /**
@@ -2159,8 +2163,11 @@ export interface components {
             note: string;
             /** @description Present and true if the task was uploaded. The pool checked the answers, but not the requests or the expected answers. */
             uploaded?: boolean;
-            /** @description Present if the score is not comparable with those of default runs, and gives the reason. */
+            /** @description Present if the score is in no ranking, and gives the reason. */
             not_ranked?: string;
+            settings?: components["schemas"]["ScoreSettings"];
+            /** @description Present if the submitter computed the score. The pool has not checked it. */
+            reported?: boolean;
         };
         /** @description The range of ranks that the intervals allow. best is 1 plus the number of intervals entirely above this one. worst is the number of intervals whose upper bound is at or above this lower bound. */
         Rank: {
@@ -2282,6 +2289,12 @@ export interface components {
              * @description The number of items whose answers came from earlier jobs, or null until the run is done.
              */
             reused?: number | null;
+            /** @description Items per document, if more than one. */
+            samples?: number;
+            /** @description Generated texts that reached the token limit. */
+            cut_texts?: number;
+            /** @description Generated texts that never finished thinking. */
+            unfinished_thinking?: number;
         };
         /** @description A group of tasks in a run. */
         JobGroup: {
@@ -2382,7 +2395,7 @@ export interface components {
              * @description Settled items on which a vote disagreed. Null if the run has not ended or has no per-item results.
              */
             disagreed: number | null;
-            /** @description The `muster run` command that submits the same job. Empty for an upload. */
+            /** @description The `muster run` command that submits the same job. Empty for an upload, unless that command built it from lm-eval's tasks. */
             command: string;
             /** @description All runs of this job, including this one, newest first. */
             runs: components["schemas"]["RunRef"][];
@@ -2399,7 +2412,7 @@ export interface components {
             groups?: components["schemas"]["JobGroup"][];
             /** @description The reported metrics, or null. */
             report?: components["schemas"]["Report"] | null;
-            /** @description Whether the caller may read the items' text and download samples. */
+            /** @description Whether the caller may read the text and samples of every task, including those that are not public. */
             is_readable?: boolean;
             /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
             settings?: string;
@@ -2412,6 +2425,7 @@ export interface components {
              * @description The num_fewshot with which a request that has default_fewshot builds the same prompts, or null if it needs none.
              */
             shots_to_repeat?: number | null;
+            run_settings?: components["schemas"]["RunSettings"];
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -2442,7 +2456,7 @@ export interface components {
          */
         ItemKind: "multiple_choice" | "loglikelihood" | "rolling" | "generate";
         /**
-         * @description Whether prompts, documents and targets are included. private: the job is another user's upload, and generated text is withheld too. dropped: they are no longer stored. not_built: the run's requests have not been built. other_release: another release of muster built different requests.
+         * @description Whether prompts, documents and targets are included. private: the job is another user's and is an upload or has gated data, and generated text is withheld too. dropped: they are no longer stored. not_built: the run's requests have not been built. other_release: another release of muster built different requests.
          * @enum {string}
          */
         TextStatus: "shown" | "private" | "dropped" | "not_built" | "other_release";
@@ -2473,6 +2487,12 @@ export interface components {
             answer?: string | null;
             /** @description The log-likelihood of the item's only request, in nats. Null for multiple choice and if unsettled. */
             loglikelihood?: number | null;
+            sample?: components["schemas"]["SamplePlace"];
+            /** @description The number of generated tokens. */
+            tokens?: number;
+            ending?: components["schemas"]["Ending"];
+            /** @description Present if the run separates thinking from the answer. If false, the text has no answer. */
+            finished_thinking?: boolean;
         };
         /** @description A page of a task's items. */
         ItemPage: {
@@ -2542,7 +2562,7 @@ export interface components {
         };
         /** @description Generated text. */
         Generation: {
-            /** @description The text up to the first stop string, or null if it is private. */
+            /** @description The text after any thinking and up to the first stop string, or null if it is private. */
             text: string | null;
             /** @description The rest of the text, from the stop string on. */
             cut_off: string;
@@ -2571,6 +2591,11 @@ export interface components {
                 /** @description Whether the main metric uses this filter. */
                 main: boolean;
             }[];
+            /** @description The thinking with its end marker, if the run separates it and it is not private. */
+            thinking?: string;
+            ending?: components["schemas"]["Ending"];
+            /** @description Present if the run separates thinking from the answer. If false, the text has no answer. */
+            finished_thinking?: boolean;
         };
         /** @description The prompts and answers of a run. */
         Item: {
@@ -2656,6 +2681,21 @@ export interface components {
                  */
                 bytes: number;
             };
+            /** @description The conversation from which a chat template made the prompt. */
+            messages?: {
+                /** @description Such as system, user or assistant. */
+                role: string;
+                /** @description Its text. */
+                content: string;
+            }[];
+            sample?: components["schemas"]["SamplePlace"];
+            /** @description The document's samples, or the block of 64 that contains this one. */
+            samples?: components["schemas"]["ItemRow"][];
+            /**
+             * @description Present if the item is scored only when its job ends, by a coordinator's lm-eval or by the submitter.
+             * @enum {string}
+             */
+            scored_by?: "lm_eval" | "submitter";
         };
         /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
@@ -2696,6 +2736,7 @@ export interface components {
             ranked: number;
             /** @description Whether rows can be tested against a pinned run. That requires a task, not a group, and a main metric that is a proportion. */
             is_tested?: boolean;
+            settings?: components["schemas"]["ScoreSettings"];
         };
         /** @description A leaderboard score. */
         Cell: {
@@ -2707,7 +2748,7 @@ export interface components {
             interval: components["schemas"]["Interval"] | null;
             /**
              * Format: int64
-             * @description The number of items evaluated.
+             * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
             /** @description Whether the run covered only part of the benchmark (--limit). Partial scores have no rank. */
@@ -2796,7 +2837,7 @@ export interface components {
             models: number;
             /** @description The run that rows are tested against, or null. */
             pinned: components["schemas"]["JobRef"] | null;
-            /** @description The metrics and shots for which the first column's task has full runs. */
+            /** @description The metrics, shots and settings for which the first column's task has full runs, or with show=all any runs. */
             variants?: {
                 /** @description The metric's name. */
                 metric: string;
@@ -2812,6 +2853,7 @@ export interface components {
                  * @description The number of models in the column.
                  */
                 models: number;
+                settings?: components["schemas"]["ScoreSettings"];
             }[];
         };
         /** @description A summary of a model. */
@@ -2945,7 +2987,7 @@ export interface components {
             shots: number;
             /**
              * Format: int64
-             * @description The number of items evaluated.
+             * @description The number of documents evaluated, however many samples each has.
              */
             n: number;
             /**
@@ -2959,6 +3001,8 @@ export interface components {
             chance: number | null;
             /** @description The checkpoints, by step. */
             points: components["schemas"]["SweepPoint"][];
+            /** @description The settings of chat and generation in words. */
+            settings_label?: string;
         };
         /** @description A model's series. */
         SweepList: {
@@ -3058,6 +3102,18 @@ export interface components {
             items: components["schemas"]["Task"][];
             /** @description The groups, parents first. */
             groups?: components["schemas"]["TaskGroup"][];
+            /** @description Whether an online coordinator can run any task of lm-eval, and chat templates. */
+            has_lm_eval?: boolean;
+            /** @description The tasks and groups that are on the leaderboard and are not built in. */
+            others?: {
+                name: components["schemas"]["TaskName"];
+                /** @description Empty for a task. */
+                children: components["schemas"]["TaskName"][];
+                /** @description The size of its split. */
+                documents: number;
+                /** @description The models that have a full run. */
+                results: number;
+            }[];
         };
         /** @description One of the two runs. */
         CompareSide: {
@@ -3081,6 +3137,14 @@ export interface components {
             disagreed: boolean;
             /** @description The beginning of what was extracted from generated text, or null. */
             answer?: string | null;
+            /** @description Present if the document has several samples. `right` then says whether most are correct, and the other fields describe the first. */
+            samples?: {
+                first: components["schemas"]["ItemNumber"];
+                /** @description Its samples. */
+                count: number;
+                /** @description Its correct samples. */
+                right: number;
+            };
         };
         /** @description An item that both runs answered. */
         CompareItem: {
@@ -3168,6 +3232,10 @@ export interface components {
             text_status?: components["schemas"]["TextStatus"];
             /** @description Whether the metric is a perplexity. The difference is then that of the items' log-likelihoods, so a positive one means that b is better. */
             by_loglikelihood?: boolean;
+            /** @description Whether a run has several samples per document. Counts and item numbers then refer to documents. */
+            has_samples?: boolean;
+            /** @description Names the settings in which the runs differ. Empty if there are none. */
+            settings_difference?: string;
         };
         /** @description An error type. */
         ProblemKind: {
@@ -3683,7 +3751,7 @@ export interface components {
              * @example EleutherAI/pythia-14m
              */
             model: string;
-            /** @description The tasks, groups or patterns to run, as in --tasks. */
+            /** @description The tasks, groups or patterns to run, as in --tasks. If TaskList.has_lm_eval is true, any of lm-eval's names is accepted. */
             tasks: components["schemas"]["TaskName"][];
             /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
@@ -3700,6 +3768,22 @@ export interface components {
             private?: boolean;
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
+            /** @description Apply the model's chat template. This needs a coordinator with lm-eval. */
+            apply_chat_template?: boolean;
+            /** @description The system prompt, of at most 8,192 bytes. This needs a coordinator with lm-eval. */
+            system_instruction?: string;
+            /** @description Give few-shot examples as turns of the conversation. The default is apply_chat_template. */
+            fewshot_as_multiturn?: boolean;
+            /** @description Passed to the chat template. If absent, the template decides. */
+            enable_thinking?: boolean;
+            /** @description The text or token id that ends the thinking. Only what follows it is scored. */
+            think_end_token?: string;
+            /** @description Generation settings, as for --gen_kwargs. */
+            gen_kwargs?: {
+                [key: string]: unknown;
+            };
+            /** @description Samples per document of each task that generates text. */
+            repeats?: number;
         };
         /** @description The result of a submission. */
         Submitted: {
@@ -3715,7 +3799,7 @@ export interface components {
         EstimateRequest: {
             /** @description The model. May be empty. */
             model: string;
-            /** @description The tasks. May be empty. */
+            /** @description The tasks. May be empty. If TaskList.has_lm_eval is true, any of lm-eval's names is accepted. */
             tasks: components["schemas"]["TaskName"][];
             /** @description Items per task, or a fraction if below 1. Defaults to all items. */
             limit?: number | null;
@@ -3727,6 +3811,22 @@ export interface components {
             private?: boolean;
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
+            /** @description Apply the model's chat template. This needs a coordinator with lm-eval. */
+            apply_chat_template?: boolean;
+            /** @description The system prompt, of at most 8,192 bytes. This needs a coordinator with lm-eval. */
+            system_instruction?: string;
+            /** @description Give few-shot examples as turns of the conversation. The default is apply_chat_template. */
+            fewshot_as_multiturn?: boolean;
+            /** @description Passed to the chat template. If absent, the template decides. */
+            enable_thinking?: boolean;
+            /** @description The text or token id that ends the thinking. Only what follows it is scored. */
+            think_end_token?: string;
+            /** @description Generation settings, as for --gen_kwargs. */
+            gen_kwargs?: {
+                [key: string]: unknown;
+            };
+            /** @description Samples per document of each task that generates text. */
+            repeats?: number;
         };
         /** @description An estimate of a job's size and duration. */
         Estimate: {
@@ -4058,6 +4158,54 @@ export interface components {
              */
             oldest_due_ms: number | null;
         };
+        /** @description The settings of chat, generation, repeats and lm-eval's version that can change a score. Absent for a default run. Only scores with equal settings share a ranking. */
+        ScoreSettings: {
+            /** @description The value for the leaderboard's parameter `settings`. */
+            id: string;
+            /** @description The settings in words. */
+            label: string;
+        };
+        /**
+         * @description What ended a generated text. Absent in runs of older releases.
+         * @enum {string}
+         */
+        Ending: "end_token" | "stop_string" | "limit";
+        /** @description Present if each document has several samples. They are consecutive items. */
+        SamplePlace: {
+            /** @description The document's position in the run. */
+            document: number;
+            /** @description The sample's position in the document. */
+            index: number;
+            /** @description Samples per document. */
+            count: number;
+        };
+        /** @description The settings of a run that differ from the defaults. */
+        RunSettings: {
+            /** @description True, or the template's name. */
+            apply_chat_template?: boolean | string;
+            /** @description The system prompt. That of another user's upload reads "(private)". */
+            system_instruction?: string;
+            /** @description Few-shot examples are turns of the conversation. */
+            fewshot_as_multiturn?: boolean;
+            /** @description Arguments of the template, such as enable_thinking. */
+            chat_template_args?: {
+                [key: string]: unknown;
+            };
+            /** @description The text or token id that ends the thinking. Only what follows it is scored. */
+            think_end_token?: string;
+            /** @description Generation settings, as for --gen_kwargs. */
+            gen_kwargs?: {
+                [key: string]: unknown;
+            };
+            /** @description Samples per document of each task that generates text. */
+            repeats?: number;
+            /** @description Present if lm-eval built the prompts. */
+            lm_eval_version?: string;
+            /** @description The seed of the few-shot examples. */
+            fewshot_seed?: number;
+            /** @description The seed of sampled text. */
+            sampling_seed?: number;
+        };
     };
     responses: {
         /** @description A parameter or the body is invalid, or contains an unknown field. */
@@ -4335,6 +4483,8 @@ export interface components {
         mail: string;
         /** @description The resource's id. */
         id: string;
+        /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
+        settings: string;
     };
     requestBodies: never;
     headers: {
@@ -4825,7 +4975,7 @@ export interface operations {
                 model?: string;
                 /** @description Return only runs that include this task. */
                 task?: components["schemas"]["TaskName"];
-                /** @description A run, as JOB.RUN. Return only runs that share items with it and can be compared with it. */
+                /** @description A run, as JOB.RUN. Return only runs that have items of one of its tasks. */
                 shares?: string;
                 /** @description Return only runs in which this machine answered items. */
                 machine?: components["schemas"]["MachineId"];
@@ -5846,6 +5996,8 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */
                 cursor?: components["parameters"]["cursor"];
+                /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
+                settings?: components["parameters"]["settings"];
             };
             header?: {
                 /** @description The ETag of a cached response. Returns 304 if that response is still current. */
@@ -5972,6 +6124,8 @@ export interface operations {
                 pin?: components["parameters"]["pin"];
                 /** @description If true, start the file with a byte-order mark, for spreadsheets. */
                 bom?: boolean;
+                /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
+                settings?: components["parameters"]["settings"];
             };
             header?: never;
             path?: never;
@@ -6015,6 +6169,8 @@ export interface operations {
                 show?: components["parameters"]["show"];
                 /** @description A run, as JOB.RUN. The rows shown are tested against it on their common items. */
                 pin?: components["parameters"]["pin"];
+                /** @description The id of the first column's settings, or `default` for none. Defaults to those of a default run, or else to those of most models. */
+                settings?: components["parameters"]["settings"];
             };
             header?: never;
             path?: never;

@@ -11,7 +11,6 @@
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/run_tasks.h"
 #include "client/pool_client.h"
-#include "eval/documents_digest.h"
 #include "results/results_file.h"
 #include "results/run_comparison.h"
 #include "results/samples_file.h"
@@ -91,31 +90,16 @@ bool is_ours(const std::string& task, int64_t shots, const std::string& digest, 
   return results::bundled_task(task, shots, items, digest).has_value();
 }
 
-Result<std::vector<double>> read_item_values(client::PoolClient& pool, const RunItems& run,
-                                             const std::string& task, uint32_t index,
-                                             size_t count) {
-  std::vector<double> values;
-  while (values.size() < count) {
-    const auto first = static_cast<uint32_t>(values.size());
-    MUSTER_TRY(const auto chunk, pool.answers(run.row.job(), run.row.run(), task, first));
-    for (const pb::ItemResult& item : chunk.results()) {
-      if (chunk.first() != first || index >= static_cast<uint32_t>(item.values_size())) break;
-      values.push_back(item.values(static_cast<int>(index)));
-    }
-    if (values.size() > first) continue;
-    return fail(Code::kDataLoss, "run " + name_of(run) + " has no stored value for an item");
-  }
-  values.resize(count);
-  return values;
-}
-
 // `failure` receives the first error of the server, which compare_runs() would only describe.
 results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
                                      Status& failure) {
   return {.metric = metric,
           .values =
               [&](const RunItems& run, const pb::TaskResult& task, uint32_t index, size_t count) {
-                auto values = read_item_values(pool, run, task.task(), index, count);
+                const auto read = [&](uint32_t item) {
+                  return pool.answers(run.row.job(), run.row.run(), task.task(), item);
+                };
+                auto values = results::read_document_values(read, task, index, count);
                 if (!values && failure) failure = fail(values.error());
                 return values;
               },
@@ -124,7 +108,7 @@ results::CompareSources pool_sources(client::PoolClient& pool, const std::string
                 auto data = read_run_task(pool, run.row, task);
                 if (!data || data->items.size() < count) return std::string();
                 data->items.resize(count);
-                return std::string(eval::documents_digest(data->items).view());
+                return std::string(results::first_documents_digest(task, data->items).view());
               },
           .with_groups = true};
 }
@@ -158,6 +142,8 @@ Json result_json(const TaskComparison& one) {
   json["metric"] = one.metric;
   json["is_group"] = one.is_group;
   json["prompts_differ"] = one.prompts_differ;
+  json["settings_difference"] = one.settings_difference;
+  json["reported"] = one.reported;
   if (!one.result) return json;
   json["by_loglikelihood"] = one.by_loglikelihood;
   const eval::Comparison& result = *one.result;
@@ -185,6 +171,8 @@ void print_side(const char* letter, const RunItems& run) {
 void print_result(const TaskComparison& one, bool are_many) {
   std::printf("\n%s: %s\n", printable(one.task).c_str(),
               printable(results::sentence_of(one)).c_str());
+  if (!one.settings_difference.empty()) std::printf("  %s\n", one.settings_difference.c_str());
+  if (one.reported) std::printf("  This uses reported scores, which the pool has not checked.\n");
   if (!one.result) return;
   const eval::Comparison& result = *one.result;
   std::printf("  B - A %+.4f", result.difference);

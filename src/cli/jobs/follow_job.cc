@@ -244,11 +244,11 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
   for (const pb::JobRow& row : runs) {
     for (const pb::TaskResult& result : row.result().tasks()) {
       MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
-      MUSTER_TRY(const Path samples, files.write_samples(task, [&](uint32_t item) {
+      MUSTER_TRY(const Path samples, files.write_samples(task, result, [&](uint32_t item) {
         return pool.answers(row.job(), row.run(), task.task, item);
       }));
       view.say("samples written to " + samples.string());
-      json["task_hashes"][task.task] = results::task_hash(task);
+      json["task_hashes"][task.task] = results::task_hash(task, result);
     }
   }
   return files.write_results(json);

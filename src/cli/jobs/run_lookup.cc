@@ -11,9 +11,11 @@
 #include "base/hex.h"
 #include "eval/model_name.h"
 #include "results/results_file.h"
+#include "results/run_settings.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 
 namespace muster::cli {
@@ -101,11 +103,26 @@ Status check_one_model(const JobRows& rows, const std::string& text) {
                                           "; give the revision, more of the path, or a job id");
 }
 
-std::map<std::string, pb::TaskResult> scored_tasks(const pb::JobRow& row, const std::string& only) {
-  std::map<std::string, pb::TaskResult> tasks;
-  for (const pb::TaskResult& task : row.result().tasks()) tasks[task.task()] = task;
-  for (const pb::TaskResult& group : wire::group_scores(row.result())) tasks[group.task()] = group;
-  if (!only.empty()) std::erase_if(tasks, [&](const auto& entry) { return entry.first != only; });
+struct ScoredTask {
+  int64_t documents = 0;
+  int32_t shots = 0;
+  std::string settings, prompts;
+
+  bool operator==(const ScoredTask&) const = default;
+};
+
+std::map<std::string, ScoredTask> scored_tasks(const pb::JobRow& row, const std::string& only) {
+  std::map<std::string, ScoredTask> tasks;
+  const auto add = [&](const pb::TaskResult& task) {
+    if (!only.empty() && task.task() != only) return;
+    // The requests that lm-eval builds differ between models.
+    tasks[task.task()] = {
+        wire::document_count(task), task.num_fewshot(),
+        results::settings_id(results::score_settings(row.request(), task)),
+        row.request().has_lm_eval() ? task.documents_digest() : task.task_digest()};
+  };
+  for (const pb::TaskResult& task : row.result().tasks()) add(task);
+  for (const pb::TaskResult& group : wire::group_scores(row.result())) add(group);
   return tasks;
 }
 
@@ -115,18 +132,15 @@ struct TaskOverlap {
   auto operator<=>(const TaskOverlap&) const = default;
 };
 
-TaskOverlap overlap_of(const std::map<std::string, pb::TaskResult>& a,
-                       const std::map<std::string, pb::TaskResult>& b) {
-  const auto settings = [](const pb::TaskResult& task) {
-    return std::make_tuple(task.items(), task.num_fewshot(), task.task_digest());
-  };
+TaskOverlap overlap_of(const std::map<std::string, ScoredTask>& a,
+                       const std::map<std::string, ScoredTask>& b) {
   TaskOverlap overlap;
   for (const auto& [name, task] : a) {
     const auto other = b.find(name);
     if (other == b.end()) continue;
     ++overlap.tasks;
-    if (settings(task) == settings(other->second)) ++overlap.equal_tasks;
-    overlap.items += std::min(task.items(), other->second.items());
+    if (task == other->second) ++overlap.equal_tasks;
+    overlap.items += std::min(task.documents, other->second.documents);
   }
   return overlap;
 }
@@ -176,7 +190,7 @@ Result<std::vector<pb::JobRow>> find_model_runs(const pb::JobList& jobs, const s
 
 RunPair best_pair(const std::vector<pb::JobRow>& of_a, const std::vector<pb::JobRow>& of_b,
                   const std::string& task) {
-  std::vector<std::map<std::string, pb::TaskResult>> tasks_of_b;
+  std::vector<std::map<std::string, ScoredTask>> tasks_of_b;
   for (const pb::JobRow& b : of_b) tasks_of_b.push_back(scored_tasks(b, task));
   RunPair best{&of_a.front(), &of_b.front()};
   TaskOverlap largest;

@@ -74,9 +74,11 @@ Result<Path> ResultFiles::write_results(const Json& results) const {
   return path;
 }
 
-Result<Path> ResultFiles::write_samples(const eval::TaskData& task,
+Result<Path> ResultFiles::write_samples(const eval::TaskData& task, const pb::TaskResult& result,
                                         const results::ChunkReader& read) const {
-  const auto fill = [&](const Sink& sink) { return results::write_sample_lines(task, read, sink); };
+  const auto fill = [&](const Sink& sink) {
+    return results::write_sample_lines(task, result, read, sink);
+  };
   Path path = folder_ / ("samples_" + results::folder_name(task.task) + "_" + time_ + ".jsonl");
   MUSTER_TRY_STATUS(write_file_atomically(path, fill, FileAccess::kUmask));
   return path;

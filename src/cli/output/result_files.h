@@ -24,7 +24,7 @@ class ResultFiles {
 
   [[nodiscard]] Result<Path> write_results(const Json& results) const;
   // Errors of `read` are passed on.
-  [[nodiscard]] Result<Path> write_samples(const eval::TaskData& task,
+  [[nodiscard]] Result<Path> write_samples(const eval::TaskData& task, const pb::TaskResult& result,
                                            const results::ChunkReader& read) const;
 
  private:

@@ -8,6 +8,7 @@
 #include "base/printable.h"
 #include "cli/output/table.h"
 #include "results/results_file.h"
+#include "results/run_settings.h"
 #include "wire/results/result_table.h"
 
 namespace muster::cli {
@@ -52,10 +53,13 @@ std::string results_table(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
   const std::string gen_kwargs =
       request.gen_kwargs().empty() ? "" : "gen_kwargs: (" + printable(request.gen_kwargs()) + "), ";
+  Json settings = results::run_settings(request);
+  settings.erase("gen_kwargs");
+  const std::string chat = settings.empty() ? "" : ", " + results::describe_settings(settings);
   return "hf (" + printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
          "limit: " + number_or_none(request.has_limit(), request.limit()) +
          ", num_fewshot: " + number_or_none(request.has_num_fewshot(), request.num_fewshot()) +
-         "\n" + tables + legend;
+         chat + "\n" + tables + legend;
 }
 
 }  // namespace muster::cli

@@ -20,7 +20,7 @@
 namespace muster::web {
 namespace {
 
-constexpr size_t kMostColumns = 8, kUsualColumns = 4, kMostMetric = 64, kMostExported = 100'000;
+constexpr size_t kMostColumns = 8, kUsualColumns = 4, kMostMetric = 128, kMostExported = 100'000;
 constexpr int64_t kMostShots = 1000;
 constexpr Rate kPinned{"pinned at", 2, 20}, kFiles{"files at", 1, 10};
 constexpr const char* kMark = "\xef\xbb\xbf";  // Without it Excel takes UTF-8 for something else.
@@ -33,6 +33,7 @@ struct Asked {
   std::string text;
   std::string pin;  // "JOB.RUN"; empty: none.
   bool with_partial = false;
+  std::optional<std::string> settings;  // As in ColumnKey.
 };
 
 Asked read_asked(Parameters& parameters) {
@@ -44,6 +45,8 @@ Asked read_asked(Parameters& parameters) {
               .with_partial = parameters.word("show", {"full", "all"}) == "all"};
   const std::set<std::string> tasks(asked.tasks.begin(), asked.tasks.end());
   if (tasks.size() < asked.tasks.size()) parameters.refuse("task", "List each task only once.");
+  asked.settings = parameters.text("settings", kMostText);
+  if (asked.settings == "default") asked.settings = "";
   asked.pin = parameters.text("pin", kMostText).value_or("");
   if (!asked.pin.empty() && !read_run_name(asked.pin)) {
     parameters.refuse("pin", "Name a run as JOB.RUN.");
@@ -55,7 +58,7 @@ bool has_filter(const Board& board, const std::string& task, const std::string& 
   for (const eval::Metric& metric : catalog_metrics(task)) {
     if (metric.filter.name == filter) return true;
   }
-  const auto columns = columns_of(board, task);
+  const auto columns = columns_of(board, task, true);
   return std::any_of(columns.begin(), columns.end(), [&](const auto& column) {
     return wire::split_metric_name(column.first.metric).filter == filter;
   });
@@ -68,7 +71,8 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
     if (!is_task(board, task)) {
       return problem(ProblemKind::kNotFound, "This pool has no task named '" + task + "'.");
     }
-    query.columns.push_back(main_column(board, task));
+    query.columns.push_back(
+        main_column(board, task, query.columns.empty() ? asked.settings : std::nullopt));
   }
   ColumnKey& first = query.columns.front();
   if (asked.shots) first.shots = static_cast<int32_t>(*asked.shots);
@@ -76,6 +80,13 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
   if (asked.metric && *asked.metric != name.metric) name = {*asked.metric, "none"};
   name.filter = asked.filter.value_or(name.filter);
   first.metric = name.filter == "none" ? name.metric : name.metric + "," + name.filter;
+  if (!first.settings.empty() && board.settings_label(first).empty()) {
+    return problem(ProblemKind::kNotFound, "No result has the settings '" + first.settings + "'.");
+  }
+  // A link that names a column without settings means the default ones, if any run has those.
+  const ColumnKey plain{first.task, first.metric, first.shots, ""};
+  if (!asked.settings && (asked.metric || asked.shots) && board.all_columns().contains(plain))
+    first = plain;
   if (name.filter != "none" && !has_filter(board, first.task, name.filter)) {
     return problem(ProblemKind::kNotFound, "No result has the filter '" + name.filter + "'.");
   }
@@ -86,7 +97,8 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
 std::string list_name(const BoardQuery& query) {
   std::string list = query.with_partial ? "board all" : "board full";
   for (const ColumnKey& column : query.columns) {
-    list += "\n" + column.task + " " + column.metric + " " + std::to_string(column.shots);
+    list += "\n" + column.task + " " + column.metric + " " + std::to_string(column.shots) +
+            column.settings;
   }
   return list + "\n" + query.text;
 }
@@ -112,7 +124,7 @@ Json board_json(Board& board, const BoardQuery& query, std::vector<BoardRow>& sh
           {"matching", matching},
           {"models", board.rows().size()},
           {"pinned", nullptr},
-          {"variants", variants_json(board, query.columns.front().task)}};
+          {"variants", variants_json(board, query)}};
 }
 
 Json place_of(const BoardRow& row) {
@@ -147,8 +159,8 @@ std::string name_of(uint64_t revision, const Request& request) {
 }
 
 Answer make_board(const ApiSources& sources, const Request& request) {
-  Parameters parameters(
-      request, {"task", "metric", "filter", "shots", "q", "show", "pin", "limit", "cursor"});
+  Parameters parameters(request, {"task", "metric", "filter", "shots", "settings", "q", "show",
+                                  "pin", "limit", "cursor"});
   const Asked asked = read_asked(parameters);
   const auto size = static_cast<size_t>(page_size(parameters));
   const auto cursor = parameters.text("cursor", kMostCursor);
@@ -227,7 +239,8 @@ void write_json(const Exported& exported, LongText& text) {
 void write_csv(const Exported& exported, const std::string& pin, LongText& text) {
   const Json& first = exported.json["items"];
   const std::string end = "\r\n";
-  text.add(csv_head(exported.query) + (pin.empty() ? "" : csv_versus_head(pin)) + end);
+  text.add(csv_head(*exported.board, exported.query) + (pin.empty() ? "" : csv_versus_head(pin)) +
+           end);
   for (size_t i = 0; i < exported.rows.size(); ++i) {
     std::string line = csv_row(exported.rows[i]);
     if (!pin.empty()) line += csv_versus(i < first.size() ? first[i]["versus"] : Json());
@@ -238,9 +251,10 @@ void write_csv(const Exported& exported, const std::string& pin, LongText& text)
 // One at a time: that of a large board keeps a worker for a while.
 Answer export_board(const ApiSources& sources, const Request& request, bool is_csv,
                     const std::shared_ptr<std::atomic_flag>& exporting) {
-  Parameters parameters =
-      is_csv ? Parameters(request, {"task", "metric", "filter", "shots", "q", "show", "pin", "bom"})
-             : Parameters(request, {"task", "metric", "filter", "shots", "q", "show", "pin"});
+  Parameters parameters = is_csv ? Parameters(request, {"task", "metric", "filter", "shots",
+                                                        "settings", "q", "show", "pin", "bom"})
+                                 : Parameters(request, {"task", "metric", "filter", "shots",
+                                                        "settings", "q", "show", "pin"});
   const Asked asked = read_asked(parameters);
   const bool has_mark = is_csv && parameters.flag("bom");
   MUSTER_ANSWER_CHECK(parameters);

@@ -10,6 +10,7 @@
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "wire/results/document_count.h"
 #include "wire/results/item_marks.h"
 #include "wire/task_options.h"
 
@@ -44,12 +45,18 @@ CompareQuery read_compare_query(Parameters& parameters) {
   return query;
 }
 
-// What became of the items that both answered.
-std::string common_marks(const RunItems& run, const TaskComparison& what) {
+std::string marks_of_task(const RunItems& run, const std::string& task) {
   for (const pb::TaskMarks& one : run.tasks) {
-    if (one.task() == what.task) return one.marks().substr(0, static_cast<size_t>(what.common));
+    if (one.task() == task) return one.marks();
   }
   return "";
+}
+
+// Whether it is an upload with questions and expected answers of the submitter's own.
+bool is_own_benchmark(const pb::JobRow& run) {
+  const auto& tasks = run.result().tasks();
+  return wire::is_upload(run.request()) &&
+         std::none_of(tasks.begin(), tasks.end(), [](const auto& task) { return task.reported(); });
 }
 
 // `what`: null: the two have no items in common. The score is the run's own, as everywhere; where
@@ -62,15 +69,28 @@ Json side_json(const RunItems& run, const TaskComparison* what) {
   if (what == nullptr) return side;
   for (const pb::TaskResult& result : run.row.result().tasks()) {
     if (result.task() != what->task) continue;
-    side["score"] = what->same_items ? main_score_json(run.row, result)
-                                     : main_score_json(run.row, result, common_marks(run, *what));
+    side["score"] = what->same_items
+                        ? main_score_json(run.row, result)
+                        : main_score_json(run.row, result, marks_of_task(run, what->task),
+                                          static_cast<size_t>(what->common));
   }
   return side;
 }
 
-const char* who_is_right(char a, char b) {
-  const bool in_a = (wire::marks_of(a) & wire::item_mark::kRight) != 0;
-  const bool in_b = (wire::marks_of(b) & wire::item_mark::kRight) != 0;
+// The number of correct samples of a document that the task has.
+int64_t right_samples(const RunTask& task, size_t document) {
+  const auto samples = static_cast<size_t>(task.outline.samples);
+  const std::string_view marks = std::string_view(task.marks).substr(document * samples, samples);
+  return std::count_if(marks.begin(), marks.end(), [](char one) {
+    return (wire::marks_of(one) & wire::item_mark::kRight) != 0;
+  });
+}
+
+bool is_mostly_right(const RunTask& task, size_t document) {
+  return 2 * right_samples(task, document) > task.outline.samples;
+}
+
+const char* who_is_right(bool in_a, bool in_b) {
   return in_a ? (in_b ? "both_right" : "only_a") : (in_b ? "only_b" : "both_wrong");
 }
 
@@ -80,31 +100,50 @@ struct Pair {
   RunTask a, b;
 };
 
+// `from` and the result count A's items. A document is listed as its first item.
 Result<PickedItems> pick(const CompareQuery& query, Pair& tasks, int64_t common, int64_t from) {
-  const std::string &of_a = tasks.a.marks, &of_b = tasks.b.marks;
-  const size_t end = std::min({static_cast<size_t>(common), of_a.size(), of_b.size()});
+  const auto in_a = static_cast<size_t>(tasks.a.outline.samples),
+             in_b = static_cast<size_t>(tasks.b.outline.samples);
+  const size_t documents = std::min(
+      {static_cast<size_t>(common), tasks.a.marks.size() / in_a, tasks.b.marks.size() / in_b});
   const auto is_candidate = [&](size_t number) {
-    return query.only.empty() || query.only == who_is_right(of_a[number], of_b[number]);
+    if (number % in_a != 0) return false;
+    return query.only.empty() ||
+           query.only == who_is_right(is_mostly_right(tasks.a, number / in_a),
+                                      is_mostly_right(tasks.b, number / in_a));
   };
-  return pick_items({from, end, query.size}, is_candidate, tasks.a.text);
+  return pick_items({from, documents * in_a, query.size}, is_candidate, tasks.a.text);
+}
+
+Json document_answer_json(const RunTask& task, const ItemView& first) {
+  Json json = compare_answer_json(first);
+  if (first.samples == 1) return json;
+  const auto document = static_cast<size_t>(first.number / first.samples);
+  json["right"] = is_mostly_right(task, document);
+  json["samples"] = {
+      {"first", first.number}, {"count", first.samples}, {"right", right_samples(task, document)}};
+  return json;
 }
 
 tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems& a,
                                        const RunItems& b, Pair& tasks,
                                        const std::vector<int64_t>& numbers) {
+  std::vector<int64_t> numbers_in_b;
+  for (const int64_t number : numbers)
+    numbers_in_b.push_back(number / tasks.a.outline.samples * tasks.b.outline.samples);
   MUSTER_ANSWER(const auto of_a, results_of(sources.archive, a.row, tasks.a.name(), numbers));
-  MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.name(), numbers));
+  MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.name(), numbers_in_b));
   Json items = Json::array();
-  for (const int64_t number : numbers) {
-    MUSTER_ANSWER(const ItemView in_a, view_of(a.row, tasks.a, of_a, number));
-    MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, number));
+  for (size_t i = 0; i < numbers.size(); ++i) {
+    MUSTER_ANSWER(const ItemView in_a, view_of(a.row, tasks.a, of_a, numbers[i]));
+    MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, numbers_in_b[i]));
     if (in_a.result == nullptr || in_b.result == nullptr) continue;
-    items.push_back({{"number", number},
+    items.push_back({{"number", in_a.number / in_a.samples},
                      {"question", in_a.question != nullptr ? in_a.question->begins : ""},
                      {"gold", gold_label(in_a)},
                      {"target", target_line(in_a)},
-                     {"a", compare_answer_json(in_a)},
-                     {"b", compare_answer_json(in_b)}});
+                     {"a", document_answer_json(tasks.a, in_a)},
+                     {"b", document_answer_json(tasks.b, in_b)}});
   }
   return items;
 }
@@ -114,6 +153,9 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
                                       const TaskComparison& what, Json& json) {
   MUSTER_ANSWER(RunTask of_a, find_task(sources, a.row, what.task, query.caller));
   MUSTER_ANSWER(RunTask of_b, find_task(sources, b.row, what.task, query.caller));
+  if (wire::items_per_document(of_a.outline.result) == 0 ||
+      wire::items_per_document(of_b.outline.result) == 0)
+    return {};
   Pair tasks{std::move(of_a), std::move(of_b)};
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
@@ -141,6 +183,8 @@ void add_result(const TaskComparison& what, Json& json) {
   json["common"] = what.common;
   json["sentence"] = results::sentence_of(what);
   json["by_loglikelihood"] = what.by_loglikelihood;
+  json["has_samples"] = what.has_samples;
+  json["settings_difference"] = what.settings_difference;
   if (!what.result) return;
   const eval::Comparison& result = *what.result;
   json["p"] = result.p_value;
@@ -191,11 +235,13 @@ Answer compare(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, viewer));
   MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, viewer));
   // An upload's task shares nothing with a built-in one, whatever it is called.
-  if (wire::is_upload(a.row.request()) != wire::is_upload(b.row.request())) {
+  if (wire::is_upload(a.row.request()) != wire::is_upload(b.row.request()) &&
+      (is_own_benchmark(a.row) || is_own_benchmark(b.row))) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job can be compared only with another uploaded job.");
   }
-  MUSTER_ANSWER(query.caller, reader_of(sources, request, a.row));
+  const pb::JobRow& stricter = may_be_restricted(a.row) ? a.row : b.row;
+  MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
   const auto all = results::compare_runs(a, b, are_our_questions, compare_sources(sources.archive));
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
@@ -211,7 +257,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
   json["a"] = side_json(a, what);
   json["b"] = side_json(b, what);
   Reply reply = json_reply(json);
-  set_tag(request, a.row, reply);
+  set_tag(request, stricter, reply);
   return reply;
 }
 

@@ -95,7 +95,7 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
                                                        const Request& request,
                                                        const pb::JobRow& run) {
-  if (!wire::is_upload(run.request())) return std::optional<Caller>();
+  if (!may_be_restricted(run)) return std::optional<Caller>();
   return sources.accounts.who(request);
 }
 
@@ -107,12 +107,15 @@ Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run) {
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
   set_tag(request, reply);
-  if (wire::is_upload(run.request())) make_private(reply);
+  if (may_be_restricted(run)) make_private(reply);
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
   if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
   wire::hide_paths(run);
+  if (wire::is_upload(run.request()) && !run.request().lm_eval().system_instruction().empty()) {
+    run.mutable_request()->mutable_lm_eval()->set_system_instruction("(private)");
+  }
   if (run.model().shared().owners().empty()) return;
   // The names of lenders are not public either.
   run.mutable_model()->mutable_shared()->clear_owners();

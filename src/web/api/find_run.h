@@ -46,18 +46,18 @@ tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::Jo
                                          const std::string& task,
                                          const std::optional<Caller>& caller);
 
-// Who asks, if the run is an upload. Nobody otherwise, because everybody then gets the same.
+// Who asks, if the run may be restricted. Nobody otherwise, because all then get the same.
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
                                                        const Request& request,
                                                        const pb::JobRow& run);
 
 Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run);
 
-// Tags the reply. For an upload it also forbids caching, because the reply depends on who asks.
+// Tags the reply. For such a run it also forbids caching, because the reply depends on who asks.
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply);
 
 // Of a model in a directory, where that lies is for its owner and for operators: to others it is
-// called as the directory is.
+// called as the directory is. An upload's system prompt is hidden too.
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run);
 
 }  // namespace muster::web

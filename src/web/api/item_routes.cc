@@ -91,7 +91,7 @@ bool is_among(const std::string& only, char its_mark) {
 
 bool takes(const ItemQuery& query, const RunTask& task, char its_mark) {
   const bool needs_verdict = query.only == "right" || query.only == "wrong";
-  return (!needs_verdict || has_right_answers(task.outline.scoring)) &&
+  return (!needs_verdict || has_right_answers(task.outline.scoring, task.outline.result)) &&
          is_among(query.only, its_mark);
 }
 
@@ -102,9 +102,9 @@ Json matching(const ItemQuery& query, const RunTask& task) {
 }
 
 tl::unexpected<Problem> text_is_private() {
-  return problem(
-      ProblemKind::kForbidden,
-      "The text of an uploaded job is available only to its submitter and to operators.");
+  return problem(ProblemKind::kForbidden,
+                 "The text of an uploaded job or a gated data set is available only to the job's "
+                 "submitter and to operators.");
 }
 
 // The task that the path names, as the caller may see it.
@@ -173,6 +173,17 @@ tl::expected<int64_t, Problem> item_number(const RunTask& task, const std::strin
                                              std::to_string(task.marks.size() - 1) + ".");
 }
 
+// The items of the same document. Texts can be long, so only those near `number` are read.
+std::vector<int64_t> sample_numbers(const RunTask& task, int64_t number) {
+  constexpr int64_t kMaxListedSamples = 64;
+  const int64_t index = number % task.outline.samples, first = number - index % kMaxListedSamples;
+  const auto end = std::min<int64_t>(
+      {first + kMaxListedSamples, number - index + task.outline.samples, std::ssize(task.marks)});
+  std::vector<int64_t> numbers;
+  for (int64_t one = first; one < end; ++one) numbers.push_back(one);
+  return numbers;
+}
+
 Answer tell_item(const ApiSources& sources, const Request& request, const Captured& captured) {
   Parameters parameters(request, {"whole"});
   const bool whole = parameters.flag("whole");
@@ -184,6 +195,10 @@ Answer tell_item(const ApiSources& sources, const Request& request, const Captur
   MUSTER_ANSWER(const ItemView item, view_of(job.row, task, results, number));
   Json json = item_json(item, whole);
   json.update(run_task_json(job.row, task));
+  if (task.outline.samples > 1) {
+    MUSTER_ANSWER(json["samples"],
+                  item_rows_json(sources, job.row, task, sample_numbers(task, number)));
+  }
   Reply reply = json_reply(json);
   set_tag(request, job.row, reply);
   return reply;
@@ -199,12 +214,12 @@ tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Capture
                  "This run has no results. Its state is " + job_state(job.row) + ".");
 }
 
-// The configuration of each task in the run's manifest. That of an upload may quote its prompts.
+// The configuration of each task in the run's manifest. It may quote the task's prompts.
 Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, Viewer viewer) {
   Json configs = Json::object();
-  if (wire::is_upload(run.request()) && viewer != Viewer::kOwnerOrOperator) return configs;
   MUSTER_TRY(const auto outlines, read_outlines(sources.archive, run));
   for (const TaskOutline& task : outlines) {
+    if (task.is_restricted && viewer != Viewer::kOwnerOrOperator) continue;
     if (auto config = parse_json(task.config, task.config.size())) {
       configs[task.task] = *std::move(config);
     }

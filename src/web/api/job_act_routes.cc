@@ -7,9 +7,11 @@
 #include "eval/model_size.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "results/run_settings.h"
 #include "web/accounts/accounts.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
+#include "web/api/submitted_settings.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
 #include "web/json/task_facts.h"
@@ -47,15 +49,29 @@ pb::JobRequest read_request(Body& body, size_t least) {
   } else if (const auto votes = body.number_if_any("redundancy", 1, wire::kMostRedundancy)) {
     request.set_redundancy(static_cast<uint32_t>(*votes));
   }
+  read_settings(body, request);
   return request;
+}
+
+// Leaves a job with any task that is not built in to lm-eval, if the pool has it.
+void choose_task_source(const ApiSources& sources, pb::JobRequest& request) {
+  if (request.tasks().empty() || !has_lm_eval(sources)) return;
+  if (!eval::select_tasks({request.tasks().begin(), request.tasks().end()}))
+    request.mutable_lm_eval();
 }
 
 // Replaces groups and patterns with their tasks, as `muster run` does.
 Status expand_tasks(pb::JobRequest& request) {
+  if (request.has_lm_eval()) return {};  // The coordinator resolves the names.
   MUSTER_TRY(const eval::Selection selection,
              eval::select_tasks({request.tasks().begin(), request.tasks().end()}));
   request.mutable_tasks()->Assign(selection.tasks.begin(), selection.tasks.end());
   request.mutable_groups()->Assign(selection.groups.begin(), selection.groups.end());
+  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) return {};
+  // Settings without an effect must not change the job's id.
+  request.clear_gen_kwargs();
+  request.clear_think_end_token();
+  request.clear_repeats();
   return {};
 }
 
@@ -107,12 +123,15 @@ std::string key_of(const Caller& caller, std::string_view key) {
 }
 
 Answer submit(const ApiSources& sources, const Request& request, const Caller& caller) {
-  MUSTER_ANSWER(Body body,
-                Body::read(request, {"model", "tasks", "limit", "num_fewshot", "default_fewshot",
-                                     "redundancy", "force", "private"}));
+  MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
+                                                "default_fewshot", "redundancy", "force", "private",
+                                                "apply_chat_template", "system_instruction",
+                                                "fewshot_as_multiturn", "enable_thinking",
+                                                "think_end_token", "gen_kwargs", "repeats"}));
   pb::Submit asked;
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
+  check_settings(asked.request(), body);
   const std::string_view key = request.field("idempotency-key");
   if (key.size() > wire::kMostKeyBytes)
     body.refuse("", "The Idempotency-Key header is limited to 64 bytes.");
@@ -125,6 +144,7 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
   }
   if (caller.person.role == io::PersonRole::kLender) return only_lends();
   MUSTER_ANSWER_DONE(sources.accounts.spend(kSubmits, caller.person.id));
+  choose_task_source(sources, *asked.mutable_request());
   MUSTER_ANSWER_DONE(expand_tasks(*asked.mutable_request()));
   drop_idle_default(*asked.mutable_request());
   asked.set_idempotency_key(key_of(caller, key));
@@ -246,11 +266,16 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   const auto are_equal = [](const auto& a, const auto& b) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end());
   };
-  const bool has_settings = wire::is_upload(other) || other.has_fewshot_seed() ||
-                            other.has_sampling_seed() || !other.gen_kwargs().empty();
-  return !has_settings && other.is_private() == request.is_private() &&
-         are_equal(other.tasks(), request.tasks()) && are_equal(other.groups(), request.groups()) &&
-         shots_of(other) == shots_of(request) && other.has_limit() == request.has_limit() &&
+  if (wire::is_upload(other) || other.has_fewshot_seed() || other.has_sampling_seed()) return false;
+  Json settings = results::run_settings(other);
+  settings.erase("lm_eval_version");
+  const bool same_tasks = request.has_lm_eval()
+                              ? are_equal(other.lm_eval().selection(), request.tasks())
+                              : !other.has_lm_eval() && are_equal(other.tasks(), request.tasks()) &&
+                                    are_equal(other.groups(), request.groups()) &&
+                                    shots_of(other) == shots_of(request);
+  return same_tasks && settings == results::run_settings(request) &&
+         other.is_private() == request.is_private() && other.has_limit() == request.has_limit() &&
          other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
          other.num_fewshot() == request.num_fewshot() && votes(other) == votes(request);
 }
@@ -268,6 +293,8 @@ double votes_for(int64_t items, const pb::JobRequest& request) {
 // takes far longer than a multiple-choice item, and a reused one takes no time.
 bool shows_speed_of(const pb::JobRequest& request, const pb::JobRow& run) {
   if (wire::is_upload(run.request())) return false;
+  if (run.request().has_lm_eval() || run.request().gen_kwargs() != request.gen_kwargs())
+    return false;
   for (const pb::TaskResult& task : run.result().tasks()) {
     if (task.reused() > 0) return false;
   }
@@ -314,13 +341,19 @@ std::string command_for(pb::JobRequest request) {
 
 Answer estimate(const ApiSources& sources, const Request& request, const Caller& caller) {
   MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "default_fewshot", "redundancy", "private"}));
+                                                "default_fewshot", "redundancy", "private",
+                                                "apply_chat_template", "system_instruction",
+                                                "fewshot_as_multiturn", "enable_thinking",
+                                                "think_end_token", "gen_kwargs", "repeats"}));
   pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));
   check_model(asked, body);  // What `body` refuses from here on is told, as an answer.
-  const Work work = check_tasks(asked, body) ? work_of(asked) : Work();
-  check_shots(asked, body);
+  check_settings(asked, body);
+  choose_task_source(sources, asked);
+  // Only a coordinator can check and count lm-eval's tasks.
+  const Work work = !asked.has_lm_eval() && check_tasks(asked, body) ? work_of(asked) : Work();
+  if (!asked.has_lm_eval()) check_shots(asked, body);
   MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model(), caller));
   const pb::ModelPin* model = runs.empty() ? nullptr : &runs.front().model();
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {

@@ -183,7 +183,9 @@ void add_ranks(Board& board, const pb::JobRow& row, Json& job) {
         std::string metric = score["metric"];
         if (score["filter"] != "none")
           metric.append(",").append(score["filter"].get<std::string>());
-        const ColumnKey column{score["task"], metric, score["shots"]};
+        ColumnKey column{score["task"], metric, score["shots"], ""};
+        if (score.contains("settings"))
+          column.settings = score["settings"]["id"].get<std::string>();
         score["rank"] = rank_json(board.rank(column, row), board.ranked(column));
       }
     }
@@ -248,8 +250,8 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
+  if (viewer_of(caller, job.row) == Viewer::kOwnerOrOperator) json["is_readable"] = true;
   if (wire::is_upload(job.row.request())) {
-    json["is_readable"] = viewer_of(caller, job.row) == Viewer::kOwnerOrOperator;
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }

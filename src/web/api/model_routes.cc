@@ -5,13 +5,13 @@
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/sweep_series.h"
-#include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/json/board_json.h"
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "wire/results/document_count.h"
 
 namespace muster::web {
 namespace {
@@ -109,15 +109,16 @@ Json neighbour_json(const Board& board, const ColumnKey& column, const Board::Ro
 }
 
 // The page shows mmlu, and leaves its subjects to the run's page.
-bool is_part_of_group_score(const Board::Row& row, const ColumnKey& column) {
-  return row.full.contains({parent_of(column.task), column.metric, column.shots});
+bool is_part_of_group_score(const Board& board, const Board::Row& row, const ColumnKey& column) {
+  return row.full.contains(
+      {board.parent(column.task), column.metric, column.shots, column.settings});
 }
 
 Json board_scores_json(Board& board, const Board::Row& row) {
   Json scores = Json::array();
   for (const auto& [column, cell] : row.full) {
     if (scores.size() == kMostScores) break;
-    if (is_part_of_group_score(row, column)) continue;
+    if (is_part_of_group_score(board, row, column)) continue;
     const std::vector<BoardRow> alone{{.row = &row, .cells = {&cell}}};
     scores.push_back({{"column", column_json(board, column, alone, 0)},
                       {"cell", cell_json(cell)},
@@ -138,7 +139,7 @@ std::map<ColumnKey, std::vector<BoardRow>> commits_of(const Board& board,
     if (at->second.is_directory || at->first.dtype != model.dtype()) continue;
     for (const auto& [column, cell] : at->second.full) {
       if (column != main_column(board, column.task)) continue;
-      if (is_part_of_group_score(at->second, column)) continue;
+      if (is_part_of_group_score(board, at->second, column)) continue;
       commits[column].push_back({.row = &at->second, .cells = {&cell}});
     }
   }
@@ -191,7 +192,7 @@ std::vector<pb::JobRow>::const_iterator latest_run(const std::vector<pb::JobRow>
     if (!is_of_plain_model(row)) return false;  // It is not on the board.
     const auto& tasks = row.result().tasks();
     return is_its(row) && std::any_of(tasks.begin(), tasks.end(), [](const pb::TaskResult& task) {
-             return task.items() >= task.documents();
+             return wire::document_count(task) >= task.documents();
            });
   });
   return latest != rows.end() ? latest : std::find_if(rows.begin(), rows.end(), is_its);

@@ -4,6 +4,7 @@
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "web/api/api.h"
+#include "web/api/submitted_settings.h"
 #include "web/board/board_view.h"
 #include "web/board/catalog.h"
 #include "web/http/json_reply.h"
@@ -61,14 +62,23 @@ Json task_json(const Board& board, const eval::Task& task) {
 Answer list_tasks(const ApiSources& sources, const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
-  Json items = Json::array(), groups = Json::array();
+  Json items = Json::array(), groups = Json::array(), others = Json::array();
   sources.board.with([&](const Board& board) {
     for (const eval::Task& task : eval::tasks()) items.push_back(task_json(board, task));
     for (const eval::Group& group : eval::groups()) groups.push_back(group_json(board, group));
+    for (const auto& [name, other] : board.other_tasks()) {
+      others.push_back({{"name", name},
+                        {"children", other.children},
+                        {"documents", other.documents},
+                        {"results", models_with_results(board, name)}});
+    }
   });
   std::sort(items.begin(), items.end(),
             [](const Json& a, const Json& b) { return a["task"] < b["task"]; });
-  Reply reply = json_reply({{"items", std::move(items)}, {"groups", std::move(groups)}});
+  Reply reply = json_reply({{"items", std::move(items)},
+                            {"groups", std::move(groups)},
+                            {"others", std::move(others)},
+                            {"has_lm_eval", has_lm_eval(sources)}});
   set_tag(request, reply);
   return reply;
 }

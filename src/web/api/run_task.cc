@@ -42,7 +42,7 @@ std::shared_ptr<const Questions> from_bundle(const pb::JobRow& run, const TaskOu
 
 TaskText text_for(io::Archive& archive, const pb::JobRow& run, const TaskOutline& task,
                   const pb::TaskMarks* kept, Viewer viewer) {
-  if (wire::is_upload(run.request()) && viewer != Viewer::kOwnerOrOperator) {
+  if (task.is_restricted && viewer != Viewer::kOwnerOrOperator) {
     return TaskText(TextStatus::kPrivate);
   }
   if (!task.pages.empty()) return {archive, run, task};
@@ -61,9 +61,9 @@ const pb::TaskMarks* marks_for(const std::vector<pb::TaskMarks>& kept, const std
 // The kind of an item whose question is not known.
 eval::Kind kind_without_text(const pb::JobRow& run, const eval::Scoring& scoring,
                              const pb::ItemResult* result) {
-  if (scoring.output == eval::Output::kRolling) return eval::Kind::kRolling;
-  if (scoring.output == eval::Output::kGenerate) return eval::Kind::kGenerate;
-  if (scoring.output != eval::Output::kUnscored) return eval::Kind::kLoglikelihood;
+  if (output_type(scoring) == eval::Output::kRolling) return eval::Kind::kRolling;
+  if (output_type(scoring) == eval::Output::kGenerate) return eval::Kind::kGenerate;
+  if (output_type(scoring) != eval::Output::kUnscored) return eval::Kind::kLoglikelihood;
   const bool has_tokens = result != nullptr && result->responses_size() == 1 &&
                           result->responses(0).token_ids_size() > 0;
   if (has_tokens) return eval::Kind::kGenerate;
@@ -166,8 +166,11 @@ Result<std::map<int64_t, KeptResult>> results_of(io::Archive& archive, const pb:
 
 Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
                          const std::map<int64_t, KeptResult>& results, int64_t number) {
-  ItemView view{
-      .number = number, .scoring = &task.outline.scoring, .wanted = run.request().redundancy()};
+  ItemView view{.number = number,
+                .scoring = &task.outline.scoring,
+                .wanted = run.request().redundancy(),
+                .task = &task.outline.result,
+                .samples = task.outline.samples};
   MUSTER_TRY(view.question, task.text.at(static_cast<size_t>(number)));
   view.text = task.text.status();
   if (const auto found = results.find(number); found != results.end()) {
@@ -196,6 +199,7 @@ Result<Json> settled_item(io::Archive& archive, const pb::JobRow& run, const std
                           int64_t number) {
   MUSTER_TRY(auto found, find_run_task(archive, run, task, Viewer::kPublic));
   if (!found || found->text.status() != TextStatus::kShown) return Json();
+  if (found->outline.scoring.external) return Json();  // Its items are scored only at the end.
   MUSTER_TRY(const auto results, results_of(archive, run, task, {number}));
   MUSTER_TRY(const ItemView item, view_of(run, *found, results, number));
   const Json shown = item.result != nullptr ? settled_item_json(item) : Json();

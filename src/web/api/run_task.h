@@ -26,7 +26,7 @@ struct RunTask {
   [[nodiscard]] const std::string& name() const { return outline.task; }
 };
 
-// Who looks at a run. The text of an upload is only for its owner and for operators.
+// Who looks at a run. Restricted text is only for its owner and for operators.
 enum class Viewer : uint8_t { kPublic, kOwnerOrOperator };
 
 // None: the run has no such task. kUnavailable and others: as Archive.

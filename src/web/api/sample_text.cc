@@ -29,16 +29,14 @@ Result<eval::TaskData> sampled_task(io::Archive& archive, const pb::JobRow& run,
 
 Result<std::string> sample_text(io::Archive& archive, const pb::JobRow& run, const RunTask& task) {
   MUSTER_TRY(const eval::TaskData data, sampled_task(archive, run, task));
-  const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
-    MUSTER_TRY(auto chunks, archive.items(run.job(), run.run(), task.name(), item, item + 1));
-    if (chunks.empty()) return fail(Code::kNotFound, "an item's answers are not stored");
-    return std::move(chunks.front().chunk);
-  };
+  const auto read = [&](uint32_t item) { return read_chunk(archive, run, task.name(), item); };
   std::string lines;
-  MUSTER_TRY_STATUS(results::write_sample_lines(data, read, [&](std::string_view more) -> Status {
-    if (lines.append(more).size() > kMaxSampleBytes) return fail(too_many_samples());
-    return {};
-  }));
+  MUSTER_TRY_STATUS(results::write_sample_lines(data, task.outline.result, read,
+                                                [&](std::string_view more) -> Status {
+                                                  if (lines.append(more).size() > kMaxSampleBytes)
+                                                    return fail(too_many_samples());
+                                                  return {};
+                                                }));
   return lines;
 }
 

@@ -9,6 +9,7 @@
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
 #include "wire/job_state.h"
+#include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::web {
@@ -46,8 +47,8 @@ Json step_point_json(int64_t step, const results::StepSeries::Point& point) {
           {"run", point.run->run()},
           {"value", finite(metric.value())},
           {"stderr", metric.has_stderr() ? finite(metric.stderr()) : Json(nullptr)},
-          {"interval",
-           interval_json(interval_of(wire::traits_of(task.task(), metric), metric, task.items()))},
+          {"interval", interval_json(interval_of(wire::traits_of(task.task(), metric), metric,
+                                                 wire::document_count(task)))},
           {"votes", task.least_votes()},
           {"votes_wanted", task.wanted_votes()}};
 }
@@ -66,13 +67,16 @@ Json step_series_json(const results::StepSeries& series) {
           {"unit", series.unit},
           {"dtype", first.run->model().dtype()},
           {"options", model_json(first.run->model()).value("options", "")},
-          {"note", task.uploaded() ? "This task is from a researcher's own file."
-                                   : why_not_default(first.run->request(), task)},
+          {"settings_label", first.score.settings},
+          {"note", task.reported()
+                       ? "The submitter reported these scores, and the pool has not checked them."
+                   : task.uploaded() ? "This task is from a researcher's own file."
+                                     : why_not_default(first.run->request(), task)},
           {"task", task.task()},
           {"metric", metric.metric},
           {"filter", metric.filter},
           {"shots", task.num_fewshot()},
-          {"n", task.items()},
+          {"n", wire::document_count(task)},
           {"documents", task.documents()},
           {"higher_is_better", !traits.lower_is_better()},
           {"chance", chance_json(task.task(), traits)},

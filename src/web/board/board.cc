@@ -6,9 +6,12 @@
 #include "eval/statistics/normal_interval.h"
 #include "eval/statistics/wilson_interval.h"
 #include "eval/tasks/task.h"
+#include "eval/tasks/task_group.h"
+#include "results/run_settings.h"
 #include "web/board/catalog.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/task_options.h"
@@ -22,7 +25,7 @@ constexpr int64_t kMostCounted = int64_t{1} << 53;
 
 // Orders runs by their items, then by their votes, and only then by time.
 auto strength_of(const Cell& cell) {
-  const int64_t items_above_least = cell.items_below > 0 ? cell.items - cell.items_below : 0;
+  const int64_t items_above_least = cell.items_below > 0 ? cell.samples - cell.items_below : 0;
   return std::tuple(cell.items, cell.votes, items_above_least, cell.ended_ms,
                     std::string_view(cell.job), cell.run);
 }
@@ -32,14 +35,16 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
             .run = row.run(),
             .ended_ms = row.ended_at_ms(),
             .value = metric.value(),
-            .interval = interval_of(wire::traits_of(task.task(), metric), metric, task.items()),
-            .items = task.items(),
+            .interval = interval_of(wire::traits_of(task.task(), metric), metric,
+                                    wire::document_count(task)),
+            .items = wire::document_count(task),
             .documents = task.documents(),
             .items_below = task.items_below(),
             .votes = task.least_votes(),
             .wanted = task.wanted_votes(),
             .classes = {task.numeric_classes().begin(), task.numeric_classes().end()},
-            .note = task.note()};
+            .note = task.note(),
+            .samples = task.items()};
   if (metric.has_stderr() && std::isfinite(metric.stderr())) cell.stderr_value = metric.stderr();
   return cell;
 }
@@ -51,6 +56,7 @@ bool is_of_plain_model(const pb::JobRow& run) {
 }
 
 std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
+  if (task.reported()) return "The submitter reported this score.";
   if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
   if (run.request().is_private()) return "The run is private.";
@@ -66,8 +72,8 @@ std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult&
     return "The few-shot examples were chosen with another seed.";
   }
   const bool generates = task.output_type() == eval::to_string(eval::Output::kGenerate);
-  if (generates && (!options.gen_kwargs.empty() || options.sampling_seed != eval::kDefaultSeed)) {
-    return "The text was generated with other settings.";
+  if (generates && options.sampling_seed != eval::kDefaultSeed) {
+    return "The text was sampled with another seed.";
   }
   return "";
 }
@@ -102,15 +108,43 @@ void Board::add(const pb::JobRow& job) {
   row.is_directory = !pin.path().empty();
   const auto add_scores = [&](const pb::TaskResult& task) {
     if (!why_not_ranked(job, task).empty()) return;
+    const Json settings = results::score_settings(job.request(), task);
+    const std::string id = results::settings_id(settings);
+    if (!settings_labels_.contains(id)) settings_labels_[id] = results::describe_settings(settings);
+    if (job.request().has_lm_eval() && first_task_of(task.task()) == nullptr)
+      other_tasks_[task.task()].documents = task.documents();
     for (const pb::Metric& metric : task.metrics()) {
       if (!std::isfinite(metric.value())) continue;
-      const ColumnKey column{task.task(), metric.name(), task.num_fewshot()};
+      const ColumnKey column{task.task(), metric.name(), task.num_fewshot(), id};
       traits_[column] = wire::traits_of(task.task(), metric);
       put(row, column, cell_of(job, task, metric));
     }
   };
   for (const pb::TaskResult& task : job.result().tasks()) add_scores(task);
   for (const pb::TaskResult& group : wire::group_scores(job.result())) add_scores(group);
+  for (const pb::GroupResult& group : job.result().groups()) {
+    const auto other = other_tasks_.find(group.group());
+    if (other == other_tasks_.end()) continue;
+    other->second.children.assign(group.children().begin(), group.children().end());
+    for (const std::string& child : group.children()) parents_[child] = group.group();
+  }
+}
+
+std::string Board::parent(const std::string& name) const {
+  std::string built_in = parent_of(name);
+  const auto other = parents_.find(name);
+  return built_in.empty() && other != parents_.end() ? other->second : built_in;
+}
+
+bool Board::is_group(const std::string& name) const {
+  const auto other = other_tasks_.find(name);
+  return other != other_tasks_.end() ? !other->second.children.empty()
+                                     : eval::find_group(name) != nullptr;
+}
+
+std::string Board::settings_label(const ColumnKey& column) const {
+  const auto label = settings_labels_.find(column.settings);
+  return label == settings_labels_.end() ? "" : label->second;
 }
 
 pb::MetricTraits Board::traits(const ColumnKey& column) const {
@@ -128,6 +162,7 @@ pb::MetricTraits Board::traits(const ColumnKey& column) const {
 void Board::put(Row& row, const ColumnKey& column, Cell cell) {
   const bool is_partial = cell.is_partial();
   if (is_partial && row.full.contains(column)) return;
+  if (!row.full.contains(column) && !row.partial.contains(column)) ++all_columns_[column];
   auto& cells = is_partial ? row.partial : row.full;
   const auto [at, is_new] = cells.try_emplace(column, cell);
   if (!is_new && strength_of(cell) <= strength_of(at->second)) return;

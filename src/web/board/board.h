@@ -21,11 +21,12 @@ struct ScoreInterval {
   bool operator==(const ScoreInterval&) const = default;
 };
 
-// What is comparable: values of one metric of a task, asked with as many examples.
+// What is comparable: values of one metric of a task, with the same shots and settings.
 struct ColumnKey {
   std::string task;    // Or a group.
   std::string metric;  // As in pb::Metric, with its filter.
   int32_t shots = 0;
+  std::string settings;  // results::settings_id()
 
   auto operator<=>(const ColumnKey&) const = default;
 };
@@ -54,6 +55,7 @@ struct Cell {
   uint32_t votes = 0, wanted = 0;
   std::vector<std::string> classes;
   std::string note;
+  int64_t samples = 0;  // `items` counts each document once, and this each of its samples.
 
   // Of a part of the benchmark only: it is shown apart, and has no rank.
   [[nodiscard]] bool is_partial() const { return items < documents; }
@@ -67,10 +69,9 @@ struct Cell {
 // called, and neither can those of a model with options such as an adapter.
 [[nodiscard]] bool is_of_plain_model(const pb::JobRow& run);
 
-// Why the score of a task or group is not comparable with that of a default run, as a sentence.
-// Empty if it is comparable.
+// Why the score of a task or group is in no column, as a sentence. Empty if it is in one.
 [[nodiscard]] std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task);
-// The same, for the request's seeds and generation settings alone.
+// The same, for the request's seeds alone.
 [[nodiscard]] std::string why_not_default(const pb::JobRequest& request,
                                           const pb::TaskResult& task);
 
@@ -90,6 +91,12 @@ class Board {
     [[nodiscard]] std::string label() const;
   };
 
+  // A task or group that has scores here and is not built in.
+  struct OtherTask {
+    int64_t documents = 0;
+    std::vector<std::string> children;  // Empty for a task.
+  };
+
   explicit Board(uint64_t revision = 0) : revision_(revision) {}
 
   // Adds a finished run's tasks and groups, except those for which why_not_ranked() gives a reason.
@@ -100,6 +107,14 @@ class Board {
   // How many full values each column has.
   [[nodiscard]] const std::map<ColumnKey, int64_t>& columns() const { return columns_; }
 
+  // The same, counting partial values too.
+  [[nodiscard]] const std::map<ColumnKey, int64_t>& all_columns() const { return all_columns_; }
+  [[nodiscard]] const std::map<std::string, OtherTask>& other_tasks() const { return other_tasks_; }
+  // The group that contains a task or group, whether built in or not; empty if there is none.
+  [[nodiscard]] std::string parent(const std::string& name) const;
+  [[nodiscard]] bool is_group(const std::string& name) const;
+  // The column's settings in words. Empty for the default ones, and for unknown ones.
+  [[nodiscard]] std::string settings_label(const ColumnKey& column) const;
   // Those of the column's values, or the catalog's if it has none.
   [[nodiscard]] pb::MetricTraits traits(const ColumnKey& column) const;
 
@@ -130,7 +145,10 @@ class Board {
 
   uint64_t revision_ = 0;
   std::map<ModelKey, Row> rows_;
-  std::map<ColumnKey, int64_t> columns_;
+  std::map<ColumnKey, int64_t> columns_, all_columns_;
+  std::map<std::string, OtherTask> other_tasks_;
+  std::map<std::string, std::string> parents_;          // Of the children of `other_tasks_`.
+  std::map<std::string, std::string> settings_labels_;  // By id.
   std::map<ColumnKey, pb::MetricTraits> traits_;
   // Of columns that have not changed since. Copies of the board share them.
   std::map<ColumnKey, std::shared_ptr<const Ranks>> ranks_;

@@ -76,7 +76,7 @@ TEST(BoardTest, ItsTableIsForSpreadsheetsToo) {
   const auto cells = [](const std::string& line) {
     return std::count(line.begin(), line.end(), ',');
   };
-  EXPECT_EQ(cells(csv_row(rows[1])), cells(csv_head(query)));
+  EXPECT_EQ(cells(csv_row(rows[1])), cells(csv_head(board, query)));
 }
 
 TEST(BoardTest, ItsTableHasTheNumericClassesOfAValue) {
@@ -87,7 +87,7 @@ TEST(BoardTest, ItsTableHasTheNumericClassesOfAValue) {
   }
   board.add(row);
   const BoardQuery query{.columns = {kAcc}};
-  EXPECT_THAT(csv_head(query), HasSubstr(",tinyMMLU acc 0-shot class,"));
+  EXPECT_THAT(csv_head(board, query), HasSubstr(",tinyMMLU acc 0-shot class,"));
   EXPECT_THAT(csv_row(rows_of(board, query).at(0)), HasSubstr(",\"exact, approximate\",jm1,1,1"));
 }
 
@@ -95,7 +95,8 @@ TEST(BoardTest, ItsTableTellsAPartOfABenchmarkFromTheWhole) {
   Board board;
   board.add(row_of({.model = "m", .acc = 0.5, .items = 10}));
   const BoardQuery query{.columns = {kAcc}, .with_partial = true};
-  EXPECT_THAT(csv_head(query), HasSubstr(",tinyMMLU acc 0-shot n,tinyMMLU acc 0-shot documents,"));
+  EXPECT_THAT(csv_head(board, query),
+              HasSubstr(",tinyMMLU acc 0-shot n,tinyMMLU acc 0-shot documents,"));
   EXPECT_THAT(csv_row(rows_of(board, query).at(0)), HasSubstr(",10,100,"));
 }
 

@@ -31,16 +31,6 @@ bool is_better(const BoardRow& a, const BoardRow& b, bool is_lower) {
   return a.row->model < b.row->model;
 }
 
-// The number of models in each column of a board that has only partial runs. Otherwise empty.
-std::map<ColumnKey, int64_t> only_partial_columns(const Board& board) {
-  std::map<ColumnKey, int64_t> columns;
-  if (!board.columns().empty()) return columns;
-  for (const auto& [model, row] : board.rows()) {
-    for (const auto& [column, cell] : row.partial) ++columns[column];
-  }
-  return columns;
-}
-
 }  // namespace
 
 std::vector<BoardRow> rows_of(const Board& board, const BoardQuery& query) {
@@ -80,28 +70,37 @@ void add_ranks(Board& board, const BoardQuery& query, std::vector<BoardRow>& row
   for (BoardRow& row : rows) row.rank = board.rank(query.columns.front(), row.row->model);
 }
 
-std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task) {
+std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task,
+                                        bool with_partial) {
+  const auto& all = with_partial ? board.all_columns() : board.columns();
   std::map<ColumnKey, int64_t> columns;
-  for (auto at = board.columns().lower_bound({task, "", 0});
-       at != board.columns().end() && at->first.task == task; ++at) {
+  for (auto at = all.lower_bound({task, "", 0}); at != all.end() && at->first.task == task; ++at) {
     columns.insert(*at);
   }
   return columns;
 }
 
-ColumnKey main_column(const Board& board, const std::string& task) {
+ColumnKey main_column(const Board& board, const std::string& task,
+                      const std::optional<std::string>& settings) {
   ColumnKey own{task, "acc", 0};
   if (const eval::Task* known = first_task_of(task)) {
     own = {task, known->main_metric, static_cast<int32_t>(known->default_fewshot)};
   }
-  std::map<ColumnKey, int64_t> columns = only_partial_columns(board);
-  std::erase_if(columns, [&](const auto& column) { return column.first.task != task; });
-  columns.merge(columns_of(board, task));
-  if (columns.contains(own)) return own;
+  own.settings = settings.value_or("");
+  std::map<ColumnKey, int64_t> columns;
+  for (const bool with_partial : {false, true}) {
+    if (columns.empty()) columns = columns_of(board, task, with_partial);
+    std::erase_if(columns, [&](const auto& column) {
+      return settings && column.first.settings != *settings;
+    });
+  }
+  if (columns.contains(own) && !board.other_tasks().contains(task)) return own;
   std::pair<bool, int64_t> most;  // Another metric only where there is none of the main one.
   ColumnKey found = own;
   for (const auto& [column, models] : columns) {
-    const std::pair of_column(column.metric == own.metric, models);
+    const std::pair of_column(
+        column.settings.empty() ? column.metric == own.metric : board.traits(column).is_main(),
+        models);
     if (of_column <= most) continue;
     most = of_column;
     found = column;
@@ -111,14 +110,14 @@ ColumnKey main_column(const Board& board, const std::string& task) {
 
 std::vector<std::string> usual_tasks(const Board& board, size_t most) {
   std::map<std::string, int64_t> models;
-  const std::map<ColumnKey, int64_t> partial = only_partial_columns(board);
-  for (const auto& [column, count] : partial.empty() ? board.columns() : partial) {
+  for (const auto& [column, count] :
+       board.columns().empty() ? board.all_columns() : board.columns()) {
     models[column.task] = std::max(models[column.task], count);
   }
   // A group that has results stands for its subjects.
   const std::map<std::string, int64_t> with_results = models;
   std::erase_if(models,
-                [&](const auto& task) { return with_results.contains(parent_of(task.first)); });
+                [&](const auto& task) { return with_results.contains(board.parent(task.first)); });
   for (const eval::Task& task : eval::tasks()) {
     if (task.is_bundled) models.try_emplace(task.name, 0);
   }
@@ -132,7 +131,7 @@ std::vector<std::string> usual_tasks(const Board& board, size_t most) {
 }
 
 bool is_task(const Board& board, const std::string& task) {
-  return !catalog_metrics(task).empty() || !columns_of(board, task).empty();
+  return !catalog_metrics(task).empty() || !columns_of(board, task, true).empty();
 }
 
 }  // namespace muster::web

@@ -33,11 +33,13 @@ std::optional<BoardRow> row_above(const Board& board, const ColumnKey& column,
                                   const Board::Row& row);
 void add_ranks(Board& board, const BoardQuery& query, std::vector<BoardRow>& rows);
 
-// The columns of a task or group that have a full run, with the number of models in each.
-std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task);
+// The columns of a task or group that have a full run, or any run, with their numbers of models.
+std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& task,
+                                        bool with_partial = false);
 // The column that stands for a task: of its main metric, asked with its own number of examples,
-// else with the number that most models were asked with.
-ColumnKey main_column(const Board& board, const std::string& task);
+// else with the shots and settings that most models have. `settings`, if given, fixes those.
+ColumnKey main_column(const Board& board, const std::string& task,
+                      const std::optional<std::string>& settings = std::nullopt);
 // The tasks and groups that most models have run, followed by the bundled tasks.
 std::vector<std::string> usual_tasks(const Board& board, size_t most);
 // Whether the pool runs it, or has.

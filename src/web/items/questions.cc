@@ -91,8 +91,12 @@ size_t examples_in(std::string_view prompt, int64_t before_question, int64_t sho
 
 // The document's question if it has one. Otherwise the end of the prompt, where the question is.
 std::string headline_of(const Question& question, const Json& doc) {
-  std::string text = text_of(
-      doc, {"question", "query", "ctx", "sentence", "goal", "question_stem", "context", "text"});
+  std::string text = text_of(doc, {"question", "query", "ctx", "sentence", "goal", "question_stem",
+                                   "context", "text", "problem", "Question", "prompt"});
+  for (auto turn = question.messages.rbegin(); text.empty() && turn != question.messages.rend();
+       ++turn) {
+    if (turn->at("role") == "user") text = turn->at("content").get<std::string>();
+  }
   const std::string& prompt = question.prompt;
   if (text.empty() && question.kind == eval::Kind::kRolling) text = prompt;
   if (!text.empty()) return in_a_line(std::move(text), Questions::kMostBegin);
@@ -101,6 +105,19 @@ std::string headline_of(const Question& question, const Json& doc) {
   while (from < prompt.size() && continues_a_character(prompt[from])) ++from;
   return in_a_line((from > question.examples ? "…" : "") + prompt.substr(from),
                    Questions::kMostBegin);
+}
+
+// Content that is not text, such as a list of parts, is given as JSON text.
+Json conversation_of(const std::string& stored) {
+  Json turns = Json::array();
+  const Json messages = parse_json(stored, wire::kMostPageBytes).value_or(Json());
+  if (!messages.is_array()) return turns;
+  for (const Json& message : messages) {
+    const Json& content = get_or_null(message, "content");
+    turns.push_back({{"role", in_a_line(text_of(message, {"role"}), Questions::kMostOption)},
+                     {"content", content.is_string() ? content : Json(content.dump())}});
+  }
+  return turns;
 }
 
 // Fills in what follows from the requests and the document.
@@ -147,6 +164,7 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
   question.examples = examples_in(question.prompt, item.examples_bytes(), shots);
   const Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
   if (!doc.is_null()) question.doc = item.doc();
+  if (!item.messages().empty()) question.messages = conversation_of(item.messages());
   describe(doc, question);
   return question;
 }

@@ -31,11 +31,12 @@ struct Question {
   std::string target;
   int64_t words = 0, bytes = 0;
   eval::Generation generation;
-  std::string doc;               // JSON. Empty for an item from the bundle.
-  size_t examples = 0;           // Bytes at the prompt's beginning that are examples.
-  std::string subject;           // Empty: none.
-  std::string begins;            // How the question begins, in a line of kMostBegin bytes.
-  std::optional<Digest> digest;  // Of its requests. Known only for an item from the bundle.
+  std::string doc;                // JSON. Empty for an item from the bundle.
+  size_t examples = 0;            // Bytes at the prompt's beginning that are examples.
+  std::string subject;            // Empty: none.
+  std::string begins;             // How the question begins, in a line of kMostBegin bytes.
+  std::optional<Digest> digest;   // Of its requests. Known only for an item from the bundle.
+  Json messages = Json::array();  // Before the chat template: objects with `role` and `content`.
 
   // Whether the question or a choice has this text, but for the case of ASCII letters; it is in
   // lower case. Examples are not looked at: a subject's items share them.

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "eval/documents_digest.h"
 #include "muster/v1/pages.pb.h"
+#include "results/item_scores.h"
 #include "wire/pages/pages.h"
 
 namespace muster::web {
@@ -28,23 +28,14 @@ size_t bytes_in_memory(const std::string& unpacked) {
   return bytes;
 }
 
-Result<std::vector<double>> stored_values(io::Archive& archive, const pb::JobRow& run,
-                                          const std::string& task, uint32_t index, size_t count) {
-  MUSTER_TRY(const auto chunks,
-             archive.items(run.job(), run.run(), task, 0, static_cast<uint32_t>(count)));
-  std::vector<double> values;
-  for (const io::KeptChunk& kept : chunks) {
-    for (const pb::ItemResult& result : kept.chunk.results()) {
-      if (index >= static_cast<uint32_t>(result.values_size())) break;
-      values.push_back(result.values(static_cast<int>(index)));
-    }
-  }
-  if (values.size() < count) return fail(Code::kNotFound, "some items have no stored values");
-  values.resize(count);
-  return values;
-}
-
 }  // namespace
+
+Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
+                                 const std::string& task, uint32_t item) {
+  MUSTER_TRY(auto chunks, archive.items(run.job(), run.run(), task, item, item + 1));
+  if (chunks.empty()) return fail(Code::kNotFound, "an item's answers are not stored");
+  return std::move(chunks.front().chunk);
+}
 
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
                                         const std::string& task, size_t count, size_t& budget) {
@@ -64,20 +55,26 @@ Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& 
 results::CompareSources compare_sources(io::Archive& archive) {
   const auto values_left = std::make_shared<size_t>(kMaxComparedValues);
   const auto bytes_left = std::make_shared<size_t>(kMaxComparedBytes);
-  return {.values = [&archive, values_left](const results::RunItems& run,
-                                            const pb::TaskResult& task, uint32_t index,
-                                            size_t count) -> Result<std::vector<double>> {
-            if (count > *values_left) {
-              return fail(Code::kUnsupported, "only 'muster compare' tests this many items");
-            }
+  return {.values = [&archive, values_left, bytes_left](
+                        const results::RunItems& run, const pb::TaskResult& task, uint32_t index,
+                        size_t count) -> Result<std::vector<double>> {
+            const Error too_many{Code::kUnsupported, "only 'muster compare' tests this many items"};
+            if (count > *values_left) return fail(too_many);
             *values_left -= count;
-            return stored_values(archive, run.row, task.task(), index, count);
+            const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
+              if (*bytes_left == 0) return fail(too_many);
+              auto chunk = read_chunk(archive, run.row, task.task(), item);
+              if (chunk) *bytes_left -= std::min(*bytes_left, chunk->ByteSizeLong());
+              return chunk;
+            };
+            return results::read_document_values(read, task, index, count);
           },
           .first_documents = [&archive, bytes_left](const results::RunItems& run,
                                                     const pb::TaskResult& task,
                                                     size_t count) -> std::string {
             const auto data = read_stored_task(archive, run.row, task.task(), count, *bytes_left);
-            return data ? std::string(eval::documents_digest(data->items).view()) : "";
+            return data ? std::string(results::first_documents_digest(task, data->items).view())
+                        : "";
           }};
 }
 

@@ -15,6 +15,10 @@ namespace muster::web {
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
                                         const std::string& task, size_t count, size_t& budget);
 
+// The chunk of a task's results that contains an item. kNotFound if it is not stored.
+Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
+                                 const std::string& task, uint32_t item);
+
 // What one comparison may read beyond the marks: items' values, and the first documents of the
 // longer run. Both are limited, so that a request stays short. `archive` outlives the result.
 results::CompareSources compare_sources(io::Archive& archive);

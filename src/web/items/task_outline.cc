@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "wire/pages/pages.h"
+#include "wire/results/document_count.h"
+#include "wire/results/metric_traits.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -13,38 +15,51 @@ using eval::Output;
 
 // Results of release 1 have no output type.
 Output output_of(const pb::TaskResult& result) {
-  for (const Output output :
-       {Output::kLoglikelihood, Output::kRolling, Output::kGenerate, Output::kUnscored}) {
-    if (eval::to_string(output) == result.output_type()) return output;
-  }
-  return Output::kMultipleChoice;
+  return eval::to_output(result.output_type()).value_or(Output::kMultipleChoice);
+}
+
+int64_t samples_asked(const pb::JobRequest& request, const eval::Scoring& scoring) {
+  return output_type(scoring) == Output::kGenerate ? std::max<int64_t>(1, request.repeats()) : 1;
 }
 
 void take_from_catalog(const eval::Task& task, const pb::JobRequest& request, TaskOutline& out) {
   const eval::TaskOptions options = wire::task_options(request);
   out.version = task.version;
   out.shots = eval::resolve_fewshot(task, options.num_fewshot, options.default_fewshot).value_or(0);
-  out.items = eval::limited(task.documents, options.limit);
+  out.items = eval::limited(task.documents, options.limit) * samples_asked(request, task.scoring);
   out.documents = task.documents;
   out.scoring = task.scoring;
 }
 
-void take_from_result(const pb::TaskResult& result, TaskOutline& out) {
+void take_from_result(const pb::JobRequest& request, const pb::TaskResult& result,
+                      TaskOutline& out) {
   out.version = result.version();
   out.shots = result.num_fewshot();
   out.items = result.items();
   out.documents = result.documents();
-  if (out.scoring.metrics.empty()) out.scoring.output = output_of(result);
+  out.result = result;
+  out.samples = std::max<int64_t>(1, wire::items_per_document(result));
+  out.is_restricted = wire::is_upload(request) || result.gated();
+  if (!out.scoring.metrics.empty()) return;
+  if (request.has_lm_eval() || result.reported()) {
+    out.scoring.external = output_of(result);
+  } else {
+    out.scoring.output = output_of(result);
+  }
 }
 
-void take_from_manifest(const pb::ManifestTask& listed, TaskOutline& out) {
+void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& listed,
+                        TaskOutline& out) {
   const auto json = parse_json(listed.scoring(), wire::kMostPageBytes);
   auto scoring = json.and_then(eval::scoring_from_json);
   if (!scoring) return;
   out.version = listed.version();
   out.shots = listed.num_fewshot();
   out.documents = listed.documents();
+  if (out.result.reported() && !scoring->external) scoring->external = out.scoring.external;
   out.scoring = std::move(*scoring);
+  out.samples = std::max(out.samples, samples_asked(request, out.scoring));
+  out.is_restricted = wire::is_upload(request) || listed.gated() || out.result.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.items = 0;
@@ -54,22 +69,28 @@ void take_from_manifest(const pb::ManifestTask& listed, TaskOutline& out) {
 }  // namespace
 
 const eval::Task* built_in_task(const pb::JobRequest& request, const std::string& name) {
-  return wire::is_upload(request) ? nullptr : eval::find_task(name).value_or(nullptr);
+  return wire::is_upload(request) || request.has_lm_eval()
+             ? nullptr
+             : eval::find_task(name).value_or(nullptr);
 }
 
 int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
   const eval::Task* known = built_in_task(request, task);
   const auto limit = request.has_limit() ? std::optional(request.limit()) : std::nullopt;
-  return known != nullptr ? eval::limited(known->documents, limit) : 0;
+  return known != nullptr
+             ? eval::limited(known->documents, limit) * samples_asked(request, known->scoring)
+             : 0;
 }
 
 TaskOutline outline_of(const pb::JobRow& run, const std::string& task) {
   TaskOutline outline{.task = task};
+  // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
+  outline.is_restricted = may_be_restricted(run) && !wire::manifest_of(run).empty();
   if (const eval::Task* known = built_in_task(run.request(), task)) {
     take_from_catalog(*known, run.request(), outline);
   }
   for (const pb::TaskResult& result : run.result().tasks()) {
-    if (result.task() == task) take_from_result(result, outline);
+    if (result.task() == task) take_from_result(run.request(), result, outline);
   }
   return outline;
 }
@@ -88,12 +109,22 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
   for (const pb::ManifestTask& listed : manifest.tasks()) {
     const auto outline = std::find_if(outlines.begin(), outlines.end(),
                                       [&](const auto& one) { return one.task == listed.task(); });
-    if (outline != outlines.end()) take_from_manifest(listed, *outline);
+    if (outline != outlines.end()) take_from_manifest(run.request(), listed, *outline);
   }
   return outlines;
 }
 
-bool has_right_answers(const eval::Scoring& scoring) {
+bool may_be_restricted(const pb::JobRow& run) {
+  return wire::is_upload(run.request()) || run.request().has_lm_eval();
+}
+
+bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {
+  if (scoring.external) {
+    const pb::Metric* stored = wire::main_metric(result);
+    if (stored == nullptr || stored->traits().lower_is_better()) return false;
+    return stored->traits().has_value_index() &&
+           (stored->traits().is_proportion() || result.repeats() > 1);
+  }
   if (scoring.output == Output::kRolling || scoring.output == Output::kUnscored) return false;
   const eval::Metric* main = scoring.main();
   return main == nullptr || main->measure != eval::Measure::kLoglikelihood;

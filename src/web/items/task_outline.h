@@ -20,10 +20,13 @@ struct TaskOutline {
   eval::Scoring scoring;             // Has no metrics if they are not known.
   std::string config;                // JSON, from the manifest; may be empty.
   std::vector<pb::PageRef> pages;    // Empty if the run has none, or they were dropped.
+  pb::TaskResult result;             // Empty until the run is done.
+  int64_t samples = 1;               // Items per document; at least 1.
+  bool is_restricted = false;        // Only the run's owner and operators may read its text.
 };
 
 // The built-in task that the request means by this name. Null for every task of an upload, whose
-// names are the submitter's.
+// names are the submitter's, and for every task that lm-eval builds.
 const eval::Task* built_in_task(const pb::JobRequest& request, const std::string& name);
 
 // The number of items that the request asks of a built-in task; 0 for any other task.
@@ -37,6 +40,15 @@ TaskOutline outline_of(const pb::JobRow& run, const std::string& task);
 Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run);
 
 // Whether items count as right or wrong. Those of a perplexity or an unscored task do not.
-bool has_right_answers(const eval::Scoring& scoring);
+// For a task that lm-eval scores, only the result tells.
+bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result);
+
+// Whether a task of the run can be restricted: it is an upload, or it may have gated data.
+bool may_be_restricted(const pb::JobRow& run);
+
+// The task's output type, whoever scores it.
+inline eval::Output output_type(const eval::Scoring& scoring) {
+  return scoring.external.value_or(scoring.output);
+}
 
 }  // namespace muster::web

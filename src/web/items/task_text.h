@@ -17,7 +17,7 @@ namespace muster::web {
 // Whether the prompts, targets and generated text of a task can be shown, or why not.
 enum class TextStatus : uint8_t {
   kShown,
-  kPrivate,       // It is an upload of another user.
+  kPrivate,       // It is another user's upload, or has gated data.
   kDropped,       // Its pages are no longer stored.
   kNotBuilt,      // The run's requests have not been built.
   kOtherRelease,  // It has no pages, and the bundle gives other requests.

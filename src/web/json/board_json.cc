@@ -5,7 +5,6 @@
 #include <iterator>
 #include <limits>
 
-#include "eval/tasks/task_group.h"
 #include "results/csv_cell.h"
 #include "web/board/catalog.h"
 #include "web/json/score_json.h"
@@ -41,6 +40,11 @@ int64_t documents_of(const ColumnKey& column, const std::vector<BoardRow>& shown
     if (row.cells[index] != nullptr) return row.cells[index]->documents;
   }
   return 0;
+}
+
+void add_column_settings(const Board& board, const ColumnKey& column, Json& json) {
+  if (column.settings.empty()) return;
+  json["settings"] = {{"id", column.settings}, {"label", board.settings_label(column)}};
 }
 
 void add_model(const Board::Row& row, JsonText& text) {
@@ -138,31 +142,34 @@ Json column_json(Board& board, const ColumnKey& column, const std::vector<BoardR
   const pb::MetricTraits traits = board.traits(column);
   const wire::MetricName name = wire::split_metric_name(column.metric);
   // Marks give an item's value only under a main metric that is a proportion. Groups have no marks.
-  const bool is_tested =
-      traits.is_main() && traits.is_proportion() && eval::find_group(column.task) == nullptr;
+  const bool is_tested = traits.is_main() && traits.is_proportion() && !board.is_group(column.task);
   const Json chance = chance_json(column.task, traits);
-  return {{"task", column.task},
-          {"metric", name.metric},
-          {"filter", name.filter},
-          {"shots", column.shots},
-          {"higher_is_better", !traits.lower_is_better()},
-          {"is_proportion", traits.is_proportion()},
-          {"is_tested", is_tested},
-          {"documents", documents_of(column, shown, index)},
-          {"chance", chance},
-          {"axis", axis_of(chance, shown, index)},
-          {"best", interval_json(board.best(column))},
-          {"ranked", board.ranked(column)}};
+  Json json{{"task", column.task},
+            {"metric", name.metric},
+            {"filter", name.filter},
+            {"shots", column.shots},
+            {"higher_is_better", !traits.lower_is_better()},
+            {"is_proportion", traits.is_proportion()},
+            {"is_tested", is_tested},
+            {"documents", documents_of(column, shown, index)},
+            {"chance", chance},
+            {"axis", axis_of(chance, shown, index)},
+            {"best", interval_json(board.best(column))},
+            {"ranked", board.ranked(column)}};
+  add_column_settings(board, column, json);
+  return json;
 }
 
-Json variants_json(const Board& board, const std::string& task) {
+Json variants_json(const Board& board, const BoardQuery& query) {
   Json variants = Json::array();
-  for (const auto& [column, models] : columns_of(board, task)) {
+  for (const auto& [column, models] :
+       columns_of(board, query.columns.front().task, query.with_partial)) {
     const wire::MetricName name = wire::split_metric_name(column.metric);
     variants.push_back({{"metric", name.metric},
                         {"filter", name.filter},
                         {"shots", column.shots},
                         {"models", models}});
+    add_column_settings(board, column, variants.back());
   }
   return variants;
 }
@@ -187,11 +194,12 @@ Json board_row_json(const BoardRow& row, int64_t ranked) {
   return Json::parse(board_row_text(row, ranked));
 }
 
-std::string csv_head(const BoardQuery& query) {
+std::string csv_head(const Board& board, const BoardQuery& query) {
   std::string text = "rank_best,rank_worst,model,commit,dtype,parameters";
   for (const ColumnKey& column : query.columns) {
     const std::string name =
-        column.task + " " + column.metric + " " + std::to_string(column.shots) + "-shot ";
+        column.task + " " + column.metric + " " + std::to_string(column.shots) + "-shot " +
+        (column.settings.empty() ? "" : "(" + board.settings_label(column) + ") ");
     for (const char* what : kCsvColumns) text += "," + csv_cell(name + what);
   }
   return text;

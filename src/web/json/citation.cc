@@ -6,8 +6,10 @@
 #include <set>
 
 #include "base/digest.h"
+#include "results/run_settings.h"
 #include "web/board/board.h"
 #include "web/json/model_options.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/task_options.h"
 
@@ -51,19 +53,20 @@ std::string digest_of(const pb::TaskResult& task, const std::vector<pb::TaskMark
 
 // What distinguishes the task's prompts or generated text from those of a default run.
 std::string settings_of(const pb::JobRow& run, const pb::TaskResult& task) {
-  if (why_not_default(run.request(), task).empty()) return "";
+  const Json settings = results::score_settings(run.request(), task);
+  std::string text = settings.empty() ? "" : ", " + results::describe_settings(settings);
+  if (why_not_default(run.request(), task).empty()) return text;
   const eval::TaskOptions options = wire::task_options(run.request());
-  std::string text = ", few-shot seed " + std::to_string(options.fewshot_seed);
+  text += ", few-shot seed " + std::to_string(options.fewshot_seed);
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) return text;
-  text += ", sampling seed " + std::to_string(options.sampling_seed);
-  return options.gen_kwargs.empty() ? text : text + ", gen_kwargs " + options.gen_kwargs;
+  return text + ", sampling seed " + std::to_string(options.sampling_seed);
 }
 
 std::string task_of(const pb::JobRow& run, const pb::TaskResult& task,
                     const std::vector<pb::TaskMarks>& marks) {
   const std::string about = task.task() + " (version " + task.version() + ", " +
                             std::to_string(task.num_fewshot()) + "-shot" + settings_of(run, task) +
-                            ", n = " + std::to_string(task.items()) + " of " +
+                            ", n = " + std::to_string(wire::document_count(task)) + " of " +
                             std::to_string(task.documents()) + digest_of(task, marks) + ")";
   return about + ": " + scores_of(task);
 }

@@ -1,7 +1,10 @@
 #include "web/json/generation_json.h"
 
+#include <algorithm>
 #include "eval/tasks/evaluate.h"
+#include "results/item_scores.h"
 #include "web/json/score_json.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::web {
 namespace {
@@ -11,36 +14,71 @@ const pb::Response* generation_in(const ItemView& item) {
   return is_there ? &item.result->responses(0) : nullptr;
 }
 
-// One entry per metric that compares filtered text with the target.
+// Without the question, only a text that finished thinking shows that it thought.
+bool has_thinking(const ItemView& item, const pb::Response& response) {
+  return item.question ? item.question->generation.thinks() : response.has_answer_offset();
+}
+
+// What follows the thinking, including any stop string.
+std::string text_after_thinking(const ItemView& item, const pb::Response& response) {
+  if (!has_thinking(item, response)) return response.text();
+  const std::string& text = response.text();
+  const size_t first =
+      text.find_first_not_of(" \t\n\r\f\v", results::thinking_text(response).size());
+  return text.substr(std::min(first, text.size()));
+}
+
+// The text that is scored. None if the item is not settled or is private.
+std::optional<std::string> generated_text(const ItemView& item) {
+  const pb::Response* response = generation_in(item);
+  if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
+  std::string text = text_after_thinking(item, *response);
+  if (!item.question) return text;
+  return eval::cut_at_stops(text, item.question->generation.until);
+}
+
+// One entry per filter that extracts an answer, judged by the main metric's counterpart.
 Json filters_json(const ItemView& item, const std::string& text) {
   Json filters = Json::array();
-  const std::vector<double> values = metric_values(item);
-  for (size_t i = 0; i < values.size(); ++i) {
-    const eval::Metric& metric = item.scoring->metrics[i];
-    if (metric.aggregation != eval::Aggregation::kMean) continue;
-    filters.push_back({{"filter", metric.filter.name},
-                       {"text", eval::filtered(metric.filter, text)},
-                       {"right", values[i] > 0},
-                       {"main", metric.is_main}});
+  const std::vector<ItemMetric> metrics = item_metrics(item);
+  const auto main = std::find_if(metrics.begin(), metrics.end(),
+                                 [](const ItemMetric& one) { return one.is_main; });
+  for (const ItemMetric& one : metrics) {
+    if (one.metric != (main == metrics.end() ? metrics.front() : *main).metric) continue;
+    const auto answer =
+        results::filter_answer(*item.scoring, *item.task, *item.result, one.filter, text);
+    if (!answer) continue;
+    filters.push_back({{"filter", one.filter},
+                       {"text", *answer},
+                       {"right", one.value == 1},
+                       {"main", one.is_main}});
   }
   return filters;
 }
 
 }  // namespace
 
-std::optional<std::string> generated_text(const ItemView& item) {
-  const pb::Response* response = generation_in(item);
-  if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
-  if (!item.question) return response->text();
-  return eval::cut_at_stops(response->text(), item.question->generation.until);
-}
-
 std::optional<std::string> extracted_answer(const ItemView& item) {
   auto text = generated_text(item);
-  const eval::Metric* main = item.scoring->main();
   // Without the question the stop strings are unknown, and the filter might take other text.
-  if (!text || main == nullptr || !item.question) return text;
-  return eval::filtered(main->filter, *text);
+  if (!text || !item.question) return text;
+  std::string filter;
+  if (const pb::Metric* main = wire::main_metric(*item.task))
+    filter = wire::split_metric_name(main->name()).filter;
+  if (const eval::Metric* main = item.scoring->main()) filter = main->filter.name;
+  return results::filter_answer(*item.scoring, *item.task, *item.result, filter, *text)
+      .value_or(*text);
+}
+
+Json ending_json(const ItemView& item) {
+  const pb::Response* response = generation_in(item);
+  if (response == nullptr) return Json::object();
+  Json json{{"tokens", response->tokens()}};
+  if (response->ending() == pb::ENDING_END_TOKEN) json["ending"] = "end_token";
+  if (response->ending() == pb::ENDING_STOP_STRING) json["ending"] = "stop_string";
+  if (response->ending() == pb::ENDING_LIMIT) json["ending"] = "limit";
+  if (has_thinking(item, *response)) json["finished_thinking"] = response->has_answer_offset();
+  return json;
 }
 
 Json generation_json(const ItemView& item) {
@@ -48,12 +86,13 @@ Json generation_json(const ItemView& item) {
   if (response == nullptr) return nullptr;
   const auto text = generated_text(item);
   Json json{{"text", text ? Json(*text) : Json(nullptr)},
-            {"cut_off", text ? response->text().substr(text->size()) : ""},
-            {"tokens", response->tokens()},
+            {"cut_off", text ? text_after_thinking(item, *response).substr(text->size()) : ""},
             {"loglikelihood", finite(response->loglikelihood())},
             {"max_tokens", nullptr},
             {"until", Json::array()},
             {"filters", Json::array()}};
+  json.update(ending_json(item));
+  if (text && has_thinking(item, *response)) json["thinking"] = results::thinking_text(*response);
   if (!text || !item.question) return json;
   json["max_tokens"] = item.question->generation.max_tokens;
   json["until"] = item.question->generation.until;

@@ -8,11 +8,12 @@
 
 namespace muster::web {
 
-// The generated text up to the first stop string. None if the item is not settled or is private.
-std::optional<std::string> generated_text(const ItemView& item);
-
-// What the main metric's filter takes from that text, or the text itself without a main metric.
+// What the main metric's filter takes from the text after the thinking, or that text itself if
+// no filter is known. None if the item is not settled or is private.
 std::optional<std::string> extracted_answer(const ItemView& item);
+
+// The number of tokens and how the text ended, as far as known. The object has no text.
+Json ending_json(const ItemView& item);
 
 // The text, its settings, and what each filter extracted. Null if the item is not settled.
 Json generation_json(const ItemView& item);

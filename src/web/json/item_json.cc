@@ -7,11 +7,13 @@
 #include "base/hex.h"
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
+#include "results/item_scores.h"
 #include "web/json/generation_json.h"
 #include "web/json/score_json.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::web {
 namespace {
@@ -25,7 +27,10 @@ bool has_mark(const ItemView& item, uint32_t which) {
 }
 
 bool has_choices(const ItemView& item) {
-  return item.scoring->output == eval::Output::kMultipleChoice;
+  if (output_type(*item.scoring) != eval::Output::kMultipleChoice) return false;
+  // An item of lm-eval has lengths only if it has a single correct choice.
+  return !item.scoring->external ||
+         (item.question && item.question->lengths.size() == item.question->choices.size());
 }
 
 const char* kind_word(const ItemView& item) {
@@ -34,16 +39,24 @@ const char* kind_word(const ItemView& item) {
   return item.kind == eval::Kind::kRolling ? "rolling" : "generate";
 }
 
+// How the main metric chooses among an item's choices, if that is known.
+std::optional<eval::Measure> measure_of(const ItemView& item) {
+  if (const eval::Metric* main = item.scoring->main()) return main->measure;
+  const pb::Metric* stored = item.scoring->external ? wire::main_metric(*item.task) : nullptr;
+  if (stored != nullptr && stored->name() == "acc") return eval::Measure::kAccuracy;
+  if (stored != nullptr && stored->name() == "acc_norm") return eval::Measure::kAccuracyPerLength;
+  return std::nullopt;
+}
+
 bool is_by_length(const ItemView& item) {
-  const eval::Metric* main = item.scoring->main();
-  return main != nullptr && main->measure == eval::Measure::kAccuracyPerLength;
+  return has_choices(item) && measure_of(item) == eval::Measure::kAccuracyPerLength;
 }
 
 // What the choices are compared by. Empty: it has none, is not settled, or takes a metric or
 // lengths that are not known.
 std::vector<double> values_of(const ItemView& item) {
-  const eval::Metric* main = item.scoring->main();
-  if (item.result == nullptr || !has_choices(item) || main == nullptr) return {};
+  const auto measure = measure_of(item);
+  if (item.result == nullptr || !has_choices(item) || !measure) return {};
   const auto& responses = item.result->responses();
   const bool has_lengths = item.question != nullptr &&
                            item.question->lengths.size() == static_cast<size_t>(responses.size());
@@ -51,7 +64,7 @@ std::vector<double> values_of(const ItemView& item) {
   std::vector<double> values;
   for (const pb::Response& response : responses) {
     const int64_t length = has_lengths ? item.question->lengths[values.size()] : 0;
-    values.push_back(eval::as_compared_by(main->measure, response.loglikelihood(), length));
+    values.push_back(eval::as_compared_by(*measure, response.loglikelihood(), length));
   }
   return values;
 }
@@ -76,7 +89,7 @@ Json margin_of(const ItemView& item) {
 }
 
 Json right_json(const ItemView& item) {
-  const bool is_known = item.result != nullptr && has_right_answers(*item.scoring);
+  const bool is_known = item.result != nullptr && has_right_answers(*item.scoring, *item.task);
   return is_known ? Json(has_mark(item, mark::kRight)) : Json(nullptr);
 }
 
@@ -175,17 +188,35 @@ Json vote_json(const pb::ItemResult& result, const pb::ItemVote& vote) {
   return json;
 }
 
-// What it adds to each metric of its task that is a mean over the items.
+// Its value under each metric of the scoring. Empty if it is not settled or they are not known.
+std::vector<double> metric_values(const ItemView& item) {
+  if (item.result == nullptr) return {};
+  const auto& stored = item.result->values();
+  if (static_cast<size_t>(stored.size()) == item.scoring->metrics.size()) {
+    return {stored.begin(), stored.end()};
+  }
+  // Runs of release 1 stored no values. Their items are multiple choice, from the bundle.
+  if (!item.question || !item.question->digest) return {};
+  const eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
+                         .lengths = item.question->lengths,
+                         .gold = item.question->gold};
+  return eval::judge(*item.scoring, asked, wire::to_responses(item.result->responses()));
+}
+
 Json item_metrics_json(const ItemView& item) {
   Json metrics = Json::array();
-  const std::vector<double> values = metric_values(item);
-  for (size_t i = 0; i < values.size(); ++i) {
-    const eval::Metric& metric = item.scoring->metrics[i];
-    if (metric.aggregation != eval::Aggregation::kMean) continue;
+  for (const ItemMetric& one : item_metrics(item)) {
     metrics.push_back(
-        {{"metric", metric.name}, {"filter", metric.filter.name}, {"value", finite(values[i])}});
+        {{"metric", one.metric}, {"filter", one.filter}, {"value", finite(one.value)}});
   }
   return metrics;
+}
+
+void add_sample_place(const ItemView& item, Json& json) {
+  if (item.samples <= 1) return;
+  json["sample"] = {{"document", item.number / item.samples},
+                    {"index", item.number % item.samples},
+                    {"count", item.samples}};
 }
 
 size_t choices_in(const ItemView& item) {
@@ -216,9 +247,11 @@ void add_requests(const ItemView& item, Json& json) {
   json["choices"] = Json::array();
   const Question* question = item.question.get();
   if (question != nullptr && !question->doc.empty()) json["document"] = question->doc;
+  if (question != nullptr && !question->messages.empty()) json["messages"] = question->messages;
   const bool is_unscored = item.scoring->output == eval::Output::kUnscored;
   const bool is_generated = item.kind == eval::Kind::kGenerate;
-  if (question != nullptr && !question->target.empty() && (is_generated || is_unscored)) {
+  if (question != nullptr && !question->target.empty() &&
+      (is_generated || (is_unscored && !has_choices(item)))) {
     json["target"] = question->target;
   }
   if (is_generated) {
@@ -239,18 +272,25 @@ std::string choice_label(size_t index) {
   return index < 26 ? std::string(1, static_cast<char>('A' + index)) : std::to_string(index + 1);
 }
 
-std::vector<double> metric_values(const ItemView& item) {
-  if (item.result == nullptr) return {};
-  const auto& stored = item.result->values();
-  if (static_cast<size_t>(stored.size()) == item.scoring->metrics.size()) {
-    return {stored.begin(), stored.end()};
+std::vector<ItemMetric> item_metrics(const ItemView& item) {
+  std::vector<ItemMetric> metrics;
+  if (item.result != nullptr && results::has_stored_metrics(*item.scoring, *item.task)) {
+    for (const pb::Metric& metric : item.task->metrics()) {
+      const auto value = results::stored_value(metric, *item.result);
+      const bool is_perplexity = metric.traits().lower_is_better() && !metric.traits().is_mean();
+      if (!value || is_perplexity) continue;
+      const wire::MetricName name = wire::split_metric_name(metric.name());
+      metrics.push_back({name.metric, name.filter, *value, metric.traits().is_main()});
+    }
+    return metrics;
   }
-  // Runs of release 1 stored no values. Their items are multiple choice, from the bundle.
-  if (!item.question || !item.question->digest) return {};
-  const eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
-                         .lengths = item.question->lengths,
-                         .gold = item.question->gold};
-  return eval::judge(*item.scoring, asked, wire::to_responses(item.result->responses()));
+  const std::vector<double> values = metric_values(item);
+  for (size_t i = 0; i < values.size(); ++i) {
+    const eval::Metric& metric = item.scoring->metrics[i];
+    if (metric.aggregation != eval::Aggregation::kMean) continue;
+    metrics.push_back({metric.name, metric.filter.name, values[i], metric.is_main});
+  }
+  return metrics;
 }
 
 Json target_line(const ItemView& item) {
@@ -299,26 +339,29 @@ Json vote_count_json(const ItemView& item) {
 }
 
 Json item_row_json(const ItemView& item) {
-  return {{"number", item.number},
-          {"subject", item.question != nullptr ? item.question->subject : ""},
-          {"question", item.question != nullptr ? item.question->begins : ""},
-          {"kind", kind_word(item)},
-          {"settled", item.result != nullptr},
-          {"target", target_line(item)},
-          {"answer", answer_line(item)},
-          {"loglikelihood", only_loglikelihood(item)},
-          {"gold", gold_label(item)},
-          {"chosen", chosen_label(item)},
-          {"right", right_json(item)},
-          {"margin", margin_of(item)},
-          {"tie", has_mark(item, mark::kTie)},
-          {"votes", vote_count_json(item)}};
+  Json json{{"number", item.number},
+            {"subject", item.question != nullptr ? item.question->subject : ""},
+            {"question", item.question != nullptr ? item.question->begins : ""},
+            {"kind", kind_word(item)},
+            {"settled", item.result != nullptr},
+            {"target", target_line(item)},
+            {"answer", answer_line(item)},
+            {"loglikelihood", only_loglikelihood(item)},
+            {"gold", gold_label(item)},
+            {"chosen", chosen_label(item)},
+            {"right", right_json(item)},
+            {"margin", margin_of(item)},
+            {"tie", has_mark(item, mark::kTie)},
+            {"votes", vote_count_json(item)}};
+  add_sample_place(item, json);
+  if (item.kind == eval::Kind::kGenerate) json.update(ending_json(item));
+  return json;
 }
 
 Json item_json(const ItemView& item, bool whole) {
   Json json{{"number", item.number},
             {"subject", item.question != nullptr ? item.question->subject : ""},
-            {"output_type", eval::to_string(item.scoring->output)},
+            {"output_type", eval::to_string(output_type(*item.scoring))},
             {"kind", kind_word(item)},
             {"settled", item.result != nullptr},
             {"settled_at_ms", item.result != nullptr ? Json(item.settled_at_ms) : Json(nullptr)},
@@ -328,6 +371,8 @@ Json item_json(const ItemView& item, bool whole) {
             {"tie", has_mark(item, mark::kTie)},
             {"metrics", item_metrics_json(item)},
             {"vote_count", vote_count_json(item)}};
+  add_sample_place(item, json);
+  if (item.scoring->external) json["scored_by"] = item.task->reported() ? "submitter" : "lm_eval";
   add_prompt(item, whole, json);
   add_requests(item, json);
   json["votes"] = Json::array();

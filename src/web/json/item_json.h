@@ -21,10 +21,18 @@ struct ItemView {
   const pb::ItemResult* result = nullptr;    // Null until it is settled.
   uint32_t wanted = 2;                       // Votes.
   int64_t settled_at_ms = 0;                 // When the server had it.
+  const pb::TaskResult* task = &pb::TaskResult::default_instance();  // Never null.
+  int64_t samples = 1;                                               // Items per document.
 };
 
-// Its value under each metric of the scoring. Empty if it is not settled or they are not known.
-std::vector<double> metric_values(const ItemView& item);
+struct ItemMetric {
+  std::string metric, filter;
+  double value = 0;
+  bool is_main = false;
+};
+// Its value under each metric that has one for it. Empty if it has not been scored.
+std::vector<ItemMetric> item_metrics(const ItemView& item);
+
 // How many said the same.
 Json vote_count_json(const ItemView& item);
 // As a list shows it.

@@ -5,12 +5,14 @@
 #include <cstdio>
 
 #include "eval/tasks/task.h"
+#include "results/run_settings.h"
 #include "web/json/model_options.h"
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/seconds_taken.h"
@@ -49,7 +51,7 @@ Json ended_ms(const pb::JobRow& row) {
 // To the model, for so many items of a task; none where that is not known here.
 std::optional<int64_t> requests_for(const pb::JobRequest& request, const std::string& task,
                                     int64_t items) {
-  const TaskFacts* facts = wire::is_upload(request) ? nullptr : task_facts(task);
+  const TaskFacts* facts = built_in_task(request, task) == nullptr ? nullptr : task_facts(task);
   if (facts == nullptr || items > static_cast<int64_t>(facts->requests.size())) return std::nullopt;
   return items == 0 ? 0 : facts->requests[static_cast<size_t>(items - 1)];
 }
@@ -104,7 +106,8 @@ Json counts_json(const pb::JobRow& row, const pb::TaskResult* result, const Task
   counts["below"] = count(wire::item_mark::kBelow);
   counts["ties"] = count(wire::item_mark::kTie);
   counts["trusted"] = count(wire::item_mark::kTrustedAlone);
-  if (!is_over(row) || !has_right_answers(items.outline.scoring)) return counts;
+  if (!is_over(row) || !has_right_answers(items.outline.scoring, items.outline.result))
+    return counts;
   counts["right"] = right;
   counts["wrong"] = settled - right;
   return counts;
@@ -126,16 +129,22 @@ Json job_task_json(const pb::JobRow& row, const TaskItems& kept) {
             {"version", task.version},
             {"shots", task.shots},
             {"items", task.items},
-            {"documents", std::max(task.documents, task.items)},
+            {"documents", std::max(task.documents, result != nullptr ? wire::document_count(*result)
+                                                                     : task.items / task.samples)},
             {"requests", requests_for(row.request(), task.task, task.items).value_or(0)},
             {"digest", kept.digest.empty() ? Json(nullptr) : Json(kept.digest)},
-            {"is_public", !wire::is_upload(row.request())},
-            {"output_type", eval::to_string(task.scoring.output)},
-            {"has_right_answers", has_right_answers(task.scoring)},
+            {"is_public", !task.is_restricted},
+            {"output_type", eval::to_string(output_type(task.scoring))},
+            {"has_right_answers", has_right_answers(task.scoring, task.result)},
             {"reused", result != nullptr ? Json(result->reused()) : Json(nullptr)},
             {"counts", counts_json(row, result, kept)},
             {"subjects", subjects_json(kept)},
             {"scores", result != nullptr ? scores_json(row, *result) : Json::array()}};
+  if (task.samples > 1) json["samples"] = task.samples;
+  if (result != nullptr && output_type(task.scoring) == eval::Output::kGenerate) {
+    json["cut_texts"] = result->cut_texts();
+    json["unfinished_thinking"] = result->unfinished_thinking();
+  }
   if (result != nullptr && std::isfinite(result->tolerance()) && result->tolerance() > 0) {
     json["tolerance"] = result->tolerance();
   }
@@ -193,6 +202,35 @@ std::string shell_word(const std::string& word) {
   return text + "'";
 }
 
+// The --model_args that control thinking, each after a comma.
+std::string thinking_arguments(const pb::JobRequest& request) {
+  std::string arguments;
+  Json template_args = results::run_settings(request).value("chat_template_args", Json::object());
+  if (const Json& thinks = get_or_null(template_args, "enable_thinking"); thinks.is_boolean()) {
+    arguments = thinks.get<bool>() ? ",enable_thinking=True" : ",enable_thinking=False";
+    template_args.erase("enable_thinking");
+  }
+  if (!template_args.empty()) arguments += ",chat_template_args=" + template_args.dump();
+  if (request.think_end_token().empty()) return arguments;
+  return arguments + ",think_end_token=" + argument_value(request.think_end_token());
+}
+
+// The flags of `muster run` for chat and repeats, each after a space.
+std::string chat_flags(const pb::JobRequest& request) {
+  const pb::LmEvalOptions& chat = request.lm_eval();
+  std::string flags;
+  if (chat.apply_chat_template()) {
+    flags = " --apply_chat_template";
+    // With "=", a value cannot pass for a flag.
+    if (!chat.template_name().empty()) flags += "=" + shell_word(chat.template_name());
+    if (!chat.fewshot_as_multiturn()) flags += " --fewshot_as_multiturn=false";
+  }
+  if (!chat.system_instruction().empty())
+    flags += " --system_instruction=" + shell_word(chat.system_instruction());
+  if (request.repeats() > 1) flags += " --repeats " + std::to_string(request.repeats());
+  return flags;
+}
+
 // The flags of `muster run` that select the run's model, dtype and options.
 std::string model_flags(const pb::JobRow& row) {
   const pb::ModelPin& pin = row.model();
@@ -203,14 +241,16 @@ std::string model_flags(const pb::JobRow& row) {
   const std::string options = options_as_arguments(pin);
   std::string dtype = row.request().options().dtype();
   if (dtype.empty() && pin.dtype() != "float32") dtype = pin.dtype();
-  if (options.empty() && dtype.empty()) return "--llm_name " + shell_word(model);
+  const std::string thinking = thinking_arguments(row.request());
+  if (options.empty() && dtype.empty() && thinking.empty())
+    return "--llm_name " + shell_word(model);
 
   const size_t at = is_directory ? std::string::npos : model.find('@');
   std::string arguments = "pretrained=" + argument_value(model.substr(0, at));
   if (at != std::string::npos) arguments += ",revision=" + model.substr(at + 1);
   if (!dtype.empty()) arguments += ",dtype=" + dtype;
   if (!options.empty()) arguments += "," + options;
-  return "--model hf --model_args " + shell_word(arguments);
+  return "--model hf --model_args " + shell_word(arguments + thinking);
 }
 
 // The flags of `muster run` for sharing weights, each after a space.
@@ -307,6 +347,11 @@ Json job_json(const JobNow& job) {
             {"mine", false},
             {"scores", main_scores_json(row)}};
   if (request.is_private()) json["private"] = true;
+  if (const Json settings = results::public_settings(request); !settings.empty())
+    json["settings_label"] = results::describe_settings(settings);
+  const auto& tasks = row.result().tasks();
+  if (std::any_of(tasks.begin(), tasks.end(), [](const auto& task) { return task.reported(); }))
+    json["reported"] = true;
   return json;
 }
 
@@ -321,7 +366,11 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["groups"] = groups_json(row);
   json["report"] = nullptr;
   const pb::JobRequest& request = row.request();
-  json["is_readable"] = !wire::is_upload(request);
+  json["is_readable"] = std::none_of(
+      items.begin(), items.end(), [](const TaskItems& task) { return task.outline.is_restricted; });
+  json["run_settings"] = results::run_settings(request);
+  if (request.has_fewshot_seed()) json["run_settings"]["fewshot_seed"] = request.fewshot_seed();
+  if (request.has_sampling_seed()) json["run_settings"]["sampling_seed"] = request.sampling_seed();
   json["settings"] = setting_flags(request).erase(0, 1);
   const auto shots = shots_to_repeat(request);
   json["shots_to_repeat"] = shots ? Json(*shots) : Json(nullptr);
@@ -359,7 +408,7 @@ Json report_json(const wire::Report& report, int64_t at_ms) {
 
 std::string command_of(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
-  if (wire::is_upload(request)) return "";
+  if (wire::is_upload(request) && request.lm_eval().selection().empty()) return "";
   std::string tasks;
   for (const std::string& task : wire::selection_of(request))
     tasks += (tasks.empty() ? "" : ",") + task;
@@ -368,10 +417,11 @@ std::string command_of(const pb::JobRow& row) {
   if (const auto shots = shots_to_repeat(request)) {
     command += " --num_fewshot " + std::to_string(*shots);
   }
-  command += setting_flags(request) + share_flags(row.model());
+  command += chat_flags(request) + setting_flags(request) + share_flags(row.model());
   if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
     command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);
   }
+  if (wire::is_upload(request)) command += " --score_locally";
   if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
   // Two votes are named too, because the pool's default may be another.

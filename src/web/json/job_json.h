@@ -37,7 +37,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
                      const std::string& event);
 // The metrics that the submitter of an upload reported.
 Json report_json(const wire::Report& report, int64_t at_ms);
-// The command line that asks for the same. Empty for an upload.
+// The command line that asks for the same. Empty for an upload, unless `muster run` built it
+// from lm-eval's tasks.
 std::string command_of(const pb::JobRow& row);
 
 // What pages are told of a run, and of what it scored.

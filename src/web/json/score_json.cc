@@ -5,7 +5,10 @@
 #include <vector>
 
 #include "eval/metric.h"
+#include "results/run_comparison.h"
+#include "results/run_settings.h"
 #include "web/json/task_facts.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
@@ -36,9 +39,9 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
              {"is_proportion", traits.is_proportion()},
              {"value", finite(value.value())},
              {"stderr", value.has_stderr() ? finite(value.stderr()) : Json(nullptr)},
-             {"interval", interval_json(interval_of(traits, value, task.items()))},
+             {"interval", interval_json(interval_of(traits, value, wire::document_count(task)))},
              {"chance", is_upload ? Json(nullptr) : chance_json(task.task(), traits)},
-             {"n", task.items()},
+             {"n", wire::document_count(task)},
              {"documents", task.documents()},
              {"votes", task.least_votes()},
              {"votes_wanted", task.wanted_votes()},
@@ -47,6 +50,11 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
              {"rank", nullptr},
              {"note", task.note()}};
   if (is_upload) score["uploaded"] = true;
+  if (task.reported()) score["reported"] = true;
+  if (const Json settings = results::score_settings(run.request(), task); !settings.empty()) {
+    score["settings"] = {{"id", results::settings_id(settings)},
+                         {"label", results::describe_settings(settings)}};
+  }
   if (const std::string why = why_not_ranked(run, task); !why.empty()) score["not_ranked"] = why;
   return score;
 }
@@ -104,22 +112,22 @@ Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
   return task.metrics_size() > 0 ? score_json(run, task, main_index(task)) : Json(nullptr);
 }
 
-Json main_score_json(const pb::JobRow& run, pb::TaskResult task, std::string_view marks) {
-  if (task.metrics_size() == 0 || marks.empty()) return nullptr;
+Json main_score_json(const pb::JobRow& run, pb::TaskResult task, const std::string& marks,
+                     size_t documents) {
+  auto values = results::values_from_marks(task, marks).value_or(std::vector<double>());
+  if (documents == 0 || values.size() < documents) return nullptr;
+  values.resize(documents);
   const int metric = main_index(task);
-  if (!wire::traits_of(task.task(), task.metrics(metric)).is_proportion()) return nullptr;
-  std::vector<double> values;  // 1: an item is right, 0: it is not.
-  int64_t below = 0;
-  for (const char its_mark : marks) {
-    const uint32_t what = wire::marks_of(its_mark);
-    values.push_back((what & wire::item_mark::kRight) != 0 ? 1 : 0);
-    if ((what & wire::item_mark::kBelow) != 0) ++below;
-  }
+  const int64_t items = std::ssize(values) * wire::items_per_document(task);
+  const int64_t below = std::count_if(marks.begin(), marks.begin() + items, [](char one) {
+    return (wire::marks_of(one) & wire::item_mark::kBelow) != 0;
+  });
   pb::Metric& value = *task.mutable_metrics(metric);
   value.set_value(eval::mean(values));
   value.clear_stderr();
   if (const auto error = eval::mean_stderr(values)) value.set_stderr(*error);
-  task.set_items(static_cast<int64_t>(marks.size()));
+  task.set_items(items);
+  task.set_evaluated_documents(std::ssize(values));
   task.set_items_below(below);
   if (below == 0) task.set_least_votes(std::max(task.least_votes(), task.wanted_votes()));
   return score_json(run, task, metric);

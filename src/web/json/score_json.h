@@ -20,9 +20,10 @@ Json chance_json(const std::string& task, const pb::MetricTraits& traits);
 Json scores_json(const pb::JobRow& run, const pb::TaskResult& task);
 // The score under the task's main metric; null if it has no metrics.
 Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task);
-// The same over only the items with these marks. Null if there are none, or if the metric is not a
-// proportion, because marks then do not give its value.
-Json main_score_json(const pb::JobRow& run, pb::TaskResult task, std::string_view marks);
+// The same over only the first documents. `marks` are those of the whole task. Null if there are
+// none, or if the marks do not give the metric's value.
+Json main_score_json(const pb::JobRow& run, pb::TaskResult task, const std::string& marks,
+                     size_t documents);
 // The main score of each requested group, and of each task that no such score includes. Empty for
 // an upload, whose scores must not pass for its model's.
 Json main_scores_json(const pb::JobRow& run);

@@ -45,7 +45,7 @@ TEST(ScoreJsonTest, OfSomeItemsItIsWhatTheirMarksSay) {
   result.set_wanted_votes(2);
   result.set_least_votes(1);
   result.set_items_below(9);
-  const Json score = main_score_json({}, result, "QQQP");
+  const Json score = main_score_json({}, result, "QQQPQ", 4);
   EXPECT_EQ(score["metric"], "acc_norm_raw");
   EXPECT_EQ(score["value"], 0.75);
   EXPECT_EQ(score["stderr"], 0.25);
@@ -53,8 +53,8 @@ TEST(ScoreJsonTest, OfSomeItemsItIsWhatTheirMarksSay) {
   EXPECT_EQ(score["n"], 4);
   EXPECT_EQ(score["votes"], 2);
   EXPECT_EQ(score["items_below"], 0);
-  EXPECT_EQ(main_score_json({}, result, "QQT")["items_below"], 1);
-  EXPECT_TRUE(main_score_json({}, result, "").is_null());
+  EXPECT_EQ(main_score_json({}, result, "QQT", 3)["items_below"], 1);
+  EXPECT_TRUE(main_score_json({}, result, "", 0).is_null());
 }
 
 }  // namespace

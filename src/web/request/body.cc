@@ -79,6 +79,13 @@ std::string Body::text(const char* name, Length length) {
   return text;
 }
 
+Json Body::object_if_any(const char* name) {
+  const Json& value = get_or_null(json_, name);
+  if (value.is_object()) return value;
+  if (has(name)) refuse(name, "This field must be an object.");
+  return Json::object();
+}
+
 bool Body::is_word(const char* name, std::string_view word) const {
   const Json& value = get_or_null(json_, name);
   return value.is_string() && value.get_ref<const std::string&>() == word;

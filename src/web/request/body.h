@@ -45,6 +45,8 @@ class Body {
   std::optional<double> positive_if_any(const char* name, double most);
   // So many texts, each of this length, none twice.
   std::vector<std::string> texts(const char* name, Length count, Length length);
+  // Empty if the field is absent or wrong.
+  Json object_if_any(const char* name);
   // An array of objects; empty: it is none, or has more than so many.
   [[nodiscard]] const Json& objects(const char* name, size_t most);
 

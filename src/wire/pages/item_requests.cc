@@ -48,6 +48,8 @@ pb::Generation to_message(const eval::Generation& generation) {
   out.mutable_end_tokens()->Add(generation.end_tokens.begin(), generation.end_tokens.end());
   out.mutable_suppressed_tokens()->Add(generation.suppressed_tokens.begin(),
                                        generation.suppressed_tokens.end());
+  out.set_think_end(generation.think_end);
+  if (generation.think_end_id) out.set_think_end_id(*generation.think_end_id);
   out.set_seed(generation.seed);
   out.set_repeat(generation.repeat);
   return out;
@@ -62,6 +64,8 @@ eval::Generation from_message(const pb::Generation& generation) {
       .repeat = generation.repeat(),
       .suppressed_tokens = {generation.suppressed_tokens().begin(),
                             generation.suppressed_tokens().end()}};
+  out.think_end = generation.think_end();
+  if (generation.has_think_end_id()) out.think_end_id = generation.think_end_id();
   if (generation.has_do_sample()) out.do_sample = generation.do_sample();
   const auto* reflection = pb::Generation::GetReflection();
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {

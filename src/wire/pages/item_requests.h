@@ -26,6 +26,7 @@ std::vector<eval::Response> to_responses(const Responses& responses) {
   out.reserve(static_cast<size_t>(responses.size()));
   for (const pb::Response& response : responses) {
     out.push_back({response.loglikelihood(), response.is_greedy(), response.text()});
+    if (response.has_answer_offset()) out.back().answer_offset = response.answer_offset();
   }
   return out;
 }

@@ -4,7 +4,9 @@
 #include <set>
 #include <string>
 
+#include "wire/results/document_count.h"
 #include "wire/results/revoked_votes.h"
+#include "wire/results/task_notes.h"
 
 namespace muster::wire {
 namespace {
@@ -22,10 +24,18 @@ std::set<std::string> descendants_of(const pb::JobResult& result, const pb::Grou
 void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group) {
   if (is_first) {
     group.set_output_type(task.output_type());
-    group.set_num_fewshot(task.num_fewshot());
     group.set_wanted_votes(task.wanted_votes());
     group.set_least_votes(task.least_votes());
   }
+  // The settings of generation apply to a group if they apply to any of its tasks.
+  if (task.output_type() == "generate_until") group.set_output_type(task.output_type());
+  group.set_num_fewshot(std::max(group.num_fewshot(), task.num_fewshot()));
+  group.set_items(group.items() + task.items());
+  group.set_evaluated_documents(group.evaluated_documents() + document_count(task));
+  group.set_cut_texts(group.cut_texts() + task.cut_texts());
+  group.set_unfinished_thinking(group.unfinished_thinking() + task.unfinished_thinking());
+  group.set_repeats(std::max(group.repeats(), task.repeats()));
+  group.set_reported(group.reported() || task.reported());
   group.set_least_votes(std::min(group.least_votes(), task.least_votes()));
   group.set_items_below(group.items_below() + task.items_below());
   group.set_items_revoked(group.items_revoked() + task.items_revoked());
@@ -44,7 +54,6 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
     pb::TaskResult& score = scores.emplace_back();
     score.set_task(group.group());
     score.set_version(group.version());
-    score.set_items(group.items());
     score.set_documents(group.documents());
     *score.mutable_metrics() = group.metrics();
     const std::set<std::string> members = descendants_of(result, group);
@@ -55,6 +64,7 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
     const bool generates = score.output_type() == "generate_until";
     const Notes notes = notes_of(result);
     set_notes(generates ? notes : without_kind(notes, pb::Note::COPYABLE_CHECK), score);
+    add_notes({make_note(pb::Note::CUTS, note_on_cuts(score))}, score);
     prepend_revoked_votes_note(score);
   }
   return scores;

@@ -41,7 +41,7 @@ MetricName split_metric_name(std::string_view name) {
 }
 
 bool is_unscored(const pb::TaskResult& task) {
-  return task.output_type() == eval::to_string(eval::Output::kUnscored);
+  return task.metrics().empty() && task.output_type() == eval::to_string(eval::Output::kUnscored);
 }
 
 }  // namespace muster::wire

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string_view>
+#include "wire/results/document_count.h"
 
 namespace muster::wire {
 namespace {
@@ -76,6 +77,10 @@ pb::TaskResult entry_as_task(const OutlineEntry& entry) {
     sum.set_cut_prompts(sum.cut_prompts() + task->cut_prompts());
     sum.set_cut_to(std::max(sum.cut_to(), task->cut_to()));
     sum.set_cut_texts(sum.cut_texts() + task->cut_texts());
+    sum.set_unfinished_thinking(sum.unfinished_thinking() + task->unfinished_thinking());
+    sum.set_evaluated_documents(sum.evaluated_documents() + document_count(*task));
+    sum.set_repeats(std::max(sum.repeats(), task->repeats()));
+    sum.set_reported(sum.reported() || task->reported());
     sum.set_reused(sum.reused() + task->reused());
     sum.set_tolerance(std::max(sum.tolerance(), task->tolerance()));
     sum.set_wanted_votes(task->wanted_votes());

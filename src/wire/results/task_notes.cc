@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/printable.h"
+#include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/result_outline.h"
@@ -36,7 +37,7 @@ std::vector<pb::TaskResult> counted_entries(const pb::JobResult& result) {
 }
 
 Notes actionable_notes(const pb::TaskResult& task) {
-  const bool has_no_estimate = task.items() < task.documents() ||
+  const bool has_no_estimate = document_count(task) < task.documents() ||
                                (task.task() == "tinyHellaswag" && task.num_fewshot() == 0);
   return has_no_estimate ? without_kind(notes_of(task), pb::Note::ESTIMATE) : notes_of(task);
 }
@@ -96,6 +97,26 @@ std::string tolerance_line(const pb::TaskResult& task) {
          " items have their two best choices within it";
 }
 
+std::string repeats_line(const pb::TaskResult& task) {
+  const int64_t documents = document_count(task);
+  return task.task() + ": " + std::to_string(documents) +
+         (documents == 1 ? " document, " : " documents, ") + std::to_string(task.repeats()) +
+         " samples each; standard errors are over documents";
+}
+
+// Names the reported tasks unless all are reported. Empty if none is.
+std::string reported_line(const pb::JobResult& result) {
+  std::string names;
+  bool are_all = true;
+  for (const pb::TaskResult& task : counted_entries(result)) {
+    are_all = are_all && task.reported();
+    if (task.reported()) names.append(names.empty() ? "" : ", ").append(task.task());
+  }
+  if (names.empty()) return "";
+  return "Reported scores" + (are_all ? "" : " (" + printable(names) + ")") +
+         ": the submitter computed them from the pool's answers, so they are not ranked.";
+}
+
 std::vector<std::string> printable_lines(std::vector<std::string> lines) {
   std::erase(lines, "");
   for (std::string& line : lines) line = printable(line, kMaxNoteLineBytes);
@@ -117,6 +138,11 @@ std::string note_on_cuts(const pb::TaskResult& task) {
             " generated texts reached the token limit; raise it with --gen_kwargs max_gen_toks=N",
         note);
   }
+  if (task.unfinished_thinking() > 0) {
+    append_clause(share_of_items(task.unfinished_thinking(), task) +
+                      " generated texts never finished thinking, so they have no answer",
+                  note);
+  }
   return note;
 }
 
@@ -127,6 +153,7 @@ std::string actionable_note(const pb::TaskResult& task) {
 std::vector<std::string> result_notes(const pb::JobResult& result) {
   std::vector<std::string> lines = {result.note()};
   for (const pb::TaskResult& task : counted_entries(result)) {
+    if (task.repeats() > 1) lines.push_back(repeats_line(task));
     if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {
       lines.push_back(task.task() + ": " + cuts);
     }
@@ -139,6 +166,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
     lines.emplace_back(
         "The pool answered the uploaded requests; their client computes the metrics.");
   }
+  lines.push_back(reported_line(result));
   lines.push_back(float32_line(result));
   return printable_lines(std::move(lines));
 }

@@ -77,10 +77,10 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
               {filter.machine});
   }
   if (filter.shares) {
-    // Another --limit has another digest, and the same beginning.
+    // Digests of requests cannot decide: a chat template or another --limit changes them.
     where.add(
-        "EXISTS (SELECT 1 FROM item_marks there JOIN item_marks here ON there.task = here.task AND "
-        "(there.task_digest = here.task_digest OR there.items <> here.items) WHERE there.job = "
+        "EXISTS (SELECT 1 FROM item_marks there JOIN item_marks here ON there.task = here.task "
+        "WHERE there.job = "
         "jobs.job AND there.run = jobs.run AND here.job = :job_of_shares AND here.run = " +
             std::to_string(filter.shares->number) +
             " AND (there.job <> here.job OR there.run <> here.run))",

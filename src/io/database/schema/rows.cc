@@ -12,6 +12,7 @@
 #include "roles/database.h"
 #include "wire/job_state.h"
 #include "wire/pool_role.h"
+#include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/task_options.h"
 
@@ -38,9 +39,9 @@ void write_result(soci::session& sql, const pb::JobRow& row, const pb::TaskResul
   double value = metric.value(), error = metric.stderr();
   soci::indicator is_known =
       metric.has_stderr() && std::isfinite(error) ? soci::i_ok : soci::i_null;
-  const long long shots = task.num_fewshot(), items = task.items(), documents = task.documents(),
-                  votes = task.least_votes(), wanted = task.wanted_votes(),
-                  below = task.items_below();
+  const long long shots = task.num_fewshot(), items = wire::document_count(task),
+                  documents = task.documents(), votes = task.least_votes(),
+                  wanted = task.wanted_votes(), below = task.items_below();
   sql << "INSERT INTO results (job, run, task, metric, version, shots, value, stderr, n, "
          "documents, votes, wanted, items_below, note) VALUES (:job, :run, :task, :metric, "
          ":version, :shots, :value, :stderr, :n, :documents, :votes, :wanted, :below, :note) "

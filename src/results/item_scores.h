@@ -1,0 +1,45 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/digest.h"
+#include "base/result.h"
+#include "eval/item.h"
+#include "eval/scoring.h"
+#include "wire/pb.h"
+
+// Reads what a finished run stores about its items' scores.
+namespace muster::results {
+
+// Returns the chunk of a task's results that contains the item with this index.
+using ChunkReader = std::function<Result<pb::ItemChunk>(uint32_t item)>;
+
+// Whether the task's result defines its metrics, because lm-eval scored it or it has repeats.
+// Otherwise `scoring` does, and eval::judge() gives an item's values.
+bool has_stored_metrics(const eval::Scoring& scoring, const pb::TaskResult& task);
+
+// None if the metric has no number for this item.
+std::optional<double> stored_value(const pb::Metric& metric, const pb::ItemResult& item);
+
+// What a filter extracts from `text`, which is the item's eval::answer_text(). None if the filter
+// is lm-eval's and extracts nothing from any text, or if the item has not been scored.
+std::optional<std::string> filter_answer(const eval::Scoring& scoring, const pb::TaskResult& task,
+                                         const pb::ItemResult& item, const std::string& filter,
+                                         const std::string& text);
+
+// The thinking with its end marker, or the whole text if that never came.
+std::string thinking_text(const pb::Response& response);
+
+// TaskResult.documents_digest as it would be if the task had only `items`, its first ones.
+Digest first_documents_digest(const pb::TaskResult& task, const std::vector<eval::Item>& items);
+
+// For each of the first `count` documents, the mean of its items' values[index]. It holds one chunk
+// at a time. Errors are those of `read`, or kDataLoss if a value is not stored.
+Result<std::vector<double>> read_document_values(const ChunkReader& read,
+                                                 const pb::TaskResult& task, uint32_t index,
+                                                 size_t count);
+
+}  // namespace muster::results

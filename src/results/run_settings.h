@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+
+#include "base/json.h"
+#include "wire/pb.h"
+
+// The settings of chat and generation that make scores incomparable. They form a JSON object with
+// those of these keys that are set, so that of a default run is empty:
+//
+//   apply_chat_template   true, or the template's name
+//   system_instruction, think_end_token, lm_eval_version   text
+//   fewshot_as_multiturn  true
+//   chat_template_args, gen_kwargs   objects
+//   repeats               at least 2
+namespace muster::results {
+
+Json run_settings(const pb::JobRequest& request);
+
+// The same for any reader. An upload's system prompt is private, so a digest replaces it.
+Json public_settings(const pb::JobRequest& request);
+
+// Those of public_settings() that can change the score of this task or group.
+Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task);
+
+// 16 hex digits that identify the settings. Empty for a default run.
+std::string settings_id(const Json& settings);
+
+// One printable line, such as "chat template, enable_thinking=true, 8 samples, lm-eval 0.4.13".
+std::string describe_settings(const Json& settings);
+
+// A sentence that names the settings which only A or only B has. Empty if they are equal.
+std::string describe_difference(const Json& a, const Json& b);
+
+}  // namespace muster::results

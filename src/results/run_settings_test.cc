@@ -1,0 +1,88 @@
+#include "results/run_settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "results/main_scores.h"
+#include "results/summary.h"
+#include "wire/results/task_notes.h"
+
+namespace muster::results {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+
+pb::JobRow chat_run(const std::string& output_type) {
+  pb::JobRow run;
+  run.set_state(pb::JOB_STATE_DONE);
+  run.mutable_request()->mutable_lm_eval()->set_apply_chat_template(true);
+  pb::TaskResult& task = *run.mutable_result()->add_tasks();
+  task.set_task("t");
+  task.set_output_type(output_type);
+  task.set_num_fewshot(2);
+  task.add_metrics()->set_name("acc");
+  return run;
+}
+
+TEST(RunSettings, SeparateExactlyTheScoresThatTheyCanChange) {
+  for (const auto& [output_type, distinct] :
+       {std::pair("generate_until", 11U), {"multiple_choice", 8U}}) {
+    std::vector<pb::JobRow> runs(11, chat_run(output_type));
+    const auto chat = [&](size_t i) { return runs[i].mutable_request()->mutable_lm_eval(); };
+    chat(1)->set_apply_chat_template(false);
+    chat(2)->set_template_name("tools");
+    chat(3)->set_system_instruction(std::string(100, 'x') + "a");
+    chat(4)->set_system_instruction(std::string(100, 'x') + "b");
+    chat(5)->set_fewshot_as_multiturn(true);
+    chat(6)->set_template_args(R"({"enable_thinking":false})");
+    chat(7)->set_version("0.5.0");
+    runs[8].mutable_request()->set_think_end_token("</think>");
+    runs[9].mutable_request()->set_gen_kwargs(R"({"min_p":0.1})");
+    runs[10].mutable_request()->set_repeats(2);
+    std::set<std::string> ids, labels, keys;
+    for (const pb::JobRow& run : runs) {
+      const MainScore score = main_scores(run).at(0);
+      ids.insert(settings_id(score_settings(run.request(), score.task)));
+      labels.insert(score.settings);
+      keys.insert(score.key);
+    }
+    EXPECT_EQ(ids.size(), distinct);
+    EXPECT_EQ(labels.size(), distinct);
+    EXPECT_EQ(keys.size(), distinct);
+  }
+}
+
+TEST(RunSettings, ModelsWithDifferentTemplatesShareAColumn) {
+  std::vector<SummaryRow> rows;
+  for (const char* model : {"a", "b"}) {
+    pb::JobRow run = chat_run("multiple_choice");
+    run.mutable_request()->set_manifest(model);
+    run.mutable_result()->mutable_tasks(0)->set_task_digest(model);
+    rows.push_back({.model = model, .run = run});
+  }
+  EXPECT_EQ(Summary(rows).json()["columns"].size(), 1);
+  rows[1].run.mutable_result()->mutable_tasks(0)->set_documents_digest("other");
+  EXPECT_EQ(Summary(rows).json()["columns"].size(), 2);
+}
+
+TEST(RunSettings, TablesCountDocumentsAndLabelReportedScores) {
+  pb::JobRow run = chat_run("generate_until");
+  pb::TaskResult& task = *run.mutable_result()->mutable_tasks(0);
+  task.set_items(24);
+  task.set_repeats(8);
+  task.set_evaluated_documents(3);
+  task.set_documents(30);
+  task.set_unfinished_thinking(5);
+  task.set_reported(true);
+  const Summary summary(std::vector{SummaryRow{.model = "m", .run = run}});
+  EXPECT_THAT(summary.legend(), Contains(HasSubstr("3 of 30 documents; chat template; reported")));
+  for (const char* text : {"3 documents, 8 samples", "5 of 24 generated texts never", "Reported"}) {
+    EXPECT_THAT(wire::result_notes(run.result()), Contains(HasSubstr(text)));
+  }
+}
+
+}  // namespace
+}  // namespace muster::results

@@ -1,0 +1,20 @@
+#pragma once
+
+#include "web/api/api.h"
+#include "web/request/body.h"
+#include "wire/pb.h"
+
+// The fields of a submission for chat, thinking, generation and repeats.
+namespace muster::web {
+
+// Whether a coordinator that is online has lm-eval.
+bool has_lm_eval(const ApiSources& sources);
+
+// Copies the fields to `request`, and refuses those of a wrong type or size in `body`. A field that
+// changes the prompts sets `lm_eval`.
+void read_settings(Body& body, pb::JobRequest& request);
+
+// Refuses, in `body`, the settings that contradict each other or that the pool cannot apply.
+void check_settings(const pb::JobRequest& request, Body& body);
+
+}  // namespace muster::web
