@@ -34,6 +34,12 @@ class SubmitOptions(ConnectionOptions, total=False):
     seed: int | str | None
     gen_kwargs: Mapping[str, object] | str | None
 
+    apply_chat_template: bool | str
+    system_instruction: str | None
+    fewshot_as_multiturn: bool | None
+    repeats: int | None
+    include_path: StrPath | None
+    confirm_run_unsafe_code: bool
     redundancy: int | Literal["auto"] | None
     quorum_wait: float | None
     username: str | None
@@ -78,11 +84,13 @@ def run_arguments(model: StrPath, tasks: Tasks, options: Mapping[str, object]) -
 
 
 def flags(options: Mapping[str, object]) -> list[str]:
-    """None and False omit a flag."""
+    """None omits a flag, and so does False unless the flag can be on by default."""
     arguments = []
     for name, value in options.items():
         if value is True:
             arguments.append(f"--{name}")
+        elif value is False and name == "fewshot_as_multiturn":
+            arguments.append(f"--{name}=false")
         elif value is not None and value is not False:
             for word in _words(name, value):
                 # With "=", a value cannot pass for a flag. A bare "--name=" would consume the next argument.

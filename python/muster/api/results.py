@@ -23,6 +23,9 @@ class TaskResult:
 
     A metric's name includes its filter, if any: "acc", "exact_match,strict-match". `votes` is the smallest number of
     machines that agreed on an item. `num_fewshot` is None if a group's tasks differ. `note` explains omitted metrics.
+
+    `items` counts documents, and `samples` all their repeats. `cut_texts` and `unfinished_thinking` count samples.
+    `reported` means that the submitter computed the scores, rather than the pool.
     """
 
     name: str
@@ -32,6 +35,10 @@ class TaskResult:
     votes: int
     subtasks: tuple[str, ...]
     note: str
+    samples: int = 0
+    cut_texts: int = 0
+    unfinished_thinking: int = 0
+    reported: bool = False
 
     def __getitem__(self, metric: str) -> Metric:
         if metric not in self.metrics:
@@ -117,6 +124,10 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
                 higher_is_better=directions[metric],
             )
     shots = {raw["n-shot"][leaf] for leaf in leaves}
+
+    def total(key: str) -> int:
+        return sum(raw["muster"].get(key, {}).get(leaf, 0) for leaf in leaves)
+
     return TaskResult(
         name=name,
         metrics=metrics,
@@ -125,4 +136,8 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         votes=min(raw["muster"]["votes"][leaf]["least"] for leaf in leaves),
         subtasks=tuple(raw["group_subtasks"].get(name, ())),
         note=raw["muster"]["task_notes"].get(name, ""),
+        samples=total("samples"),
+        cut_texts=total("cut_texts"),
+        unfinished_thinking=total("unfinished_thinking"),
+        reported=total("reported") > 0,
     )
