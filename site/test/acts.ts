@@ -4,6 +4,7 @@ import type { Page } from 'playwright-core';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
 import { broken_words, settled } from './browser.ts';
 import { hex, kDropped, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
+import { kChatItem } from './fixtures_items.ts';
 import { pool } from './stand_in.ts';
 
 const run_word = (i: number) => run(i).slice('/jobs/'.length).replace('/', '.');
@@ -634,6 +635,27 @@ await test('kinds: generated text stays text, beside its filters and its target'
   assert.match((await generated.locator('pre').textContent())!, /<script>alert\(1\)<\/script>/);
   assert.match((await page.getByRole('region', { name: 'Target', exact: true }).textContent())!, /#### 27/);
   assert.match((await page.locator('#votes-title').textContent())!, /reused from an earlier job/);
+});
+await test('chat: thinking is rendered on request, as text', '', async (page) => {
+  await shown(page, `${run(kWithGroups)}/items/gsm8k/${kChatItem}`);
+  await page.getByRole('cell', { name: 'token limit, still thinking' }).waitFor();
+  assert.match((await page.getByRole('region', { name: 'Conversation' }).textContent())!, /<script>alert\(1\)<\/script>/);
+  assert.equal(await page.locator('.thinking').count(), 0);
+  await page.locator('summary', { hasText: 'Thinking' }).click();
+  assert.match((await page.locator('.thinking').textContent())!, /<script>alert\(1\)<\/script>.*<\/think>$/s);
+});
+await test('chat: the form submits any task with its settings', 'user=lender', async (page) => {
+  await shown(page, '/submit?model=gpt2&tasks=gsm8k');
+  await page.getByLabel('Other lm-eval tasks').pressSequentially('gsm8k_cot, aime25');
+  await page.getByLabel('Apply the chat template').check();
+  await page.getByLabel('Thinking', { exact: true }).selectOption('On');
+  await page.getByLabel('Repeats').fill('8');
+  await page.getByLabel('Temperature').fill('0.6');
+  const sent = page.waitForRequest((request) => request.method() === 'POST' && request.url().endsWith('/jobs'));
+  await page.getByRole('button', { name: 'Run', exact: true }).click();
+  assert.partialDeepStrictEqual((await sent).postDataJSON(), {
+    tasks: ['gsm8k', 'gsm8k_cot', 'aime25'], apply_chat_template: true, enable_thinking: true, think_end_token: '</think>', repeats: 8, gen_kwargs: { do_sample: true, temperature: 0.6 },
+  });
 });
 await test('kinds: the items of a perplexity are neither correct nor wrong', '', async (page) => {
   await shown(page, run(9));

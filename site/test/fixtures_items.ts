@@ -19,6 +19,18 @@ function generated(item: Item, question: string): Item {
   };
 }
 
+export const kChatItem = 21;  // Of gsm8k: the second of four samples, with 100,000 words of thinking.
+
+function as_chat(item: Item, question: string): Item {
+  const messages = [['system', 'Answer briefly.'], ['user', 'What is 2 * 4?'], ['assistant', '8'], ['user', `${question} ${fx.kHostile.markup}`]].map(([role, content]) => ({ role: role!, content: content! }));
+  const samples = [0, 1, 2, 3].map((index): Row => ({
+    number: kChatItem - 1 + index, subject: '', question, settled: true, gold: null, chosen: null, margin: null, tie: false, votes: item.vote_count,
+    right: index === 0, answer: index === 0 ? '207' : '[invalid]', tokens: 100_000 + index, ending: index === 3 ? 'limit' : 'stop_string', finished_thinking: index !== 3,
+  }));
+  const thinking = `${fx.kHostile.markup}${'Wait, let me count again.\n'.repeat(20_000)}</think>`;
+  return { ...item, messages, samples, sample: { document: 5, index: 1, count: 4 }, scored_by: 'lm_eval', generation: { ...item.generation!, thinking, finished_thinking: true } };
+}
+
 function of_its_kind(item: Item, task: fx.TaskFixture): Item {
   const row = task.row(item.number), with_prompt = (prompt: string) => ({ ...item, prompt, prompt_characters: Array.from(prompt).length, fewshot_characters: 0 });
   const texts = item.choices.map(({ stands_for, ...choice }) => ({ ...choice, text: ` ${stands_for}` }));
@@ -29,6 +41,7 @@ function of_its_kind(item: Item, task: fx.TaskFixture): Item {
   }
   if (task.kind === undefined) return item;
   const other = { ...with_prompt(row.question), kind: task.kind, output_type: fx.output_of(task), subject: '', choices: [], margin: null, tie: false, right: fx.is_judged(task) ? item.right : null };
+  if (task.kind === 'generate' && item.number === kChatItem) return as_chat(generated(other, row.question), row.question);
   if (task.kind === 'generate') return generated(other, row.question);
   const continuations = texts.slice(0, task.metric === '' ? undefined : 1).map((choice) => ({ ...choice, gold: false, chosen: false, is_greedy: other.right === true }));
   if (task.kind === 'loglikelihood') return { ...other, continuations };

@@ -1,6 +1,7 @@
 // Every page in every state: which URL, in which pool. `does` brings a page into its state after it was opened.
 import type { Page } from 'playwright-core';
 import { kDropped, kJobs, kOfPlugin, kOwnFile, kWithGroups, hex, model } from './fixtures.ts';
+import { kChatItem } from './fixtures_items.ts';
 
 export interface View { name: string; url: string; pool?: string; does?: (page: Page) => Promise<void>; expects?: number }
 // The pool of the docs' pictures lacks some jobs, whose views it does not show.
@@ -58,6 +59,7 @@ export const kViews: View[] = [
   { name: 'item-open', url: `${run(0)}/items/mmlu/14000` },
   ...[0, 1, 14].map((n) => ({ name: `item-generated-${n}`, url: `${run(kWithGroups)}/items/gsm8k/${n}` })),
   ...['lambada_openai', 'winogrande', 'truthfulqa_mc2'].map((task) => ({ name: `item-${task}`, url: `${run(kWithGroups)}/items/${task}/2` })),
+  { name: 'item-chat', url: `${run(kWithGroups)}/items/gsm8k/${kChatItem}`, does: (page) => page.locator('summary', { hasText: 'Thinking' }).click() },
   { name: 'item-perplexity', url: `${run(9)}/items/wikitext/2` },
   { name: 'item-plugin', url: `${run(kOfPlugin)}/items/tinyMMLU/2`, pool: 'user=lender' },
   { name: 'item-private', url: `${run(kOwnFile)}/items/own_questions/2` },
@@ -108,6 +110,7 @@ export const kViews: View[] = [
   { name: 'compare-running', url: `/compare?a=${word(5)}&b=${word(0)}`, expects: 409 },
   { name: 'submit', url: '/submit', pool: 'user=lender' },
   { name: 'submit-filled', url: '/submit?model=EleutherAI/pythia-14m&tasks=tinyMMLU', pool: 'user=lender', does: (page) => page.waitForTimeout(700) },
+  { name: 'submit-chat', url: '/submit?model=gpt2&tasks=gsm8k&chat=1&system=Be+brief.&repeats=8&temperature=hot', pool: 'user=lender' },
   { name: 'submit-group', url: '/submit?model=gpt2&tasks=exams,gsm8k', pool: 'user=lender', does: click('Show parts of exams') },
   { name: 'submit-problem', url: '/submit?model=EleutherAI/pythia-410m&tasks=tinyMMLU', pool: 'user=lender', does: (page) => page.waitForTimeout(700) },
   { name: 'submit-signed-out', url: '/submit' },

@@ -5,13 +5,13 @@ import { nats, score } from './format.ts';
 // Why the text of an item is missing.
 export const kNoText: Record<Schemas['TextStatus'], string> = {
   shown: '',
-  private: 'This job was uploaded. Only its submitter and operators can see its prompts, targets and generated text.',
+  private: 'This task was uploaded or has gated data. Only its submitter and operators can see its prompts, targets and generated text.',
   dropped: 'The prompts of this run are no longer stored. Its answers and votes are kept.',
   not_built: 'The prompts of this run have not been built yet.',
   other_release: 'The prompts are not available because another muster release created these items.',
 };
 
-type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'right' | 'choices' | 'metrics' | 'continuations'>;
+type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'right' | 'choices' | 'metrics' | 'continuations' | 'scored_by' | 'generation'>;
 
 function about_choices({ choices, right, metrics }: Judged): string {
   const gold = choices.filter((choice) => choice.gold), said = choices.find((choice) => choice.chosen)?.label, mass = metrics[0]?.value ?? null;
@@ -22,10 +22,19 @@ function about_choices({ choices, right, metrics }: Judged): string {
   return `The model chose ${said}, but the correct answer is ${gold[0]!.label}.`;
 }
 
+const kEndings: Record<Schemas['Ending'], string> = { end_token: 'end token', stop_string: 'stop string', limit: 'token limit' };
+// How a generated text ended. Empty if that is not known.
+export function ending(text: Pick<Schemas['ItemRow'], 'ending' | 'finished_thinking'>): string {
+  return [...(text.ending ? [kEndings[text.ending]] : []), ...(text.finished_thinking === false ? ['still thinking'] : [])].join(', ');
+}
+
 // What became of an item, in one sentence.
 export function verdict(item: Judged): string {
   if (!item.settled) return 'This item is not settled yet.';
   if (item.kind === 'rolling') return `The text has a log-likelihood of ${nats(item.continuations?.[0]?.loglikelihood ?? null)} nats.`;
+  if (item.generation?.finished_thinking === false) return 'The model never finished thinking, so it gave no answer.';
+  if (item.scored_by && item.right === null) return item.metrics.length > 0 ? 'This item is settled and scored.' : 'This item is settled. It has no score of its own so far.';
+  if (item.scored_by && item.choices.length === 0) return `The answer is ${item.scored_by === 'submitter' ? 'reported' : 'scored'} as ${item.right ? 'correct' : 'wrong'}.`;
   if (item.right === null) return 'This item is settled. The pool does not score it.';
   if (item.kind === 'generate') return `The generated answer ${item.right ? 'matches' : 'does not match'} the target.`;
   if (item.kind === 'loglikelihood') return `Greedy decoding ${item.right ? 'gives' : 'does not give'} the expected continuation.`;

@@ -51,7 +51,7 @@ export function items_text({ n, documents }: Series): string {
 
 // A name for each series: its task, and whatever tells it from other series of that task.
 export function series_names(all: Series[]): string[] {
-  const facts = [metric_and_shots, items_text, (one: Series) => one.checkpoints, (one: Series) => one.dtype, (one: Series) => one.options];
+  const facts = [metric_and_shots, items_text, (one: Series) => one.checkpoints, (one: Series) => one.dtype, (one: Series) => one.options, (one: Series) => one.settings_label ?? ''];
   const names = all.map((series) => {
     const namesakes = all.filter((other) => other.task === series.task);
     const telling = facts.filter((fact) => namesakes.some((other) => fact(other) !== fact(series)));

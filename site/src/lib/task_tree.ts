@@ -43,13 +43,23 @@ export function catalog_rows(list: Schemas['TaskList']): CatalogRow[] {
   });
 }
 
+// The tasks and groups of lm-eval that are on the leaderboard.
+export function other_rows({ others = [] }: Schemas['TaskList']): CatalogRow[] {
+  const by_name = new Map(others.map((other) => [other.name, other])), nested = new Set(others.flatMap((other) => other.children));
+  const groups = others.filter((other) => other.children.length > 0).sort((a, b) => Number(nested.has(a.name)) - Number(nested.has(b.name)));
+  return task_tree([...by_name.keys()], groups.map(({ name, children }) => ({ group: name, children }))).flatMap((row): CatalogRow[] => {
+    const other = by_name.get(row.name);
+    return other ? [{ ...row, title: 'From lm-eval', documents: other.documents, shots: null, has_score: true, results: other.results }] : [];
+  });
+}
+
 // Whether a group's score includes the row.
 export function is_aggregated(row: TreeRow, rows: CatalogRow[]): boolean {
   return rows.some((other) => other.has_score && row.ancestors.includes(other.name));
 }
 
 // "mmlu, hellaswag" or "a, b, c and 9 more", of a job's tasks as its submitter named them.
-export function task_names(job: Pick<Schemas['JobRef'], 'tasks' | 'selection' | 'uploaded'>, most = 3): string {
+export function task_names(job: Pick<Schemas['JobRef'], 'tasks' | 'selection' | 'uploaded'> & { reported?: boolean }, most = 3): string {
   const names = job.selection ?? job.tasks, more = names.length - most;
-  return names.slice(0, most).join(', ') + (more > 0 ? ` and ${more} more` : '') + (job.uploaded ? ' (uploaded)' : '');
+  return names.slice(0, most).join(', ') + (more > 0 ? ` and ${more} more` : '') + (job.reported ? ' (reported)' : job.uploaded ? ' (uploaded)' : '');
 }

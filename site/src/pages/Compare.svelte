@@ -34,6 +34,7 @@
     const scores = [data?.a.score, data?.b.score].filter((one): one is Schemas['Score'] => one != null);
     return axis_of(scores.flatMap((one) => [one.value ?? NaN, one.interval?.low ?? NaN, one.interval?.high ?? NaN]));
   });
+  const unit = $derived(data?.has_samples ? 'document' : 'item');
   // A chance stays on one line.
   const unbroken = (sentence: string) => sentence.replace(/p [=<] /, (words) => words.replaceAll(' ', '\u00a0'));
   const swap = () => go(with_query({ a: b, b: a, only: only === 'only_a' ? 'only_b' : only === 'only_b' ? 'only_a' : (only ?? null) }));
@@ -64,13 +65,15 @@
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
         {@render task_picker()}
-        {#if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
-        {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} items and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} items that they share.</p>{/if}
+        {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
+        {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
+        {:else if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
+        {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
         <section class="card stack">
           <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '', data.a.score?.filter)}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
-              <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+              <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
             {/if}
           {/each}
           <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>
@@ -80,12 +83,12 @@
             <div class="line"><span></span><span></span><span></span><AxisLine axis={own} most={5} /></div>
           {/if}
           <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
-          {#if data.test}<p class="caption">The runs are compared item by item with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
+          {#if data.test}<p class="caption">The runs are compared {unit} by {unit} with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
         </section>
-        {#if data.test === 'mcnemar'}
+        {#if data.test === 'mcnemar' || (data.test && data.has_samples)}
           <section class="card stack">
-            <h2>Items</h2>
-            <Fourfold counts={data.counts} />
+            <h2>{data.has_samples ? 'Correct samples by document' : 'Items'}</h2>
+            {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
             {#if data.items.length === 0}<Empty says="No items match this filter." />
             {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}

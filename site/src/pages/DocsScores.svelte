@@ -26,7 +26,7 @@
   <h2 id="lm-eval">Differences from lm-eval</h2>
   <p>The built-in tasks have the prompts, few-shot examples and metrics of lm-eval 0.4.13. Rounding can decide a near tie differently, and sampled text differs. The tiny tasks are ranked by their <a href="#metric">plain mean</a>, whereas lm-eval reports only an estimate. <code>docs/scoring.md</code> in muster’s source lists every difference.</p>
   <h2 id="ranked">What is ranked</h2>
-  <p>The leaderboard has each model’s full run of a built-in task or group with the most votes, and of those the latest. It leaves out private runs, uploaded jobs, models with options such as an adapter, and scores that another seed or other generation settings changed.</p>
+  <p>The leaderboard has each model’s full run of a task or group with the most votes, and of those the latest. It leaves out private runs, uploaded jobs, models with options such as an adapter, and scores that another seed changed. Runs that differ in the chat template’s use, the system prompt, thinking, generation settings, repeats or lm-eval’s version are ranked separately.</p>
   <h2>How an answer is settled</h2>
   <p>An item is settled when enough machines <a href="#votes">agree</a>. The symbol <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 0, same_bits: true, trusted_alone: false }} /></span> means that two machines agreed, and <span class="pips"><Pips votes={{ agree: 2, wanted: 2, disagree: 1, same_bits: true, trusted_alone: false }} /></span> means that a third machine was outvoted.</p>
   <h2>Comparing two models</h2>

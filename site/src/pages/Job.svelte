@@ -6,6 +6,7 @@
   import ItemExplorer from '../parts/items/ItemExplorer.svelte';
   import JobFiles from '../parts/jobs/JobFiles.svelte';
   import JobScores from '../parts/jobs/JobScores.svelte';
+  import JobSettings from '../parts/jobs/JobSettings.svelte';
   import Linked from '../parts/display/Linked.svelte';
   import Missing from '../parts/display/Missing.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
@@ -26,6 +27,7 @@
   import { linked } from '../lib/linked.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { add_to_query, settings_of_run } from '../lib/run_settings.ts';
   import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, capital, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';
@@ -78,13 +80,14 @@
     if (!data) return `job ${short(job)} · muster`;
     return data.state === 'running' ? `${percent(data.settled, data.total)} ${data.model.label ?? data.model.name}` : `${kJobWords[data.state]}: ${data.model.label ?? data.model.name} · muster`;
   });
-  const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored') ?? false);
+  const is_scored = $derived(detail.data?.task_details.some((task) => task.output_type !== 'unscored' || task.scores.length > 0) ?? false);
   const below = $derived(detail.data?.task_details.reduce((sum, task) => sum + (task.counts.below ?? 0), 0) ?? 0);
   const kMaxDisputed = 5;  // Tasks that the status line names.
   const disputed = $derived(detail.data?.task_details.filter((task) => (task.counts.disagreed ?? 0) > 0) ?? []);
 
   const parts_of = ({ job, run, tasks }: Schemas['JobDetail'], text: string) => linked(text, tasks, (task, number) => item_path(job, run, task, number));
 
+  const form_settings = $derived(settings_of_run(detail.data?.run_settings ?? {}));
   // The form, filled in with what was asked, of the very same weights.
   function again_path(data: Schemas['JobDetail']): string {
     const query = new URLSearchParams({ model: `${data.model.name}@${data.model.commit}`, tasks: (data.selection ?? data.tasks).join(',') });
@@ -92,6 +95,7 @@
     if (typeof data.shots_to_repeat === 'number') query.set('shots', String(data.shots_to_repeat));
     query.set('votes', data.adaptive ? 'auto' : String(data.votes_wanted));
     if (data.private) query.set('private', '1');
+    if (form_settings) add_to_query(form_settings, query);
     return `/submit?${query}`;
   }
   // Of a run that ended early. What settled last may not have been told any more.
@@ -112,7 +116,7 @@
         <h1 class="title"><Shape of={data.state} size={18} /> <ModelLink model={data.model} with_commit /> <span class="tasks second" dir="auto">{task_names(data, 6)}</span></h1>
         <div class="row no-print">
           {#if data.can_cancel}<button onclick={() => ((cancel_problem = ''), confirm?.ask())}>Cancel</button>{/if}
-          {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && !data.settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
+          {#if is_over && data.state !== 'done' && !data.model.is_directory && !data.model.options && !data.uploaded && form_settings && !session.lacks('submit')}<a class="button" href={again_path(data)}>Run again</a>{/if}
           {#if data.state === 'done' && is_scored && !session.lacks('items')}<a class="button" href="/compare?a={run_word(data.job, data.run)}">Compare with…</a>{/if}
         </div>
       </div>
@@ -123,7 +127,6 @@
         <span>submitted <When ms={data.accepted_at_ms} /></span><span style:overflow-wrap="anywhere">{with_options(data.model.dtype, data.model)}</span>
         <span>{data.adaptive ? 'trusted machines answer alone' : `${counted(data.votes_wanted, 'vote')} per item`}{below > 0 && !data.adaptive ? ` requested; ${counted(below, 'item')} had fewer` : ''}</span>
         {#if data.limit !== null}<span>limit {data.limit}</span>{/if}
-        {#if data.settings}<code>{data.settings}</code>{/if}
       </p>
     </header>
 
@@ -158,7 +161,8 @@
       {/if}
     </section>
 
-    {#if data.report}<Reported report={data.report} by={data.by} />{/if}
+    <JobSettings settings={data.run_settings ?? {}} />
+    {#if data.report && !data.reported}<Reported report={data.report} by={data.by} />{/if}
     {#if data.timeline}<Timeline timeline={data.timeline} />{/if}
 
     {#snippet more()}
@@ -196,13 +200,14 @@
         </div>
         <div class="stack">
           <section class="card stack tight">
-            {#if data.uploaded}
+            {#if data.command === ''}
               <h2>Uploaded job</h2>
               <p class="second small-text">The submitter built these requests with the lm-eval plugin or from a file. The same command on the same input attaches to this job.</p>
             {:else}
               <h2>Equivalent command</h2>
               <Command command={data.command} />
-              {#if data.command_is_redacted}<p class="second small-text">Only the job’s owner and operators see where the model’s files are. Replace the paths with those of your own copy.</p>{/if}
+              {#if data.uploaded}<p class="second small-text">The submitter’s machine built these tasks. They may also need --include_path, --confirm_run_unsafe_code or access to their data.</p>{/if}
+              {#if data.command_is_redacted}<p class="second small-text">Only the job’s owner and operators see where the model’s files are{data.uploaded ? ', and the system prompt' : ''}. Replace the paths with those of your own copy.</p>{/if}
             {/if}
             {#if !session.lacks('items')}<JobFiles detail={data} />{/if}
           </section>

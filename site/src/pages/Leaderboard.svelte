@@ -24,19 +24,19 @@
   import { listen } from '../lib/live.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
-  import { catalog_rows } from '../lib/task_tree.ts';
+  import { catalog_rows, other_rows } from '../lib/task_tree.ts';
   import { metric_and_shots, rank, run_path, run_word } from '../lib/words.ts';
   import { go, place, with_query } from '../lib/router.svelte.ts';
 
   const view = $derived({
     task: place.query.get('task')?.split(',').filter((name) => name !== '').slice(0, 4),
     metric: place.query.get('metric') ?? undefined, filter: place.query.get('filter') ?? undefined, shots: place.query.has('shots') ? Number(place.query.get('shots')) : undefined, q: place.query.get('q') ?? undefined,
-    show: place.query.get('show') === 'all' ? ('all' as const) : undefined, pin: place.query.get('pin') ?? undefined,
+    show: place.query.get('show') === 'all' ? ('all' as const) : undefined, pin: place.query.get('pin') ?? undefined, settings: place.query.get('settings') ?? undefined,
   });
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const board = resource((signal) => GET('/leaderboard', { params: { query: { ...view, cursor, limit: 50 } }, signal }));
   const tasks = resource((signal) => GET('/tasks', { signal }));
-  const catalog = $derived(tasks.data ? catalog_rows(tasks.data) : []);
+  const catalog = $derived(tasks.data ? [...catalog_rows(tasks.data), ...other_rows(tasks.data)] : []);
 
   // A group's score stands for those of its parts.
   const is_in_view = (name: string) => shown_tasks.includes(name) || catalog.some((row) => shown_tasks.includes(row.name) && row.ancestors.includes(name));
@@ -73,7 +73,7 @@
   const shown_tasks = $derived(board.data?.columns.map((column) => column.task) ?? view.task ?? []);
   const room = $derived(room_for_more(shown_tasks.length, view.pin !== undefined));
   const more = $derived(kMoreColumns.filter((column) => (place.query.get('cols') ?? '').split(',').includes(column)).slice(0, room));
-  const sorted_by = (task: string) => with_query({ task: [task, ...shown_tasks.filter((other) => other !== task)].slice(0, 4).join(','), metric: null, filter: null, shots: null });
+  const sorted_by = (task: string) => with_query({ task: [task, ...shown_tasks.filter((other) => other !== task)].slice(0, 4).join(','), metric: null, filter: null, shots: null, settings: null });
   const versus = (versus: Schemas['Versus']): string =>
     versus.verdict === 'pinned' ? 'baseline'
     : versus.verdict === 'incomparable' ? 'no items in common'
@@ -128,6 +128,9 @@
           </Empty>
         {/if}
       {:else if first}
+        {#each data.columns as column, c (column.task)}
+          {#if column.settings}<p class={['small-text', c > 0 && 'other']}><strong>{column.task}</strong> with <bdi>{column.settings.label}</bdi></p>{/if}
+        {/each}
         <LmEvalNote />
         <IntervalKey chance={first.chance !== null} best={first.best !== null && first.best.low < (first.axis?.high ?? 0) && first.best.high > (first.axis?.low ?? 0)} partial={has_partial} unknown={has_unknown} />
         <table class="table board">

@@ -18,7 +18,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
-  import { board_path, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
+  import { board_path, is_share, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // svelte-ignore state_referenced_locally
@@ -35,8 +35,10 @@
     resync: (event) => !is_of_map(event) && detail.again(),
   });
   const ends = (cell: Schemas['Cell']) => (cell.value === null ? [] : [cell.value, ...(cell.interval ? [cell.interval.low, cell.interval.high] : [])]);
+  // Those of default runs come first, and the others under their settings.
+  const scores = $derived([...(detail.data?.scores ?? [])].sort((a, b) => (a.column.settings?.label ?? '').localeCompare(b.column.settings?.label ?? '')));
   // One axis for all proportions. Other values share no scale, so their intervals are written out.
-  const shares = $derived(detail.data?.scores.filter((one) => one.column.is_proportion) ?? []);
+  const shares = $derived(detail.data?.scores.filter((one) => is_share(one.column, one.cell.value)) ?? []);
   const axis = $derived(axis_of(shares.flatMap((one) => [...ends(one.cell), ...(one.column.chance === null ? [] : [one.column.chance])])));
 </script>
 
@@ -77,13 +79,14 @@
             <tr><th>Task</th><th class="wide"><Definition term="metric" text="Metric" /></th><th class="right"><Definition term="score" text="Score" /></th><th class="plot"><span class="visually-hidden">Confidence interval</span>{#if shares.length > 0}<AxisLine {axis} most={5} />{/if}</th><th class="right wide"><Definition term="n" text="n" /></th><th class="wide"><Definition term="votes" text="Votes" /></th><th><Definition term="rank" text="Rank" /></th><th class="wide">Next better</th></tr>
           </thead>
           <tbody>
-            {#each data.scores as one (one.column.task + one.column.metric + one.column.filter + one.column.shots)}
+            {#each scores as one, at (board_path(one.column))}
+              {#if one.column.settings && one.column.settings.id !== scores[at - 1]?.column.settings?.id}<tr><td colspan="8" class="settings strong" dir="auto">With {one.column.settings.label}</td></tr>{/if}
               <tr>
                 <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a><span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
                 <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
                 <td class="right strong">{score(one.cell.value)}</td>
                 <td class="plot">
-                  {#if one.cell.value !== null && !one.column.is_proportion}<span class="second">{one.cell.interval ? range(one.cell.interval.low, one.cell.interval.high) : 'no interval'}</span>
+                  {#if one.cell.value !== null && !is_share(one.column, one.cell.value)}<span class="second">{one.cell.interval ? range(one.cell.interval.low, one.cell.interval.high) : 'no interval'}</span>
                   {:else if one.cell.value !== null}
                     <Interval {axis} value={one.cell.value} interval={one.cell.interval} chance={one.column.chance} hollow={one.cell.partial} />
                     <span class="visually-hidden">{one.cell.interval ? `between ${score(one.cell.interval.low)} and ${score(one.cell.interval.high)}` : 'no interval'}</span>
@@ -110,7 +113,7 @@
           {#each data.histories as history (history.column.task + history.column.metric + history.column.filter)}
             {@const own = axis_of(history.points.flatMap((point) => ends(point.cell)))}
             <div class="stack tight">
-              <h3 class="small-text">{history.column.task} <span class="second">{metric_and_shots(history.column)}</span></h3>
+              <h3 class="small-text">{history.column.task} <span class="second">{metric_and_shots(history.column)}{history.column.settings ? `, ${history.column.settings.label}` : ''}</span></h3>
               {#each history.points as point (point.commit)}
                 <div class="point small-text"><a class="mono" href={model_path({ ...data.model, commit: point.commit }, true)}>{point.commit.slice(0, 8)}</a><span>{score(point.cell.value)}</span><Interval axis={own} value={point.cell.value} interval={point.cell.interval} hollow={point.cell.partial} /></div>
               {/each}
@@ -135,6 +138,7 @@
 {#if !detail.data && !detail.is_missing}<h1 class="visually-hidden">{asked}</h1>{/if}
 
 <style>
+  .table .settings { padding-top: 1rem }
   .named { flex-wrap: nowrap }
   .facts { display: flex; flex-wrap: wrap; gap: 0.1rem 1.25rem; align-items: center }
   .facts .mono { display: inline-flex; align-items: center }

@@ -4,6 +4,7 @@
   import { untrack } from 'svelte';
   import Command from '../parts/controls/Command.svelte';
   import Field from '../parts/controls/Field.svelte';
+  import SettingFields from '../parts/jobs/SettingFields.svelte';
   import Shape from '../parts/display/Shape.svelte';
   import TaskPicker from '../parts/scores/TaskPicker.svelte';
   import WhoAsks from '../parts/account/WhoAsks.svelte';
@@ -11,6 +12,7 @@
   import { Form } from '../lib/form.svelte.ts';
   import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
+  import { add_to_query, request_fields, setting_problems, settings_from } from '../lib/run_settings.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
   import { sign_in_path } from '../lib/way_back.ts';
@@ -24,6 +26,7 @@
   let shots = $state(place.query.get('shots') ?? '');
   let votes = $state<string>((kVotes.find(([value]) => value === place.query.get('votes')) ?? kVotes[0])[0]);
   let is_private = $state(place.query.has('private'));
+  let settings = $state(settings_from(place.query));
   let estimate = $state.raw<Schemas['Estimate'] | null>(null);
   let estimate_problem = $state('');
   const form = new Form();
@@ -33,7 +36,7 @@
   const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
   const request = $derived({
     model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
-    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes) || undefined, private: is_private,
+    default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes) || undefined, private: is_private, ...request_fields(settings),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
   const key = $derived.by(() => (void request, crypto.randomUUID?.() ?? String(Math.random()).slice(2)));
@@ -55,10 +58,12 @@
     return () => (clearTimeout(timer), controller.abort());
   });
   const found = (pointer: string) => estimate?.problems.find((problem) => problem.pointer.startsWith(pointer))?.detail ?? '';
+  const refused = (field: string) => form.wrong(field) || found(`/${field}`);
   // Said where it is, and once more where it is sent.
   const wrong = $derived({
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
     Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot'),
+    'System prompt': refused('system_instruction'), Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
   });
   const all_wrong = $derived(Object.entries(wrong).flatMap(([what, text]) => (text === '' ? [] : [`${what}: ${text}`])).join(' · '));
   const model_hint = $derived(
@@ -75,6 +80,7 @@
     if (shots.trim() !== '') query.set('shots', shots.trim());
     if (votes !== kVotes[0][0]) query.set('votes', votes);
     if (is_private) query.set('private', '1');
+    add_to_query(settings, query);
     const text = query.toString().replaceAll('%2F', '/').replaceAll('%2C', ',');
     const url = place_of(text);
     untrack(() => url !== location.pathname + location.search && go(url, { replace: true }));
@@ -83,7 +89,7 @@
 
   async function run(event: SubmitEvent & { currentTarget: HTMLFormElement }) {
     event.preventDefault();
-    const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong };
+    const own = { model: request.model === '' ? 'Enter a model name.' : '', tasks: tasks.length === 0 ? 'Select at least one task.' : '', limit: limit_wrong, num_fewshot: shots_wrong, ...setting_problems(settings) };
     const got = await form.send(event.currentTarget, own, () => answer(POST('/jobs', { body: request as Schemas['SubmitRequest'], params: { header: { 'Idempotency-Key': key } } })));
     if (got !== null && got !== true) go(run_path(got.job, got.run) + (got.warning ? '?notice=zero-shot' : ''));
   }
@@ -116,8 +122,9 @@
           <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" inputmode="numeric" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
+        {#if known.data}<SettingFields bind:settings has_lm_eval={known.data.has_lm_eval ?? false} {refused} />{/if}
         <div>
-          <label><input type="checkbox" bind:checked={is_private} aria-describedby="private-hint" /> Private run</label>
+          <label class="option"><input type="checkbox" bind:checked={is_private} aria-describedby="private-hint" /> Private run</label>
           <p id="private-hint" class="second small-text">Only you and the operators see the run, and it is not on the leaderboard. The machines that compute it still see the model and the prompts.</p>
         </div>
       </div>
@@ -133,6 +140,7 @@
       <section class="card stack tight" aria-live="polite">
         <h2>Estimate</h2>
         {#if estimate_problem !== ''}<p>{estimate_problem}</p>
+        {:else if estimate?.items === null && tasks.length > 0 && all_wrong === ''}<p class="second">lm-eval builds these tasks when the job starts, so their size is not known yet.</p>
         {:else if !estimate || estimate.items === null}<p class="second">Choose a model and at least one task to see an estimate.</p>
         {:else}
           {#if seconds}

@@ -6,23 +6,24 @@
   import Cell from './Cell.svelte';
   import Definition from '../display/Definition.svelte';
   let { items, a, b, task }: { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string } = $props();
+  const has_samples = $derived(items.some((item) => item.a.samples ?? item.b.samples));
 </script>
 
 {#snippet said(answer: Schemas['CompareAnswer'], href: string, who: string)}
-  <a {href} class="said" data-row={who === 'A' ? '' : undefined}><Cell look={answer.right ? 'right' : 'wrong'} /><span class="cut" dir="auto" title={answer.answer}>{answer.chosen ?? answer.answer ?? kNone}</span><span class="visually-hidden"> chosen by {who}, {answer.right ? 'correct' : 'wrong'}</span></a>
+  <a {href} class="said" data-row={who === 'A' ? '' : undefined}>{#if !answer.samples}<Cell look={answer.right ? 'right' : 'wrong'} />{/if}<span class="cut" dir="auto" title={answer.answer}>{answer.samples ? `${answer.samples.right}/${answer.samples.count}` : (answer.chosen ?? answer.answer ?? kNone)}</span><span class="visually-hidden"> {answer.samples ? `samples of ${who} are correct` : `chosen by ${who}, ${answer.right ? 'correct' : 'wrong'}`}</span></a>
 {/snippet}
 
 <table class="table">
-  <thead><tr><th>Item</th><th>Question</th><th class="narrow correct">Correct</th><th class="narrow">A chose</th><th class="narrow">B chose</th><th class="right margins"><Definition term="margin" text="Margin A / B" /></th></tr></thead>
+  <thead><tr><th>{has_samples ? 'No.' : 'Item'}</th><th>Question</th><th class="narrow correct">Correct</th><th class="narrow">A{has_samples ? '' : ' chose'}</th><th class="narrow">B{has_samples ? '' : ' chose'}</th>{#if !has_samples}<th class="right margins"><Definition term="margin" text="Margin A / B" /></th>{/if}</tr></thead>
   <tbody>
     {#each items as item (item.number)}
       <tr>
         <td>{item.number}</td>
         <td><span class="cut text" dir="auto" title={item.question}>{item.question || 'Text not shown'}</span></td>
         <td class="cut" dir="auto" title={item.target}>{item.gold ?? item.target ?? kNone}</td>
-        <td>{@render said(item.a, item_path(a.job, a.run, task, item.number), 'A')}</td>
-        <td>{@render said(item.b, item_path(b.job, b.run, task, item.number), 'B')}</td>
-        <td class="right margins">{margin(item.a.margin)} / {margin(item.b.margin)}</td>
+        <td>{@render said(item.a, item_path(a.job, a.run, task, item.a.samples?.first ?? item.number), 'A')}</td>
+        <td>{@render said(item.b, item_path(b.job, b.run, task, item.b.samples?.first ?? item.number), 'B')}</td>
+        {#if !has_samples}<td class="right margins">{margin(item.a.margin)} / {margin(item.b.margin)}</td>{/if}
       </tr>
     {/each}
   </tbody>

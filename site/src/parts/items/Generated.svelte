@@ -7,7 +7,8 @@
   import Definition from '../display/Definition.svelte';
   let { generation }: { generation: Schemas['Generation'] } = $props();
 
-  const is_at_limit = $derived(generation.cut_off === '' && generation.max_tokens !== null && generation.tokens >= generation.max_tokens);
+  const is_at_limit = $derived(generation.ending ? generation.ending === 'limit' : generation.cut_off === '' && generation.max_tokens !== null && generation.tokens >= generation.max_tokens);
+  let shows_thinking = $state(false);  // It can be very long, so it is rendered on request.
 </script>
 
 <section class="card stack tight" aria-labelledby="generated-title">
@@ -18,10 +19,25 @@
       {#if generation.text}<Copy text={generation.text} what="the generated text" label="Copy" />{/if}
     </span>
   </div>
-  {#if generation.text === ''}<p class="second">The text is empty.</p>
-  {:else if generation.text !== null}<pre class="text-block" dir="auto">{generation.text}</pre>{/if}
+  {#if generation.thinking !== undefined}
+    <details bind:open={shows_thinking}>
+      <summary class="second small-text">{generation.finished_thinking ? 'Thinking' : 'Unfinished thinking'} ({counted(generation.thinking.length, 'character')})</summary>
+      {#if shows_thinking}
+        <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+        <pre class="text-block thinking" dir="auto" tabindex="0">{generation.thinking}</pre>
+        <Copy text={generation.thinking} what="the thinking" label="Copy the thinking" />
+      {/if}
+    </details>
+  {/if}
+  {#if generation.finished_thinking === false}<p class="second">There is no answer, because the thinking never ended.</p>
+  {:else if generation.text === ''}<p class="second">The text is empty.</p>
+  {:else if generation.text !== null}
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+    <pre class="text-block" dir="auto" tabindex="0">{generation.text}</pre>
+  {/if}
   {#if generation.cut_off !== ''}<p class="second small-text">The text ended at a stop string, and <code>{JSON.stringify(generation.cut_off)}</code> was removed.</p>
-  {:else if is_at_limit}<p class="second small-text">The text reached the limit of {count(generation.tokens)} tokens.</p>{/if}
+  {:else if is_at_limit}<p class="second small-text">The text reached the limit of {count(generation.tokens)} tokens.</p>
+  {:else if generation.ending === 'end_token'}<p class="second small-text">The model ended the text.</p>{/if}
   {#if generation.filters.length > 0}
     <table class="table">
       <thead><tr><th><Definition term="filter" text="Filter" /></th><th>Extracted</th><th>Result</th></tr></thead>
@@ -40,4 +56,7 @@
 
 <style>
   .result { display: inline-flex; align-items: center; gap: 0.4rem; white-space: nowrap }
+  summary { cursor: pointer; padding-block: 0.25rem }
+  pre { max-height: min(70vh, 32rem); overflow: auto }
+  .thinking { margin-block: 0.25rem; color: var(--text-2) }
 </style>

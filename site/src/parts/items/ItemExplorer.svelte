@@ -31,7 +31,7 @@
   const task = $derived(detail.task_details.find((one) => one.task === place.query.get('task')) ?? detail.task_details[0]!);
   const name = $derived(task.task);
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
-  const is_readable = $derived(detail.is_readable ?? true);
+  const is_readable = $derived(task.is_public || (detail.is_readable ?? true));
   const q = $derived(is_readable ? (place.query.get('q') ?? undefined) : undefined);
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const from = $derived(Number(place.query.get('from') ?? 0) || 0);

@@ -2,6 +2,7 @@
   // Items, a row each: the question, what is right, what was said, by how much, and who agreed.
   import type { Schemas } from '../../lib/api.ts';
   import { kNone, margin, nats } from '../../lib/format.ts';
+  import { ending } from '../../lib/item_words.ts';
   import { look_by } from '../../lib/marks.ts';
   import { item_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
@@ -15,6 +16,10 @@
   // An item with several requests, or with private text, has no single answer to show.
   const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => (item.answer ?? item.loglikelihood ?? null) !== null));
   const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
+  const remarks = (item: Schemas['ItemRow']) => [
+    ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
+    ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
+  ].join(' · ');
   function in_short(item: Schemas['ItemRow']): string {
     if (kind === 'multiple_choice') return `chose ${said(item)}, correct ${expected(item)}, margin ${margin(item.margin)}`;
     return [has_answers ? `${kHeads[kind].toLowerCase()} ${said(item)}` : 'settled', ...(item.target ? [`target ${item.target}`] : [])].join(', ');
@@ -37,6 +42,7 @@
         <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
         <td class="question">
           <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
+          {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
           <span class="phone second">
             {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else}not settled yet{/if}
           </span>

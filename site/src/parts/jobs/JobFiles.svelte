@@ -8,7 +8,7 @@
   let cite = $state.raw<Schemas['Cite'] | null>(null);
   let problem = $state('');
   const kMaxListed = 6;
-  const sampled = $derived(session.lacks('samples') || detail.is_readable === false ? [] : detail.task_details);
+  const sampled = $derived(session.lacks('samples') ? [] : detail.task_details.filter((task) => task.is_public || detail.is_readable !== false));
 
   async function ask(event: ToggleEvent) {
     if (event.newState !== 'open' || cite) return;

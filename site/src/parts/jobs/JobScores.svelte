@@ -22,9 +22,11 @@
   <p class="no-print"><button class="small" aria-expanded={shows_all} onclick={() => (shows_all = !shows_all)}>{shows_all ? 'Hide' : 'Show'} the {count(rows.length - outer.length)} tasks of the groups</button></p>
 {/if}
 {#if reused > 0}<p class="second small-text">{counted(reused, 'item')} reused the answers of earlier jobs.</p>{/if}
-{#if detail.uploaded}
+{#if detail.reported}
+  <p class="second small-text"><strong>Reported scores.</strong> The pool computed the model’s answers, and the submitter scored them{#if detail.report?.source}{' with '}<bdi>{detail.report.source}</bdi>{/if}. Such scores are not checked and never ranked.</p>
+{:else if detail.uploaded}
   <p class="second small-text">{scores.length > 0 ? 'These scores use the submitter’s own questions and expected answers.' : 'The pool computes no scores for this job.'} Uploaded jobs are never ranked, whatever their tasks are called.</p>
 {:else}
   {#each reasons as reason (reason)}<p class="second small-text">Not ranked: {reason}</p>{/each}
-  <LmEvalNote has_tiny_tasks={detail.tasks.some((task) => task.startsWith('tiny'))} />
+  {#if !detail.run_settings?.lm_eval_version}<LmEvalNote has_tiny_tasks={detail.tasks.some((task) => task.startsWith('tiny'))} />{/if}
 {/if}

@@ -35,7 +35,7 @@
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
   const label = ({ model, limit, accepted_at_ms, ...job }: Schemas['Job']) =>
-    `${model.label ?? model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}`;
+    `${model.label ?? model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
 </script>
 
 <div class="picker">

@@ -14,7 +14,7 @@
   // A fifth one takes the place of the last: the table stays sorted by the first.
   function toggled(task: string, is_wanted: boolean) {
     const next = is_wanted ? [...shown.slice(0, kMost - 1), task] : shown.filter((other) => other !== task);
-    go(with_query({ task: next.join(','), ...(next[0] === shown[0] ? {} : { metric: null, filter: null, shots: null }) }));
+    go(with_query({ task: next.join(','), ...(next[0] === shown[0] ? {} : { metric: null, filter: null, shots: null, settings: null }) }));
   }
   function toggled_more(column: MoreColumn, is_wanted: boolean) {
     const next = kMoreColumns.filter((one) => (one === column ? is_wanted : more.includes(one)));
@@ -31,7 +31,7 @@
     { label: 'Benchmarks', rows: rows.filter((row) => row.has_score && !is_aggregated(row, rows)) },
     ...rows.filter((group) => group.has_score && group.children.length > 0).map((group) => ({ label: `Parts of ${group.name}`, rows: rows.filter((row) => row.ancestors.at(-1) === group.name) })),
   ]);
-  const sort_by = (task: string) => go(with_query({ task: [task, ...shown.filter((other) => other !== task)].slice(0, kMost).join(','), metric: null, filter: null, shots: null }));
+  const sort_by = (task: string) => go(with_query({ task: [task, ...shown.filter((other) => other !== task)].slice(0, kMost).join(','), metric: null, filter: null, shots: null, settings: null }));
 </script>
 
 <select aria-label="Task" value={shown[0]} onchange={(event) => sort_by(event.currentTarget.value)}>

@@ -3,14 +3,14 @@
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, kNone, range, score } from '../../lib/format.ts';
   import { axis_of } from '../../lib/scale.ts';
-  import { board_path, metric, rank } from '../../lib/words.ts';
+  import { board_path, is_share, metric, rank } from '../../lib/words.ts';
   import AxisLine from './AxisLine.svelte';
   import Definition from '../display/Definition.svelte';
   import Interval from './Interval.svelte';
   import Underscored from '../display/Underscored.svelte';
   let { scores, model = null, depths }: { scores: Schemas['Score'][]; model?: string | null; depths: Map<string, number> } = $props();
 
-  const proportions = $derived(scores.filter((value) => value.is_proportion && value.value !== null));
+  const proportions = $derived(scores.filter((value) => is_share(value, value.value) && value.value !== null));
   const axis = $derived(axis_of(proportions.flatMap((value) => [value.value!, value.interval?.low ?? value.value!, value.interval?.high ?? value.value!, ...(value.chance === null ? [] : [value.chance])])));
   const board = (value: Schemas['Score']) => board_path(value) + (model ? `&q=${encodeURIComponent(model)}` : '');
 </script>
@@ -31,8 +31,8 @@
         <td class="wide">{metric(value.metric, value.filter)}{#if !value.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
         <td class="right strong">{score(value.value)}</td>
         <td class="plot">
-          {#if value.value !== null && !value.is_proportion && !value.interval}<span class="second">no interval</span>
-          {:else if value.value !== null && !value.is_proportion && value.interval}<span class="second">{range(value.interval.low, value.interval.high)}</span>
+          {#if value.value !== null && !is_share(value, value.value) && !value.interval}<span class="second">no interval</span>
+          {:else if value.value !== null && !is_share(value, value.value) && value.interval}<span class="second">{range(value.interval.low, value.interval.high)}</span>
           {:else if value.value !== null}
             <Interval {axis} value={value.value} interval={value.interval} chance={value.chance} hollow={value.n < value.documents} />
             <span class="visually-hidden">{value.interval ? `between ${score(value.interval.low)} and ${score(value.interval.high)}` : 'no interval'}</span>
@@ -41,7 +41,7 @@
         <td class="right wide">{count(value.n)}</td>
         <td class="right wide">{value.stderr === null ? 'N/A' : score(value.stderr)}</td>
         <td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>
-        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>not ranked</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
+        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
       </tr>
       {#if value.note !== '' && value.value !== null && value.note !== scores[at + 1]?.note}<tr class="note"><td colspan="9" class="second">{value.note}</td></tr>{/if}
     {/each}

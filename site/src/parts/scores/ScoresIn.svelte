@@ -12,6 +12,7 @@
   {#each jobs as job (job.job + job.run)}
     <li>
       <a class="cut" href={run_path(job.job, job.run)} title={with_options(job.model.label ?? job.model.name, job.model)} dir="auto">{with_options(job.model.label ?? job.model.name, job.model)}</a>
+      {#if job.settings_label}<span class="caption cut" dir="auto" title={job.settings_label}>{job.settings_label}</span>{/if}
       {#each job.scores.slice(0, 3) as value (value.task + value.metric)}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
         {#if value.n < value.documents}<span class="caption caveat">partial run: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}

@@ -41,6 +41,7 @@
     </div>
     <p class="second small-text whole-words">
       {counted(series.points.length, 'checkpoint')} named <bdi class="mono">{series.checkpoints}</bdi>: {metric_and_shots(series)}, {items_text(series)}, {series.dtype}{series.options === '' ? '' : ` with ${series.options}`}.
+      {#if series.settings_label}Settings: <bdi>{series.settings_label}</bdi>.{/if}
       {series.note}
       {#if unchecked > 0}{counted(unchecked, 'score was', 'scores were')} not fully cross-checked.{/if}
     </p>

@@ -26,7 +26,7 @@
     </li>
   {/each}
 </ul>
-{#if listed.length === 0 && words !== ''}<p class="second small-text" role="status">No built-in task matches. The lm-eval plugin runs other tasks.</p>{/if}
+{#if listed.length === 0 && words !== ''}<p class="second small-text" role="status">No task in this list matches.</p>{/if}
 
 <style>
   ul { margin-block: 0.35rem }

@@ -1,13 +1,25 @@
 <script lang="ts">
   // Selects the tasks and groups of a job. A selected group includes its tasks.
+  import { untrack } from 'svelte';
   import type { Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
   import { type CatalogRow, catalog_rows } from '../../lib/task_tree.ts';
+  import Field from '../controls/Field.svelte';
   import TaskList from './TaskList.svelte';
   let { list, chosen = $bindable(), is_wrong }: { list: Schemas['TaskList']; chosen: string[]; is_wrong: boolean } = $props();
 
   const rows = $derived(catalog_rows(list));
   const is_included = (row: CatalogRow) => row.ancestors.some((group) => chosen.includes(group));
+  const names_in = (text: string) => text.split(/[\s,]+/).filter((name) => name !== '');
+  let typed = $state(untrack(() => chosen.filter((name) => !rows.some((row) => row.name === name)).join(', ')));
+  // Typing "gsm8k_cot" passes through "gsm8k", which must neither select nor deselect that task for good.
+  let added = untrack(() => names_in(typed));
+  function on_typed(text: string) {
+    const kept = chosen.filter((name) => !added.includes(name));
+    added = [...new Set(names_in(text))].filter((name) => !kept.includes(name));
+    typed = text;
+    chosen = [...kept, ...added];
+  }
   function toggle(name: string, is_wanted: boolean) {
     const parts = rows.filter((row) => row.ancestors.includes(name)).map((row) => row.name);
     const others = chosen.filter((other) => other !== name && !parts.includes(other));
@@ -24,10 +36,12 @@
       </label>
     {/snippet}
   </TaskList>
-  {#if chosen.length > 0}<p class="row small-text"><span>Selected: {chosen.join(', ')}</span><button type="button" class="small" onclick={() => (chosen = [])}>Clear selection</button></p>{/if}
+  {#if list.has_lm_eval}<div class="typed"><Field label="Other lm-eval tasks" bind:value={() => typed, on_typed} placeholder="ifeval, mmlu_pro, aime25" hint="Separate names with commas. They are checked when you submit the job." autocomplete="off" autocapitalize="none" spellcheck="false" /></div>{/if}
+  {#if chosen.length > 0}<p class="row small-text"><span>Selected: {chosen.join(', ')}</span><button type="button" class="small" onclick={() => (on_typed(''), (chosen = []))}>Clear selection</button></p>{/if}
 </div>
 
 <style>
+  .typed { margin-block: 0.5rem }
   .picker { margin-top: 0.35rem }
   label { display: flex; gap: 0.6rem; align-items: flex-start; min-width: 0; padding-block: 0.25rem; color: var(--text); font-size: var(--size-15) }
   input { margin-top: 0.15rem }

@@ -1,0 +1,19 @@
+import { expect, test } from 'vitest';
+import { add_to_query, request_fields, setting_problems, settings_from, settings_of_run } from './run_settings.ts';
+
+test('a link to the form repeats the settings of a run', () => {
+  const shared = { apply_chat_template: true, system_instruction: 'A & B\n', think_end_token: '</think>', repeats: 8, gen_kwargs: { do_sample: true, temperature: 0.6, min_p: 0 } };
+  const query = new URLSearchParams(), settings = settings_of_run({ ...shared, chat_template_args: { enable_thinking: false } });
+  if (settings) add_to_query(settings, query);
+  expect(request_fields(settings_from(query))).toEqual({ ...shared, enable_thinking: false, fewshot_as_multiturn: false });
+});
+
+test('a run with settings that the form lacks gets no link', () => {
+  for (const run of [{ gen_kwargs: { until: ['x'] } }, { gen_kwargs: { temperature: 1 } }, { sampling_seed: 0 }, { apply_chat_template: 'tools' }]) expect(settings_of_run(run)).toBeNull();
+});
+
+test('invalid and inactive values are not sent', () => {
+  const settings = settings_from(new URLSearchParams('temperature=0,6&repeats=2.5&thinking=true'));
+  expect(Object.keys(setting_problems(settings))).toEqual(['temperature', 'repeats']);
+  expect(request_fields(settings)).toEqual({});
+});
