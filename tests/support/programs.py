@@ -10,9 +10,9 @@ MUSTER, ENGINE = (os.path.join(BIN, name) for name in ("muster", "muster-engine"
 SMOL, NEOX = (os.path.join(MODELS, name) for name in ("SmolLM2-135M-Instruct", "random-neox"))
 # Tests use the native engine alone, whatever is installed, unless they give a process this environment.
 WITH_TRANSFORMERS = {"MUSTER_TRANSFORMERS_ENGINE": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-engine-transformers")}
-os.environ["MUSTER_TRANSFORMERS_ENGINE"] = ""
 WITH_LM_EVAL = {"MUSTER_LM_EVAL": os.path.join(os.path.dirname(MODELS), "deps/transformers/bin/muster-lm-eval")}
 os.environ["MUSTER_LM_EVAL"] = ""
+os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
 # Engines at low priority would starve beside a build. Workers of release 1 ignore the variable.
 os.environ["MUSTER_PRIORITY"] = "normal"
 # A --data_dir with every split of every built-in task (tests/data/README.md).

@@ -8,7 +8,6 @@ SOURCE = f"""
 int cuInit(unsigned flags) {{ return INIT; }}
 int cuDeviceGet(int* device, int ordinal) {{ *device = ordinal; return 0; }}
 int cuDeviceGetCount(int* count) {{ *count = 2; return 0; }}
-int cuDeviceTotalMem_v2(size_t* bytes, int device) {{ *bytes = 8000000000; return 0; }}
 int cuDeviceGetName(char* name, int size, int device) {{ snprintf(name, size, "{NAME}"); return 0; }}
 int cuDriverGetVersion(int* version) {{ *version = VERSION; return 0; }}
 """

@@ -12,6 +12,7 @@
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
 #: bench scale         the efficiency of pools of 4 to 1,000 machines, beside Dask: --cases A,B --plot PNG
+#: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench slurm         the efficiency of four workers on a real one-node Slurm; needs root; --items N
 #: bench large         a job of 56,000 items of 3 kB in a pool of processes: time, dropped connections, bytes in flight; --items N
 source tools/dev/lib/tests.sh
@@ -53,7 +54,7 @@ cmd_bench() {
       done ;;
     pool) setup_models; build release; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
     scale) setup_tests; tools distributed matplotlib; measure $tools scale "$@" ;;
-    share) setup_models; measure python3 share "$@" ;;
+    cards | share) setup_models; measure python3 "$name" "$@" ;;
     slurm) with_slurm bench.slurm "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
     *) usage_error ;;

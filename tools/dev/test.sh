@@ -11,6 +11,7 @@
 #: test models         the transformers engine: many architectures, lm-eval's values, bad files, its protocol
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, fuzz corpora, and its values against transformers
+#: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
 #: test versions       the Python code with the oldest and the newest supported packages; needs micromamba
 #: test arm            the native engine gives the same bits on aarch64 (under qemu), with clang, and on each instruction set

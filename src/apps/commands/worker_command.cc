@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "apps/commands/commands.h"
+#include "apps/daemon/ability_probe.h"
 #include "apps/daemon/daemon.h"
 #include "apps/daemon/hardware.h"
 #include "apps/daemon/node.h"
@@ -10,6 +11,7 @@
 #include "apps/slurm/lend_cluster.h"
 #include "apps/slurm/lifetime_watch.h"
 #include "base/address.h"
+#include "base/gpu/visible_cards.h"
 #include "base/printable.h"
 #include "cli/flags/lending_hours.h"
 #include "host/engine_program.h"
@@ -75,16 +77,35 @@ std::vector<Node::Hosted> roles_of(const WorkerOptions& options, const Node& nod
   return roles;
 }
 
-Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options,
-                                                  const pb::Abilities& abilities) {
+// Logs the GPUs at the first call, and when they or their problems change.
+io::AbilityWatch::Probe logging_probe(AbilityProbe probe) {
+  return [probe = std::move(probe), last = pb::Abilities()](const std::stop_token& stop) mutable {
+    const AbilityProbe::Report report = probe.run(stop);
+    if (stop.stop_requested()) return last;
+    const std::string& notice = report.abilities.notice();
+    const bool has_changed = notice != last.notice();
+    if (has_changed && !notice.empty()) spdlog::warn("{}", notice);
+    if (!report.cards.empty() && (has_changed || last.gpu_memory_bytes() == 0)) {
+      spdlog::info("computing on {}", report.cards);
+    }
+    last = report.abilities;
+    return last;
+  };
+}
+
+Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) {
   MUSTER_TRY(const bool low_priority, options.has_low_priority());
-  io::EngineProcess::Options engine{.program = host::engine_program(),
-                                    .threads = options.threads,
-                                    .device = options.device,
-                                    .abilities = abilities,
-                                    .kv_cache_bytes = options.kv_cache_bytes,
-                                    .limits = {low_priority, options.memory_bytes},
+  MUSTER_TRY(const AbilityProbe probe, AbilityProbe::create(options));
+  io::EngineProcess::Options engine{.children = {.program = host::engine_program(),
+                                                 .threads = options.threads,
+                                                 .kv_cache_bytes = options.kv_cache_bytes,
+                                                 .safetensors_only = options.safetensors_only,
+                                                 .limits = {low_priority, options.memory_bytes}},
+                                    .probe = logging_probe(probe),
                                     .unload_after = options.idle_time(low_priority)};
+  MUSTER_TRY(engine.probe_interval, probe_interval());
+  engine.abilities = engine.probe({});
+  if (!probe.may_change()) engine.probe = nullptr;
   if (options.hours.empty()) return engine;
   MUSTER_TRY(const auto hours, cli::LendingHours::parse(options.hours));
   engine.check_available = [hours]() -> Status {
@@ -96,13 +117,14 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options,
   return engine;
 }
 
-Status work(const WorkerOptions& options) {
+Status work(WorkerOptions options) {
+  MUSTER_TRY(options.device, select_device(options.device));
   MUSTER_TRY(const auto server, options.server.access());
   MUSTER_TRY(auto hub, io::HubSettings::from_environment());
   hub.proxy = options.server.proxy;
   MUSTER_TRY(const auto node, Node::begin(options.daemon, "worker"));
-  MUSTER_TRY(auto abilities, options.abilities());
-  MUSTER_TRY(auto engine_settings, engine_options(options, abilities));
+  MUSTER_TRY(auto engine_settings, engine_options(options));
+  pb::Abilities abilities = engine_settings.abilities;
   MUSTER_TRY(const auto store, open_store(options, *node));
   const io::StopSignal::Ending ending_store(node->signal(), "the disk of the record store");
   io::Models own_models(expanded(options.model_dir), hub);

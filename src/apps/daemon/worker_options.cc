@@ -2,8 +2,8 @@
 
 #include <cstdlib>
 
-#include "apps/daemon/hardware.h"
 #include "base/engines.h"
+#include "base/gpu/visible_cards.h"
 #include "base/printable.h"
 #include "cli/flags/duration.h"
 #include "cli/flags/flag_checks.h"
@@ -74,12 +74,6 @@ std::chrono::seconds WorkerOptions::idle_time(bool low_priority) const {
   return cli::parse_duration(unload_after).value_or(std::chrono::minutes(low_priority ? 1 : 15));
 }
 
-Result<pb::Abilities> WorkerOptions::abilities() const {
-  MUSTER_TRY(auto able, this_abilities(engine, device, memory_bytes));
-  able.set_safetensors_only(safetensors_only);
-  return able;
-}
-
 void add_worker_flags(CLI::App& command, WorkerOptions& options) {
   cli::add_server_flags(command, options.server);
   command
@@ -94,14 +88,18 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
                   "The number of engine threads (default: this worker's share of the cores)")
       ->check(CLI::Range(1, 1024));
   command
-      .add_option("--device", options.device,
-                  "Where to compute; auto uses a GPU if a usable one is present")
-      ->check(CLI::IsMember({"auto", "cpu", "cuda"}))
+      .add_option(
+          "--device", options.device,
+          "Where to compute: auto, cpu, cuda or cuda:N; auto uses all usable GPUs, or else the CPU")
+      ->check([](const std::string& text) {
+        const auto device = parse_device(text);
+        return device ? std::string() : device.error().message;
+      })
       ->capture_default_str();
   command
       .add_option("--engine", options.engine,
-                  "Engine to use; auto takes transformers on a GPU and for models that the native "
-                  "engine cannot run")
+                  "Engine to use; auto takes vllm to generate on GPUs, native on the CPU, and "
+                  "transformers for the rest")
       ->check(CLI::IsMember(engine_choices()))
       ->capture_default_str();
   add_size_flag(command, "--kv_cache", options.kv_cache_bytes,

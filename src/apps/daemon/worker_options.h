@@ -27,8 +27,6 @@ struct WorkerOptions {
   [[nodiscard]] Result<bool> has_low_priority() const;
   // How long an engine without work keeps its model.
   [[nodiscard]] std::chrono::seconds idle_time(bool low_priority) const;
-  // As this_abilities(), within the lender's limits.
-  [[nodiscard]] Result<pb::Abilities> abilities() const;
 };
 
 void add_worker_flags(CLI::App& command, WorkerOptions& options);

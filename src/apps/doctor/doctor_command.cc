@@ -6,8 +6,10 @@
 #include <memory>
 #include <utility>
 
+#include "apps/doctor/benchmark.h"
 #include "apps/doctor/checks.h"
 #include "base/disk/state_owner.h"
+#include "base/gpu/visible_cards.h"
 #include "base/json.h"
 #include "base/printable.h"
 #include "cli/flags/pasted.h"
@@ -19,7 +21,7 @@ using doctor::Check;
 
 struct DoctorOptions {
   WorkerOptions worker;
-  bool json = false;
+  bool json = false, benchmark = false;
 };
 
 const char* outcome_word(const Check& check) {
@@ -46,7 +48,9 @@ void print_checks(const std::vector<Check>& checks) {
   }
 }
 
-Status run_doctor(const DoctorOptions& options) {
+Status run_doctor(DoctorOptions options) {
+  MUSTER_TRY(options.worker.device, select_device(options.worker.device));
+  if (options.benchmark) return doctor::run_benchmark(options.worker, options.json);
   MUSTER_TRY([[maybe_unused]] const bool is_low, options.worker.has_low_priority());
   const std::string& given = options.worker.daemon.state_dir;
   const Path state_dir = given.empty() ? default_state_dir("worker") : expanded(given);
@@ -72,6 +76,8 @@ void add_doctor_command(CLI::App& app, cli::Commands& commands) {
   auto* command = app.add_subcommand(
       "doctor", "Check whether 'muster worker' would work with these flags, and name the fixes");
   command->add_flag("--json", options->json, "Print JSON instead of text");
+  command->add_flag("--benchmark", options->benchmark,
+                    "Instead, measure each engine's speed and check its answers; needs no pool");
   add_worker_flags(*command, options->worker);
   command->get_option("--state_dir")
       ->description("The worker's state directory (default: ~/.local/state/muster/worker)");

@@ -8,11 +8,11 @@
 #include <cstring>
 #include <filesystem>
 
+#include "apps/daemon/ability_probe.h"
 #include "apps/doctor/checks.h"
 #include "base/byte_size.h"
 #include "base/disk/file_system.h"
 #include "base/engines.h"
-#include "engine/cores/gpus.h"
 #include "engine/cores/usable_memory.h"
 #include "host/engine_program.h"
 #include "io/engine/engine_child.h"
@@ -140,6 +140,8 @@ Check engines_check(const WorkerOptions& options) {
   std::string found = "native";
   for (const EngineSpec& engine : kEngines) {
     if (engine.is_native() || !engine.is_installed()) continue;
+    // It is optional and slow to start; --benchmark tries it.
+    if (engine.is_for_generation && options.engine != engine.name) continue;
     if (const Status runs = engine_answers(engine.name); !runs) {
       return {"engines", kFailed,
               std::string("the ") + engine.name + " engine does not run: " + runs.error().message,
@@ -159,21 +161,15 @@ Check gpu_check(const WorkerOptions& options) {
   if (options.device == "cpu" || options.engine == kNativeEngine.name) {
     return {"gpu", kSkipped, "not used with --device cpu or --engine native"};
   }
-  const auto gpus = engine::find_gpus();
-  const bool is_required = options.device == "cuda";
-  if (!gpus && gpus.error().code == Code::kNotFound && !is_required) {
-    return {"gpu", kOk, "none; the worker computes on the CPU"};
-  }
-  const Check::Outcome if_unused = is_required ? kFailed : kWarning;
-  if (!gpus) {
-    return {"gpu", if_unused, gpus.error().message,
-            "install a current NVIDIA driver (check with nvidia-smi), or pass --device cpu"};
-  }
-  const std::string found =
-      std::to_string(gpus->count) + " x " + gpus->name + ", " + format_bytes(gpus->memory_bytes);
-  if (!find_transformers_engine().empty()) return {"gpu", kOk, found};
-  return {"gpu", if_unused, found + ", but not used",
-          std::string("a GPU needs the transformers engine; ") + transformers_engine_advice()};
+  auto probe = AbilityProbe::create(options);
+  if (!probe) return {"gpu", kSkipped, "the engine is missing"};
+  const AbilityProbe::Report report = probe->run();
+  const std::string &cards = report.cards, &notice = report.abilities.notice();
+  if (notice.empty())
+    return {"gpu", kOk, cards.empty() ? "none; the worker computes on the CPU" : cards};
+  return {"gpu", cards.empty() && options.device == "cuda" ? kFailed : kWarning,
+          cards.empty() ? notice : cards + "; " + notice,
+          "check the driver and the free memory with nvidia-smi, or pass --device cpu"};
 }
 
 }  // namespace

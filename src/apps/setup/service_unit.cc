@@ -64,8 +64,10 @@ Result<std::string> unit_file_text(const ServiceUnit& unit) {
       "RestartPreventExitStatus=2 77\n"
       "# Only the main process gets SIGTERM, so that the engine can finish its work.\n"
       "KillMode=mixed\n"
-      "OOMPolicy=continue\n"
-      "NoNewPrivileges=yes\n";
+      "OOMPolicy=continue\n";
+  // After a reboot, CUDA loads its kernel module through the setuid program nvidia-modprobe.
+  const bool may_compute = unit.arguments.front() == "worker" || unit.arguments.front() == "up";
+  if (!may_compute) text += "NoNewPrivileges=yes\n";
   if (unit.arguments.front() == "worker") {
     text +=
         "# A weight counts only among siblings, so the service is placed beside the user's work.\n"
@@ -77,7 +79,8 @@ Result<std::string> unit_file_text(const ServiceUnit& unit) {
 
 bool is_service_variable(const std::string& name) {
   constexpr std::string_view kPrefixes[] = {"MUSTER_", "HF_",       "HUGGING", "TRANSFORMERS_",
-                                            "PG",      "SSL_CERT_", "CUDA_"};
+                                            "PG",      "SSL_CERT_", "CUDA_",   "HIP_",
+                                            "ROCR_",   "HSA_"};
   constexpr std::string_view kNames[] = {
       "home",        "path",       "ld_library_path", "xdg_state_home",     "xdg_cache_home",
       "https_proxy", "http_proxy", "no_proxy",        "requests_ca_bundle", "curl_ca_bundle"};

@@ -13,6 +13,7 @@
 #include "cli/output/times.h"
 #include "client/pool_client.h"
 #include "results/results_file.h"
+#include "wire/bounds.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/results/task_notes.h"
@@ -104,6 +105,11 @@ Status show_status(const QuestionOptions& options) {
                    engines_cell(machine), memory_cell(machine)});
   }
   std::printf("%s", table.text().c_str());
+  for (const auto& machine : status.machines()) {
+    const std::string notice = printable(machine.abilities().notice(), wire::kMaxTextBytes);
+    if (!notice.empty())
+      std::printf("\n%s: %s\n", printable(machine.machine()).c_str(), notice.c_str());
+  }
   if (status.jobs_size() > 0) std::printf("\n%s", jobs_table(status.jobs()).c_str());
   note_left_out(status.left_out());
   return {};

@@ -8,6 +8,7 @@
 
 #include "base/digest.h"
 #include "base/engines.h"
+#include "base/gpu/visible_cards.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/duration.h"
 #include "cli/local/local_pool.h"
@@ -35,32 +36,13 @@ std::string local_run_key(const std::string& input_digest) {
   return hasher.finish_sha256().hex().substr(0, kDigits);
 }
 
-// PyTorch's "cuda:N" counts the GPUs in CUDA_VISIBLE_DEVICES, if that is set.
-Result<std::string> visible_gpu(const std::string& device) {
-  std::string number = device.substr(device.find(':') + 1);
-  size_t index = 0;
-  if (!device.starts_with("cuda:") || !CLI::detail::lexical_cast(number, index)) {
-    return fail(Code::kInvalidArgument,
-                "--device " + device + " is not supported; use auto, cpu, cuda or cuda:N");
-  }
-  const char* visible = std::getenv("CUDA_VISIBLE_DEVICES");
-  if (visible == nullptr) return number;
-  const std::vector<std::string> gpus = CLI::detail::split(visible, ',');
-  if (index < gpus.size() && !gpus[index].empty()) return gpus[index];
-  return fail(Code::kInvalidArgument,
-              "--device " + device + " is not among the GPUs in CUDA_VISIBLE_DEVICES");
-}
-
 Result<LocalPool::Options> local_pool_options(const LocalRunTarget& target) {
   LocalPool::Options options;
   options.variables["MUSTER_PRIORITY"] = "normal";
   const auto given = target.lm_eval.others.extract("--device");
-  std::string device = given.empty() ? "auto" : given.mapped();
-  if (device != "auto" && device != "cpu" && device != "cuda") {
-    MUSTER_TRY(options.variables["CUDA_VISIBLE_DEVICES"], visible_gpu(device));
-    device = "cuda";
-  }
-  options.worker_flags = {"--device=" + device};
+  MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
+  options.variables.insert(device.variables.begin(), device.variables.end());
+  options.worker_flags = {"--device=" + device.kind};
   return options;
 }
 

@@ -29,7 +29,8 @@ Json machine_json(const pb::Machine& machine) {
           {"storage_address", machine.storage_address()},
           {"engines", std::move(engines)},
           {"memory_bytes", abilities.memory_bytes()},
-          {"gpu_memory_bytes", abilities.gpu_memory_bytes()}};
+          {"gpu_memory_bytes", abilities.gpu_memory_bytes()},
+          {"notice", abilities.notice()}};
 }
 
 }  // namespace muster::cli

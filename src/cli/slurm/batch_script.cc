@@ -13,7 +13,7 @@ std::string batch_script(const BatchWorker& worker, const WorkerSlot& slot) {
   // Some sites default to --export=NONE. These variables locate the model and the engine.
   for (const std::string name :
        {"HF_HOME", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE", "HF_HUB_OFFLINE", "XDG_CACHE_HOME",
-        "MUSTER_TRANSFORMERS_ENGINE", "PATH"}) {
+        "MUSTER_TRANSFORMERS_ENGINE", "MUSTER_VLLM_ENGINE", "PATH"}) {
     const char* value = std::getenv(name.c_str());
     if (value != nullptr) script += "export " + name + "=" + shell_word(value) + "\n";
   }

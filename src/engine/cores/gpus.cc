@@ -1,6 +1,7 @@
 #include "engine/cores/gpus.h"
 
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -17,14 +18,12 @@ namespace {
 
 // Status codes of the CUDA driver API.
 constexpr int kCudaSuccess = 0, kCudaStubLibrary = 34, kCudaNoDevice = 100;
-constexpr int kMinCudaVersion = 13'000;  // 1,000 x major + 10 x minor.
 constexpr int kDriverTimeoutMs = 30'000;
 
 // What the child sends through the pipe.
 struct DriverReport {
   bool has_driver = false;
   int status = 0, version = 0, count = 0;
-  uint64_t memory_bytes = 0;
   std::array<char, 100> name{};
 };
 
@@ -46,20 +45,17 @@ DriverReport ask_driver() {
   succeeds("cuInit", 0U);
   succeeds("cuDriverGetVersion", &report.version);
   succeeds("cuDeviceGetCount", &report.count);
-  for (int ordinal = 0, device = 0; ordinal < report.count; ++ordinal) {
-    size_t bytes = 0;
-    succeeds("cuDeviceGet", &device, ordinal);
-    if (!succeeds("cuDeviceTotalMem_v2", &bytes, device)) break;
-    report.memory_bytes += bytes;
-    if (ordinal > 0) continue;
-    succeeds("cuDeviceGetName", report.name.data(), int{report.name.size() - 1}, device);
+  // A card that fails here must not hide the others.
+  if (int device = 0;
+      report.count > 0 && call_driver(driver, "cuDeviceGet", &device, 0) == kCudaSuccess) {
+    call_driver(driver, "cuDeviceGetName", report.name.data(), int{report.name.size() - 1}, device);
   }
   return report;
 }
 
 Result<DriverReport> ask_driver_in_child() {
   std::array<int, 2> ends{};
-  if (::pipe(ends.data()) != 0) return fail(Code::kFailed, "cannot create a pipe");
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(Code::kFailed, "cannot create a pipe");
   const Descriptor reader(ends[0]);
   DriverReport report;
   const pid_t child = ::fork();
@@ -97,13 +93,11 @@ Result<Gpus> find_gpus() {
     return fail(Code::kFailed, "the NVIDIA driver does not work (CUDA error " +
                                    std::to_string(report.status) + "); check nvidia-smi");
   }
-  const std::string name = printable(report.name.data());
-  if (report.version < kMinCudaVersion) {
-    return fail(Code::kFailed, name + " has a driver for CUDA " +
-                                   std::to_string(report.version / 1000) +
-                                   "; install driver 580 or newer, which supports CUDA 13");
-  }
-  return Gpus{name, report.count, report.memory_bytes};
+  return Gpus{
+      report.name.front() == '\0' ? "the GPU" : printable(report.name.data()),
+      std::to_string(report.version / 1000) + "." + std::to_string(report.version % 1000 / 10)};
 }
+
+bool has_amd_driver() { return ::access("/dev/kfd", R_OK | W_OK) == 0; }
 
 }  // namespace muster::engine

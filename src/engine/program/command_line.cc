@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/engines.h"
+#include "base/gpu/visible_cards.h"
 #include "base/model_options.h"
 #include "base/printable.h"
 
@@ -80,8 +81,8 @@ CommandLine parse_command_line(int argc, char** argv) {
         ->check(CLI::IsMember(engine_choices()));
   }
   for (CLI::App* one : {score, generate}) {
-    one->add_option("--device", device, "Where to compute; auto uses a GPU if there is one")
-        ->check(CLI::IsMember({"auto", "cpu", "cuda"}));
+    one->add_option("--device", device,
+                    "Where to compute: auto, cpu, cuda or cuda:N; auto uses a GPU if there is one");
     one->add_option("--dtype", command.dtype,
                     "Type to compute in; auto is float32 up to 1 B parameters")
         ->check(CLI::IsMember({"auto", "float32", "bfloat16", "float16"}));
@@ -97,7 +98,12 @@ CommandLine parse_command_line(int argc, char** argv) {
     command.exit_code = app.exit(error) == 0 ? 0 : 2;
     return command;
   }
-  command.device = *to_device(device);
+  const Result<std::string> kind = select_device(device);
+  if (!kind) {
+    command.exit_code = report(fail(kind.error()));
+    return command;
+  }
+  command.device = *to_device(*kind);
   command.what = *score        ? What::kScore
                  : *generate   ? What::kGenerate
                  : *info       ? What::kInfo

@@ -29,6 +29,7 @@ std::string transformers_feature(const CommandLine& command) {
 Result<bool> uses_gpu(const CommandLine& command) {
   const bool computes = command.what == What::kScore || command.what == What::kGenerate;
   if (!computes || command.device == Device::kCpu) return false;
+  if (command.device == Device::kCuda && has_amd_driver()) return true;
   const auto gpus = find_gpus();
   if (!gpus && command.device == Device::kCuda) {
     return fail(Code::kFailed, "no GPU to compute on: " + gpus.error().message);
@@ -95,6 +96,11 @@ std::vector<char*> transformers_arguments(std::span<char*> arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     const std::string_view argument = arguments[i];
     const std::string flag(argument.substr(0, argument.find('=')));
+    // The environment has selected the card of --device cuda:N.
+    if (flag == "--device" || (i > 0 && std::string_view(arguments[i - 1]) == "--device")) {
+      if (const size_t colon = argument.find(':'); colon != std::string_view::npos)
+        arguments[i][colon] = '\0';
+    }
     if (flag != "--kv_cache" && flag != "--stats") {
       kept.push_back(arguments[i]);
       continue;

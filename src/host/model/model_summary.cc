@@ -160,6 +160,7 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   pin.set_parameters(parameters);
   pin.set_dtype(wire::resolve_dtype(requested.dtype(), parameters, checkpoint_dtype));
   pin.set_native_obstacle(native_obstacle);
+  pin.set_quantization(quantization);
   pin.set_family(family);
   pin.set_has_chat_template(has_chat_template);
   if (uses_yarn) pin.add_features(pb::FEATURE_YARN);
@@ -185,6 +186,8 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                        .has_pickle = layout.format == WeightFormat::kPickle,
                        .generation = generation_of(reader, config),
                        .packages = wire::packages_for(quantization_of(config)),
+                       .quantization = printable(
+                           get_string(quantization_of(config), "quant_method").value_or(""), 50),
                        .family = printable(get_string(config, "model_type").value_or(""), 50),
                        .uses_yarn = eval::uses_yarn(config),
                        .context_length = context_length_of(config)};

@@ -37,6 +37,7 @@ struct ModelSummary {
   bool has_pickle = false;
   GenerationDefaults generation;
   std::vector<std::string> packages;  // As in pb::ModelPin.
+  std::string quantization;           // As in pb::ModelPin.
   std::string family;                 // config.json's model_type.
   bool uses_yarn = false;
   int64_t context_length = 0;  // In tokens. 0: config.json does not state it.

@@ -28,7 +28,8 @@ bool is_at_end(int socket) {
 
 Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
                                                         const std::string& engine,
-                                                        const Limits& limits) {
+                                                        const Limits& limits,
+                                                        const CardVariables& cards) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return fail(Code::kFailed, std::string("socketpair: ") + std::strerror(errno));
@@ -45,6 +46,7 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
       .descriptors = {{kChildSocket, child_end.fd}},
       .group = limits.low_priority ? ProcessGroup::kOwnSession : ProcessGroup::kOwn,
       .inherits_signals = true};
+  options.variables.insert(cards.begin(), cards.end());
   if (limits.memory_bytes > 0) {  // engine::usable_memory() reads it.
     options.variables["MUSTER_ENGINE_MEMORY"] = std::to_string(limits.memory_bytes);
   }
@@ -63,7 +65,13 @@ Status EngineChild::check_memory() const {
                                  " of memory that this machine lends (--memory)");
 }
 
-void EngineChild::kill() const { process_.send_signal(SIGKILL); }
+// vLLM's own children hold the GPU memory. The group's id stays reserved until its leader is
+// reaped.
+EngineChild::~EngineChild() { ::kill(-process_.pid(), SIGKILL); }
+
+pollfd EngineChild::poll_request() const {
+  return {socket_.fd, static_cast<short>(unsent_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
+}
 
 void EngineChild::send(const Json& message) {
   unsent_ += encode_frame(message);
@@ -80,8 +88,7 @@ void EngineChild::flush() {
 
 Result<std::optional<Json>> EngineChild::receive(std::chrono::milliseconds timeout, int wake_fd) {
   while (true) {
-    const auto events = static_cast<short>(unsent_.empty() ? POLLIN : POLLIN | POLLOUT);
-    std::array<pollfd, 2> watched = {{{socket_.fd, events, 0}, {wake_fd, POLLIN, 0}}};
+    std::array<pollfd, 2> watched = {{poll_request(), {wake_fd, POLLIN, 0}}};
     if (::poll(watched.data(), watched.size(), static_cast<int>(timeout.count())) <= 0) break;
     if ((watched[0].revents & POLLOUT) != 0) flush();
     if ((watched[0].revents & ~POLLOUT) != 0) {

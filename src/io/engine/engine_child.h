@@ -1,5 +1,7 @@
 #pragma once
 
+#include <poll.h>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -8,6 +10,7 @@
 
 #include "base/child_process.h"
 #include "base/file.h"
+#include "base/gpu/visible_cards.h"
 #include "base/json.h"
 #include "base/result.h"
 #include "io/engine/process_control.h"
@@ -15,7 +18,7 @@
 namespace muster::io {
 
 // A running `muster-engine serve` and the socket to it (docs/internals/engine-protocol.md).
-// Destroying the object kills the process and waits for it. Only kill() is thread-safe.
+// Destroying the object kills the process and its own children, and waits for the process.
 class EngineChild {
  public:
   struct Limits {
@@ -25,7 +28,9 @@ class EngineChild {
 
   // `engine` is a name in kEngines. kFailed if the program cannot be started.
   static Result<std::unique_ptr<EngineChild>> start(const Path& program, const std::string& engine,
-                                                    const Limits& limits);
+                                                    const Limits& limits,
+                                                    const CardVariables& cards = {});
+  ~EngineChild();
 
   // Queues a message. It never blocks: a busy engine reads only between batches, and its progress
   // must be received meanwhile.
@@ -40,7 +45,8 @@ class EngineChild {
   // Whether it has low priority, and other programs have kept it from running since the last call.
   bool is_starved() { return limits_.low_priority && probe_.is_starved(); }
 
-  void kill() const;
+  // For a poll() that returns when receive() has something to do.
+  [[nodiscard]] pollfd poll_request() const;
 
  private:
   EngineChild(ChildProcess process, Descriptor socket, const Limits& limits)

@@ -109,7 +109,7 @@ class EngineProcessTest : public ::testing::Test {
 
   Path folder;
   pb::ModelPin pin;
-  EngineProcess::Options options{Path(MUSTER_SOURCE_DIR) / "tests/support/stand_in_engine.py", 1};
+  EngineProcess::Options options{{Path(MUSTER_SOURCE_DIR) / "tests/support/stand_in_engine.py", 1}};
   Source source;
   CollectingInbox answers;
   std::unique_ptr<EngineProcess> engine;
@@ -134,7 +134,12 @@ TEST_F(EngineProcessTest, AfterACrashTheModelIsLoadedAgainAndWhoeverWaitsHearsSo
 }
 
 TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) {
+  options.abilities.add_engines("transformers");
+  options.abilities.set_gpu_memory_bytes(8'000'000'000);
+  restart();
+  pin.set_parameters(4'000'000'000);
   load_first();
+  pin.clear_parameters();
   hold("score");
   score(1);
   let_go(wait_for("score"), "crash");
@@ -144,7 +149,7 @@ TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) 
   EXPECT_TRUE(wait<roles::ItemScored>().scores);
   load("second");
   EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
-  EXPECT_EQ(*read_file(folder / "devices", 1000), "auto\ncpu\nauto\n");
+  EXPECT_EQ(*read_file(folder / "devices", 1000), "cpu\ncpu\ncuda\n");
 }
 
 TEST_F(EngineProcessTest, AddsUpTheTokensOfAllChildrenAndSendsTheCacheSize) {
@@ -157,7 +162,7 @@ TEST_F(EngineProcessTest, AddsUpTheTokensOfAllChildrenAndSendsTheCacheSize) {
   EXPECT_TRUE(wait<roles::ItemScored>().scores);
   EXPECT_EQ(engine->computed_tokens(), 30u);
 
-  options.kv_cache_bytes = 5'000'000'000;
+  options.children.kv_cache_bytes = 5'000'000'000;
   restart();
   load_first();
   EXPECT_EQ(read_file(folder / "caches", 100).value_or(""), "5000000000\n");
@@ -188,7 +193,7 @@ TEST_F(EngineProcessTest, AnswersALeaseItemByItemWithTheMeasuredTolerance) {
 }
 
 TEST_F(EngineProcessTest, AWithdrawalLeavesTheEngineRunning) {
-  options.hung_after = std::chrono::hours(1);
+  options.children.hung_after = std::chrono::hours(1);
   restart();
   load_first();
   hold("score");
@@ -202,7 +207,7 @@ TEST_F(EngineProcessTest, AWithdrawalLeavesTheEngineRunning) {
 }
 
 TEST_F(EngineProcessTest, AHungEngineIsReplacedAndWithdrawalsDoNotInterruptTheReload) {
-  options.hung_after = {};
+  options.children.hung_after = {};
   restart();
   load_first();
   hold("load");

@@ -22,7 +22,7 @@ Speeds speeds_here(const Situation& s) {
   Speeds speeds;
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || s.is_reference(name) || !s.machines.has_claim(name)) continue;
-    speeds[*s.machines.class_of(name)] += std::max(1.0, machine.bytes_per_second);
+    speeds[*s.machines.class_of(name)] += std::max(1.0, machine.bytes_per_second * machine.engines);
   }
   return speeds;
 }
@@ -137,7 +137,7 @@ std::string much_faster_class(const Situation& s) {
   for (const auto& [name, machine] : s.machines.lent()) {
     if (!machine.ready || !s.is_reference(name)) continue;
     if (machine.bytes_per_second == 0) return "";  // Not measured yet.
-    reference_speed += machine.bytes_per_second;
+    reference_speed += machine.bytes_per_second * machine.engines;
   }
   const bool is_faster = reference_speed > 0 && speed > kMuchFaster * reference_speed;
   return is_faster && some_wanting_lacks_candidate(s) ? numeric_class : "";

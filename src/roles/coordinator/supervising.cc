@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "roles/coordinator/scheduling/grant.h"
+#include "wire/bounds.h"
 #include "wire/failure.h"
 #include "wire/lease_id.h"
 #include "wire/owner.h"
@@ -73,14 +74,20 @@ void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Ef
 // ---- Who has the model.
 
 // Only what a machine says when it was not known to be ready counts: later it holds what it was
-// granted here.
+// granted here. The exception is a fallback, which can change its class and its number of engines.
 void Supervising::on_ready(Instant now, const std::string& name, const pb::Ready& ready,
                            Effects& effects) {
   const Machines::Lent* machine = parts_.machines.find(name);
-  if (machine == nullptr || machine->ready) return;
+  if (machine == nullptr || (machine->ready && ready.fallback().empty())) return;
   if (ready.numeric_class().empty())
     return refusals_.note(name, "it reported ready without a numeric class");
-  for (const auto& held : ready.leases()) adopt_lease(now, name, held, effects);
+  if (!machine->ready) {
+    for (const auto& held : ready.leases()) adopt_lease(now, name, held, effects);
+  }
+  const std::string fallback = printable(ready.fallback(), kMaxTextBytes);
+  if (parts_.machines.note_engines(name, ready.engines(), fallback)) {
+    parts_.report.note_event(now, name, fallback);
+  }
   parts_.machines.on_ready(name, ready.numeric_class());
   parts_.failing.withdraw(name);
   const std::string note = printable(ready.note(), kMostNoteBytes);

@@ -155,6 +155,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
   if (is_client) return calls_.on_call(now, envelope, effects);
   switch (envelope.body_case()) {
     case pb::Envelope::kHeartbeat:
+      if (envelope.heartbeat().has_abilities())
+        nodes_.set_abilities(from, envelope.heartbeat().abilities());
       if (envelope.heartbeat().leaving()) on_leaving(now, from, effects);
       return;
     case pb::Envelope::kPoolStateSeen:

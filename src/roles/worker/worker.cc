@@ -11,6 +11,7 @@
 #include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/placement.h"
 #include "wire/pages/item_requests.h"
 #include "wire/records/record.h"
 #include "wire/records/run_key.h"
@@ -91,7 +92,7 @@ void Worker::check() const {
   std::set<LeaseId> queued(queued_.begin(), queued_.end());
   queued.insert(in_engine_.begin(), in_engine_.end());
   MUSTER_CHECK(queued.size() == queued_.size() + in_engine_.size());
-  MUSTER_CHECK(in_engine_.size() <= kMaxLeasesInEngine);
+  MUSTER_CHECK(in_engine_.size() <= kMaxLeasesInEngine * kMaxCards);
   for (const LeaseId& id : queued) MUSTER_CHECK(leases_.contains(id));
   std::set<std::pair<LeaseId, uint32_t>> answered;
   for (const auto& [tag, answer] : waiting_answers_) answered.emplace(answer.lease, answer.item);
@@ -194,6 +195,8 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   model_run_ = state.lent();
   // The same files may lie elsewhere now, and be written anew where they were loaded from.
   if (state.model().path() != model_.path()) loaded_commit_.clear();
+  if (depends_on_generation_ && generates(state.model()) != generates(model_))
+    loaded_commit_.clear();
   model_ = state.model();
   // It may be lower: a restored database knows less.
   if (goes_on && state.lent().epoch() == job_->epoch()) return;
@@ -228,6 +231,8 @@ void Worker::answer_prepare(Effects& effects) {
     *answer.mutable_ready()->mutable_key() = *job_;
     answer.mutable_ready()->set_numeric_class(numeric_class_);
     answer.mutable_ready()->set_note(note_);
+    answer.mutable_ready()->set_fallback(fallback_);
+    if (engines_ > 1) answer.mutable_ready()->set_engines(engines_);
     for (const auto& [id, lease] : leases_) {
       auto* held = answer.mutable_ready()->add_leases();
       *held->mutable_terms() = lease.terms;
@@ -255,12 +260,19 @@ void Worker::on_loading(const ModelLoading& loading, Effects& effects) {
 void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
   const bool was_idle =
       !loaded.numeric_class && loaded.numeric_class.error().cause == Cause::kUnloadedWhenIdle;
-  if (was_idle || loaded.commit != loading_commit_) return on_unloaded(loaded, effects);
+  // The engine has moved the loaded model to other cards or another engine.
+  const bool has_moved = loaded.numeric_class && loaded.commit == loaded_commit_;
+  if (was_idle || (loaded.commit != loading_commit_ && !has_moved))
+    return on_unloaded(loaded, effects);
   loading_commit_.clear();
   if (loaded.numeric_class) {
     loaded_commit_ = loaded.commit;
     numeric_class_ = *loaded.numeric_class;
     note_ = loaded.note;
+    fallback_ = loaded.fallback;
+    engines_ = loaded.engines;
+    depends_on_generation_ = loaded.depends_on_generation;
+    if (!fallback_.empty()) effects.warn("this machine " + fallback_);
   } else {
     load_error_ = loaded.numeric_class.error();
     effects.warn("cannot load the model: " + load_error_->message);
@@ -275,8 +287,9 @@ void Worker::on_unloaded(const ModelLoaded& unloaded, Effects& effects) {
   if (why.cause == Cause::kUnloadedWhenIdle) {
     effects.note(why.message);
     if (!job_) loaded_commit_.clear();  // During a job, the next item makes the engine reload it.
-  } else if (why.cause == Cause::kYielding) {
-    effects.note(why.message);
+  } else if (why.cause == Cause::kYielding || why.cause == Cause::kGpuFault) {
+    why.cause == Cause::kYielding ? effects.note(why.message)
+                                  : effects.warn("the last engine failed: " + why.message);
     loaded_commit_.clear();
     load_error_ = why;
     drop_leases(effects);
@@ -344,7 +357,7 @@ void Worker::recall_leases(Effects& effects) {
 void Worker::score_next(Effects& effects) {
   if (loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
   if (waiting_answers_.size() >= kMaxWaitingAnswers) return;
-  while (!queued_.empty() && in_engine_.size() < kMaxLeasesInEngine) {
+  while (!queued_.empty() && in_engine_.size() < kMaxLeasesInEngine * engines_) {
     in_engine_.push_back(queued_.front());
     queued_.pop_front();
     ScoreItems score;
@@ -363,12 +376,16 @@ std::optional<LeaseId> Worker::lease_in_engine(uint64_t item_id) const {
 }
 
 void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
+  progressed_.insert(id);
   if (now < progress_due_) return;
   progress_due_ = now + kProgressEvery;
-  pb::Envelope say = to_coordinator();
-  *say.mutable_progress()->mutable_key() = *job_;
-  *say.mutable_progress()->mutable_lease() = to_message(id);
-  effects.send.push_back({std::move(say)});
+  for (const LeaseId& lease : std::exchange(progressed_, {})) {
+    if (lease != id && std::ranges::count(in_engine_, lease) == 0) continue;
+    pb::Envelope say = to_coordinator();
+    *say.mutable_progress()->mutable_key() = *job_;
+    *say.mutable_progress()->mutable_lease() = to_message(lease);
+    effects.send.push_back({std::move(say)});
+  }
 }
 
 void Worker::on_scoring(Instant now, const Scoring& scoring, Effects& effects) {

@@ -37,7 +37,7 @@ class Worker final : public Role {
   static constexpr size_t kMaxWaitingAnswers = 3800;  // Fewer than kMaxLeases full leases.
   // What is granted beyond is not taken: without progress its coordinator gives it to others.
   static constexpr size_t kMaxLeases = 64;
-  // The engine gets the next lease before it has finished the current one.
+  // Per copy of the model. The engine gets the next lease before it has finished the current one.
   static constexpr size_t kMaxLeasesInEngine = 2;
 
   // `keys` outlives the object.
@@ -113,7 +113,10 @@ class Worker final : public Role {
   std::optional<pb::JobKey> model_run_;  // The run that `model_` is of, lent to it or not.
   std::string wanted_commit_;            // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
-  std::string note_;  // On the model that is loaded; empty: none.
+  std::string note_;      // On the model that is loaded; empty: none.
+  std::string fallback_;  // These three are as in ModelLoaded.
+  uint32_t engines_ = 1;
+  bool depends_on_generation_ = false;
   std::optional<Error> load_error_;
   std::string loading_commit_;  // Asked for last and not answered; empty: none.
 
@@ -124,6 +127,7 @@ class Worker final : public Role {
   // A lease with items left to score is in exactly one of these two lists, oldest first.
   std::deque<LeaseId> queued_, in_engine_;
   uint64_t next_item_id_ = 1;
+  std::set<LeaseId> progressed_;  // Since the last report.
   Instant progress_due_{}, put_due_{};
 };
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/cause.h"
 #include "wire/records/no_keys.h"
 
 namespace muster::roles::worker {
@@ -127,6 +128,24 @@ TEST_F(WorkerTest, SaysWhatIsOddAboutTheModelEachTimeItIsReady) {
     ASSERT_EQ(effects->send.size(), 1u);
     EXPECT_EQ(effects->send[0].envelope.ready().note(), "odd");
   }
+}
+
+TEST_F(WorkerTest, FeedsEveryCardAndRenewsEachLeaseThatProgresses) {
+  lend(1, 4);
+  load();
+  const Effects moved =
+      worker.step(Instant(), ModelLoaded{"commit", "other", "", 4, "lost a card"});
+  EXPECT_EQ(moved.send.at(0).envelope.ready().numeric_class(), "other");
+  std::vector<uint64_t> ids;
+  for (uint32_t lease = 1; lease <= 4; ++lease)
+    ids.push_back(handed_over(grant(lease, lease)).at(0));
+  for (const uint64_t id : {ids[0], ids[1], ids[2]}) (void)worker.step(Instant(), Scoring{id});
+  EXPECT_EQ(worker.step(Instant() + seconds(1), Scoring{ids[0]}).send.size(), 3u);
+
+  const Effects failed =
+      worker.step(Instant(), ModelLoaded{"commit", fail(Code::kFailed, "lost", Cause::kGpuFault)});
+  EXPECT_TRUE(failed.send.at(0).envelope.has_unable());
+  EXPECT_EQ(worker.pending(), 0u);
 }
 
 // Where they were loaded from, somebody may write them anew.

@@ -1,6 +1,7 @@
 #include "wire/model/capabilities.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "compat/pins.h"
 #include "eval/model_family.h"
@@ -36,6 +37,14 @@ bool is_native_feature(int feature) {
     if (feature_of(option) == feature) return option.is_native;
   }
   return feature != pb::FEATURE_ANY_CHECKPOINT && feature != pb::FEATURE_PICKLE;
+}
+
+bool has_engine_feature(const EngineSpec& engine, int feature) {
+  if (feature >= pb::FEATURE_PAGES) return false;
+  if (engine.is_native()) return is_native_feature(feature);
+  return !engine.is_for_generation ||
+         (feature != pb::FEATURE_PICKLE && feature != pb::FEATURE_ADAPTER &&
+          feature != pb::FEATURE_GGUF_FILE);
 }
 
 }  // namespace
@@ -117,10 +126,11 @@ pb::Engine offer_of(const EngineSpec& engine) {
   offer.set_name(engine.name);
   offer.set_maps_files(engine.maps_files);
   offer.set_working_bytes(engine.working_bytes);
+  std::istringstream methods(engine.packed_methods);
+  for (std::string method; methods >> method;) offer.add_packed_methods(method);
   pb::Capabilities& capabilities = *offer.mutable_capabilities();
   for (const int feature : own_capabilities().features()) {
-    if (feature >= pb::FEATURE_PAGES || (engine.is_native() && !is_native_feature(feature)))
-      continue;
+    if (!has_engine_feature(engine, feature)) continue;
     capabilities.add_features(static_cast<pb::Feature>(feature));
   }
   if (!engine.is_native()) return offer;
@@ -134,6 +144,7 @@ pb::Engine& add_engine(const EngineSpec& engine, pb::Abilities& abilities) {
   pb::Engine& offer = *abilities.add_offers() = offer_of(engine);
   offer.set_on_gpu(engine.uses_gpus && abilities.gpu_memory_bytes() > 0);
   offer.set_memory_bytes(offer.on_gpu() ? abilities.gpu_memory_bytes() : abilities.memory_bytes());
+  if (offer.on_gpu()) offer.add_card_free_bytes(offer.memory_bytes());
   return offer;
 }
 

@@ -40,7 +40,13 @@ Status refuse_needs(const pb::Engine& engine, const Needs& needs, const pb::Mode
                                       kFallbackEngine.install_advice);
 }
 
+bool packs_weights(const pb::Engine& engine, const pb::ModelPin& model) {
+  const auto& methods = engine.packed_methods();
+  return std::find(methods.begin(), methods.end(), model.quantization()) != methods.end();
+}
+
 Status check_packages(const pb::Engine& engine, const pb::ModelPin& model) {
+  if (packs_weights(engine, model)) return {};
   std::string missing;
   const auto& installed = engine.packages();
   for (const std::string& package : model.packages()) {
@@ -79,14 +85,26 @@ std::string load_key(const pb::ModelPin& model) {
   return model_key(model) + (model.native_obstacle().empty() ? "" : "-obstacle");
 }
 
-uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine) {
+uint64_t card_room(uint64_t free_bytes) {
+  return std::clamp(free_bytes, kCardWorkingBytes, kMaxCountedSize) - kCardWorkingBytes;
+}
+
+uint64_t weight_memory(const pb::ModelPin& model, const pb::Engine& engine) {
   // A quantization package keeps the weights packed. The KV cache comes on top, and only the worker
   // knows that size.
   const uint64_t weights =
-      engine.maps_files() || !model.packages().empty()
+      engine.maps_files() || !model.packages().empty() || packs_weights(engine, model)
           ? std::min(model.bytes(), kMaxCountedSize)
           : (model.dtype() == "float32" ? 4 : 2) * std::min(model.parameters(), kMaxCountedSize);
-  return weights + weights / 10 + std::min(engine.working_bytes(), kMaxCountedSize);
+  return weights + weights / 10;
+}
+
+uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine) {
+  uint64_t working =
+      engine.card_free_bytes().empty() ? std::min(engine.working_bytes(), kMaxCountedSize) : 0;
+  for (const uint64_t free_bytes : engine.card_free_bytes())
+    working += std::min(free_bytes, kCardWorkingBytes);
+  return weight_memory(model, engine) + working;
 }
 
 Status can_run(const pb::Engine& engine, const pb::ModelPin& model) {
@@ -94,6 +112,8 @@ Status can_run(const pb::Engine& engine, const pb::ModelPin& model) {
   if (!supports(engine.capabilities(), needs)) return refuse_needs(engine, needs, model);
   MUSTER_TRY_STATUS(check_packages(engine, model));
   const uint64_t needed = memory_needed(model, engine), has = engine.memory_bytes();
+  if (has == 0 && !engine.card_free_bytes().empty())
+    return fail(Code::kUnsupported, "has no usable GPU");
   if (has == 0 || needed <= has) return {};
   return fail(Code::kUnsupported, "needs " + format_bytes(needed) + " of " +
                                       (engine.on_gpu() ? "GPU " : "") + "memory and has " +
@@ -107,16 +127,9 @@ Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model) {
     able = can_run(engine, model);
     if (able) break;
   }
+  if (!able && !abilities.notice().empty()) able.error().message += " (" + abilities.notice() + ")";
   if (!able || !model.has_pickle() || !abilities.safetensors_only()) return able;
   return fail(Code::kUnsupported, "refuses weights in pickle format (--safetensors_only)");
-}
-
-std::vector<std::string> able_engines(const pb::Abilities& abilities, const pb::ModelPin& model) {
-  std::vector<std::string> on_gpu, on_cpu;
-  for (const pb::Engine& engine : abilities.offers()) {
-    if (can_run(engine, model)) (engine.on_gpu() ? on_gpu : on_cpu).push_back(engine.name());
-  }
-  return on_gpu.empty() ? on_cpu : on_gpu;
 }
 
 int family_count(const pb::Abilities& abilities) {

@@ -33,8 +33,14 @@ std::string model_key(const pb::ModelPin& model);
 // worker whose native engine holds the same model loads it again.
 std::string load_key(const pb::ModelPin& model);
 
-// An estimate of the bytes that an engine needs: the weights in the type that the engine holds them
-// in, plus working memory.
+// The sizing rule, which python/muster/engine/model/cards.py shares: a model fits on a set of cards
+// if its weight_memory() is at most the sum of their card_room().
+inline constexpr uint64_t kCardWorkingBytes = 1'500'000'000;
+uint64_t card_room(uint64_t free_bytes);
+// The weights in the type that the engine holds them in, plus a tenth.
+uint64_t weight_memory(const pb::ModelPin& model, const pb::Engine& engine);
+
+// That, plus the working memory on the CPU or on each of the engine's cards.
 uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine);
 
 // Whether an engine, or any engine of a worker, can run the model. The error (kUnsupported) is a
@@ -42,10 +48,6 @@ uint64_t memory_needed(const pb::ModelPin& model, const pb::Engine& engine);
 // older worker must have passed compat::upgraded().
 Status can_run(const pb::Engine& engine, const pb::ModelPin& model);
 Status can_run(const pb::Abilities& abilities, const pb::ModelPin& model);
-
-// The names of the engines that a worker tries, in order. If one of them can use a GPU, those on
-// the CPU are left out.
-std::vector<std::string> able_engines(const pb::Abilities& abilities, const pb::ModelPin& model);
 
 // How many model families a worker reads; INT_MAX for any.
 int family_count(const pb::Abilities& abilities);

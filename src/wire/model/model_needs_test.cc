@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "compat/pins.h"
+#include "wire/model/placement.h"
 
 namespace muster::wire {
 namespace {
@@ -72,8 +73,52 @@ TEST(ModelNeeds, AGpuCountsOnlyForTheTransformersEngine) {
   EXPECT_TRUE(can_run(worker, pin_of(7 * kGigabyte, "bfloat16")));
   EXPECT_FALSE(can_run(worker.offers(0), pin_of(7 * kGigabyte, "bfloat16")));
   EXPECT_EQ(can_run(worker, pin_of(7 * kGigabyte, "float32")).error().message,
-            "needs 31.8 GB of GPU memory and has 24.0 GB");
+            "needs 32.3 GB of GPU memory and has 24.0 GB");
   EXPECT_FALSE(can_run(worker, pin_of(UINT64_MAX / 2 + 2, "bfloat16"))) << "no overflow";
+}
+
+pb::Abilities with_cards(const std::vector<uint64_t>& free_gigabytes) {
+  pb::Abilities worker;
+  for (const char* name : {"vllm", "transformers"}) {
+    pb::Engine& offer = add_engine(*find_engine(name), worker);
+    offer.set_on_gpu(true);
+    for (const uint64_t gigabytes : free_gigabytes) {
+      offer.add_card_free_bytes(gigabytes * kGigabyte);
+      offer.set_memory_bytes(offer.memory_bytes() + gigabytes * kGigabyte);
+    }
+  }
+  return worker;
+}
+
+TEST(ModelNeeds, ThePoolAdmitsExactlyWhatTheWorkerCanPlace) {
+  EXPECT_FALSE(can_run(with_cards({15, 15}), pin_of(13 * kGigabyte, "float16")));
+  EXPECT_FALSE(can_run(with_cards({25, 25, 25}), pin_of(32'800'000'000, "bfloat16")));
+  EXPECT_EQ(can_run(with_cards({0}), pin_of(1, "float32")).error().message, "has no usable GPU");
+  const pb::Abilities worker = with_cards({10, 0, 24, 1, 10, 4});
+  for (uint64_t parameters = 1; parameters < 30 * kGigabyte; parameters += kGigabyte / 10) {
+    const pb::ModelPin pin = pin_of(parameters, "bfloat16");
+    EXPECT_EQ(can_run(worker, pin).has_value(), !placements(worker, pin).empty()) << parameters;
+  }
+  using Copies = std::vector<std::vector<int>>;
+  const auto copies = [&](uint64_t billions) {
+    return placements(worker, pin_of(billions * kGigabyte, "bfloat16")).front().copies;
+  };
+  EXPECT_EQ(copies(1), (Copies{{2}, {0}, {4}, {5}}));
+  EXPECT_EQ(copies(7), (Copies{{2}, {0, 4}}));
+  EXPECT_EQ(copies(17), (Copies{{0, 2, 4}}));
+}
+
+TEST(ModelNeeds, QuantizedWeightsAreSizedAsEachEngineLoadsThem) {
+  pb::ModelPin pin = pin_of(21 * kGigabyte, "bfloat16");
+  pin.set_bytes(13 * kGigabyte);
+  pin.set_quantization("mxfp4");
+  EXPECT_EQ(placements(with_cards({80}), pin).front().engine, "transformers");
+  EXPECT_EQ(placements(with_cards({24}), pin).front().engine, "vllm");
+  pin.set_quantization("awq");
+  pin.add_packages("gptqmodel");
+  EXPECT_EQ(placements(with_cards({80}), pin).front().engine, "vllm");
+  pin.mutable_options()->mutable_adapter();
+  EXPECT_FALSE(can_run(with_cards({80}), pin));
 }
 
 TEST(ModelNeeds, AWorkerMayRefusePickles) {
@@ -120,12 +165,14 @@ TEST(ModelNeeds, AnEngineOfALaterReleaseIsMatchedByWhatItReports) {
   pb::Engine& later = *worker.add_offers();
   later.set_name("later");
   later.set_on_gpu(true);
+  later.set_memory_bytes(8 * kGigabyte);
+  later.add_card_free_bytes(8 * kGigabyte);
   later.mutable_capabilities()->add_features(pb::FEATURE_GENERATION);
   pb::ModelPin pin = pin_of(1, "float32");
   pin.add_features(pb::FEATURE_GENERATION);
-  EXPECT_EQ(able_engines(worker, pin), std::vector<std::string>{"later"});
+  EXPECT_EQ(placements(worker, pin).front().engine, "later");
   pin.add_features(pb::FEATURE_ROLLING);
-  EXPECT_EQ(able_engines(worker, pin), std::vector<std::string>{"native"});
+  EXPECT_EQ(placements(worker, pin).front().engine, "native");
   pin.mutable_features()->Add(1000);
   EXPECT_FALSE(can_run(worker, pin)) << "an unknown need is never met";
 }

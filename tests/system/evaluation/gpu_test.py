@@ -7,6 +7,7 @@ import unittest
 
 from tests.support.evaluation import score_command, write_requests
 from tests.support.programs import NEOX, WITH_TRANSFORMERS
+from tests.support.stand_in_cards import StandInCards
 from tests.support.stand_in_driver import NAME, make_driver
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
@@ -29,7 +30,6 @@ class Gpu(PoolTest):
 
     def test_why_it_is_not_used_is_said(self):
         for driver, why in (({"init": MISMATCH}, "the NVIDIA driver does not work (CUDA error 803)"),
-                            ({"version": 12040}, f"{NAME} has a driver for CUDA 12; install"),
                             ({}, f"{NAME} needs the transformers engine; install")):
             with self.subTest(why=why):
                 make_driver(self.path("driver"), **driver)
@@ -50,7 +50,7 @@ class Gpu(PoolTest):
 
     def test_doctor_checks_it(self):
         for driver, engine, device, status, words in (
-                ({}, WITH_TRANSFORMERS, "cuda", "ok", f"2 x {NAME}"),
+                ({"version": 12040}, StandInCards(self.path("cards"), [{}, {}]).env, "cuda", "ok", f"2 x {NAME}"),
                 ({}, {}, "auto", "warning", "needs the transformers engine"),
                 ({"init": MISMATCH}, {}, "cuda", "failed", "nvidia-smi"),
                 ({"init": NO_DEVICE}, {}, "auto", "ok", "computes on the CPU")):
@@ -61,10 +61,10 @@ class Gpu(PoolTest):
                 self.assertEqual(check["status"], status)
                 self.assertIn(words, json.dumps(check))
 
-    def test_a_worker_advertises_the_memory_of_all_its_gpus(self):
+    def test_a_worker_says_why_pytorch_refuses_the_driver(self):
         make_driver(self.path("driver"))
         self.start_pool([[]], coordinator=False, env={**self.with_driver, **WITH_TRANSFORMERS})
-        self.workers[0].wait_for(f"computing on 2 x {NAME} .16.0 GB in total.")
+        self.workers[0].wait_for("transformers cannot use any GPU: [^']")
 
     def test_a_worker_that_was_told_to_use_it_fails_no_job(self):
         make_driver(self.path("driver"), init=NO_DEVICE)

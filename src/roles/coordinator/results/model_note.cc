@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/printable.h"
 #include "roles/coordinator/state/judging.h"
 #include "wire/short_id.h"
 
@@ -35,6 +36,18 @@ std::string note_of_machines(const Situation& s) {
   return "machine " + short_id(most->second.first) + " reports about the model: " + most->first;
 }
 
+std::string note_on_fallbacks(const Situation& s) {
+  constexpr size_t kMaxFallbackBytes = 300;
+  std::string first;
+  size_t count = 0;
+  for (const auto& [name, machine] : s.machines.known()) {
+    if (machine.fallback.empty() || s.standings.is_quarantined(name) || ++count > 1) continue;
+    first = "machine " + short_id(name) + " reports that it " +
+            printable(machine.fallback, kMaxFallbackBytes);
+  }
+  return count < 2 ? first : first + "; 'muster why' lists " + std::to_string(count - 1) + " more";
+}
+
 // Whether the item needed a vote that could have been copied from storage.
 bool rests_on_a_reader(const Item& item) {
   if (!item.generates() || item.votes_at_settling < 2) return false;
@@ -57,7 +70,8 @@ std::string note_on_checkers(const Items& items) {
 
 wire::Notes job_notes(const Situation& s) {
   wire::Notes notes = {wire::make_note(pb::Note::MODEL, note_of_machines(s)),
-                       wire::make_note(pb::Note::COPYABLE_CHECK, note_on_checkers(s.items))};
+                       wire::make_note(pb::Note::COPYABLE_CHECK, note_on_checkers(s.items)),
+                       wire::make_note(pb::Note::MODEL, note_on_fallbacks(s))};
   std::erase_if(notes, [](const pb::Note& note) { return note.text().empty(); });
   return notes;
 }

@@ -139,7 +139,8 @@ bool Allocator::is_left_to_faster(const Item& item, const std::string& machine) 
   for (const std::string& other : pace_.fastest()) {
     double wait = pace_.seconds_for(other, item.bytes) * (1 + pace_.fair_share(other));
     if (wait >= allowed) break;
-    for (const LeaseId& id : s.leases.of(other)) wait += pace_.seconds_left(*s.leases.find(id));
+    for (const LeaseId& id : s.leases.of(other))
+      wait += pace_.seconds_left(*s.leases.find(id)) / s.machines.find(other)->engines;
     faster += wait < allowed && has_place(s, other, item) ? 1 : 0;
   }
   return faster > 0 && faster + pending_answers(s, item) >= item.needed;

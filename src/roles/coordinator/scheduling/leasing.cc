@@ -32,6 +32,11 @@ size_t work_done(const Lease& lease, const Items& items) {
   return work;
 }
 
+// After a failure, a machine gets one lease at a time until it has answered one.
+size_t engines_to_fill(const Machines::Lent& machine) {
+  return machine.failures > 0 ? 1 : machine.engines;
+}
+
 }  // namespace
 
 void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
@@ -49,8 +54,10 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   Allocator allocator(s, pace, now);
   std::vector<std::string> still_idle;
   for (const std::string& name : idle) {
-    auto lease = allocator.next_lease(name, rng_);
-    if (lease) grant(std::move(*lease), effects);
+    while (auto lease = allocator.next_lease(name, rng_)) {
+      grant(std::move(*lease), effects);
+      if (leases_.of(name).size() >= engines_to_fill(*machines_.find(name))) break;
+    }
     if (leases_.of(name).empty()) still_idle.push_back(name);
   }
   if (!still_idle.empty()) copy_stragglers(now, s, pace, still_idle, effects);
@@ -73,7 +80,11 @@ void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
 bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine) const {
   constexpr double kShortLeaseSeconds = 2;
   const std::set<LeaseId>& held = leases_.of(name);
-  if (held.size() != 1) return held.empty();
+  const size_t engines = engines_to_fill(machine);
+  if (held.size() < engines) return true;
+  // Near the end, a waiting lease would keep one engine busy while the others are idle.
+  const bool is_near_end = engines > 1 && items_.wanting().size() < 2 * engines * kMostLeaseItems;
+  if (held.size() >= 2 * engines || is_near_end) return false;
   const Lease& lease = *leases_.find(*held.begin());
   return lease.items.size() == kMostLeaseItems && !lease.is_long &&
          static_cast<double>(lease.bytes) < kShortLeaseSeconds * machine.bytes_per_second;
@@ -170,7 +181,11 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
     if (!all_in) continue;
     const auto ended = end(id);
-    for (const LeaseId& next : leases_.of(machine)) leases_.start(next, now);
+    // The oldest leases are already running on the machine's other engines.
+    const Machines::Lent* lent = machines_.find(machine);
+    for (size_t place = 1; const LeaseId& next : leases_.of(machine)) {
+      if (lent == nullptr || place++ >= lent->engines) leases_.start(next, now);
+    }
     if (!ended || !ended->is_measured) continue;
     machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);
   }

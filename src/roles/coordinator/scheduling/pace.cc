@@ -11,7 +11,7 @@ Pace::Pace(const Situation& s, Instant now) : situation_(s), now_(now) {
   for (const auto& [name, machine] : s.machines.lent()) {
     if (machine.bytes_per_second <= 0) continue;
     measured.emplace_back(machine.bytes_per_second, name);
-    total_speed_ += machine.bytes_per_second;
+    total_speed_ += machine.bytes_per_second * machine.engines;
   }
   if (measured.empty()) return;
   std::sort(measured.rbegin(), measured.rend());
@@ -44,8 +44,11 @@ double Pace::fair_share(const std::string& machine) const {
   // With --redundancy auto, one answer per item may be all that is left.
   const auto answers =
       static_cast<double>(s.adaptive ? s.items.wanting().size() : s.items.votes_wanted());
-  if (is_known()) return answers * speed_of(machine) / total_speed_;
-  return answers / static_cast<double>(s.machines.lent().size());
+  // Until a machine is measured, its engines divide the share of one.
+  const Machines::Lent* lent = s.machines.find(machine);
+  const double sharers = lent != nullptr && lent->bytes_per_second <= 0 ? lent->engines : 1;
+  if (is_known()) return answers * speed_of(machine) / total_speed_ / sharers;
+  return answers / static_cast<double>(s.machines.lent().size()) / sharers;
 }
 
 }  // namespace muster::roles::coordinator

@@ -20,7 +20,7 @@ class Pace {
   [[nodiscard]] double seconds_for(const std::string& machine, size_t cost) const;
   // The time until a lease ends. The longer it is overdue, the longer it is expected to take.
   [[nodiscard]] double seconds_left(const Lease& lease) const;
-  // How many of the remaining answers the machine would give if all machines finished together.
+  // How many of the remaining answers each of its engines would give if all finished together.
   [[nodiscard]] double fair_share(const std::string& machine) const;
   // The few fastest machines that can take work and are trusted or proven. Others could win the
   // last items by answering at once without computing.

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/probe.h"
 #include "base/rng.h"
+#include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/owner.h"
 
@@ -111,6 +112,12 @@ void Machines::on_ready(const std::string& name, const std::string& numeric_clas
   if (before != backoffs_.all().end() && before->second.why.code != Code::kFailed) {
     backoffs_.remove(name);
   }
+}
+
+bool Machines::note_engines(const std::string& name, uint32_t engines,
+                            const std::string& fallback) {
+  lent_.at(name).engines = std::clamp<uint32_t>(engines, 1, kMaxCards);
+  return !fallback.empty() && std::exchange(known_.at(name).fallback, fallback) != fallback;
 }
 
 bool Machines::hear_note(const std::string& name, const std::string& note) {
@@ -229,7 +236,8 @@ void Machines::note_speed(const std::string& name, size_t bytes, Duration elapse
   slowest_ = slowest_ == 0 ? speed : std::min(slowest_, speed);
   double& average = machine->second.bytes_per_second;
   const double weight = average == 0 ? 1 : std::min(1.0, to_seconds(elapsed));
-  known_.at(name).last_speed = average = weight * speed + (1 - weight) * average;
+  average = weight * speed + (1 - weight) * average;
+  known_.at(name).last_speed = average * machine->second.engines;
   machine->second.failures = 0;
 }
 

@@ -35,17 +35,19 @@ class Machines {
     Repeat prepare;                     // The question whether it has the model.
     Instant not_before{};               // After a failed attempt.
     int failures = 0;                   // Attempts that failed, since the last that did not.
-    double bytes_per_second = 0;        // Measured; 0: not yet.
+    double bytes_per_second = 0;        // Of one engine, measured; 0: not yet.
     std::optional<uint32_t> last_item;  // Of the last lease that it was granted.
     double assumed_speed = 0;           // As in pb::Loan, until an attempt fails.
     Instant preparing_at{};             // When it last reported `preparing`.
     Cause unable_cause{}, preparing_cause{};
+    uint32_t engines = 1;  // As in pb::Ready. Each computes a lease of its own.
   };
   // Lent to the job now or before.
   struct Known {
     std::string owner;
     std::string numeric_class;  // Since it was ready first.
     std::string note;           // What it says of the model; empty: nothing.
+    std::string fallback;       // The latest pb::Ready.fallback that was not empty.
     // It is asked to have the model ready, and is not yet; a short absence is no excuse.
     struct Patience {
       Instant since{}, step_since{};  // Asked; at what it does now.
@@ -82,6 +84,8 @@ class Machines {
   void on_preparing(Instant now, const std::string& machine, const std::string& what,
                     Cause cause = {});
   void on_ready(const std::string& machine, const std::string& numeric_class);
+  // Of a lent machine. Returns whether `fallback` is new.
+  bool note_engines(const std::string& machine, uint32_t engines, const std::string& fallback);
   // What one that is ready says of the model: its first word stays. Whether it is the first to say
   // that.
   bool hear_note(const std::string& machine, const std::string& note);

@@ -147,6 +147,7 @@ std::set<std::string> storage_owners(const Situation& pool) {
 bool may_change_lending(const Event& event) {
   const auto* received = std::get_if<Received>(&event);
   if (received == nullptr) return !std::holds_alternative<Tick>(event);
+  if (received->envelope.heartbeat().has_abilities()) return true;
   const auto body = received->envelope.body_case();
   return body != pb::Envelope::kHeartbeat && body != pb::Envelope::kPoolStateSeen &&
          body != pb::Envelope::kJobProgress && body != pb::Envelope::kWantWorkers &&

@@ -59,6 +59,9 @@ class Nodes {
   // What was not heard while this process stood still was not silence.
   void excuse(Instant now);
   void see(const std::string& machine, uint64_t revision);
+  void set_abilities(const std::string& machine, const pb::Abilities& abilities) {
+    *nodes_.at(machine).hello.mutable_abilities() = abilities;
+  }
   // It ends soon. Whether that is news.
   bool note_leaving(const std::string& machine);
   // Those who have said so.

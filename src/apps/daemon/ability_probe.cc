@@ -1,0 +1,184 @@
+#include "apps/daemon/ability_probe.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <map>
+#include <utility>
+
+#include "base/byte_size.h"
+#include "base/gpu/visible_cards.h"
+#include "cli/flags/duration.h"
+#include "client/engine_info.h"
+#include "engine/cores/gpus.h"
+#include "engine/cores/usable_memory.h"
+#include "wire/bounds.h"
+#include "wire/model/capabilities.h"
+#include "wire/model/quantization_packages.h"
+
+namespace muster::apps {
+namespace {
+
+Result<std::vector<EngineSpec>> chosen_engines(const std::string& engine,
+                                               const std::string& device) {
+  if (const EngineSpec* named = find_engine(engine)) {
+    if (!named->is_installed())
+      return fail(Code::kUnsupported,
+                  "the " + engine + " engine was not found; " + named->local_advice());
+    if (named->uses_gpus || device != "cuda") return std::vector{*named};
+    return fail(Code::kInvalidArgument, std::string("--device cuda needs the ") +
+                                            kFallbackEngine.name + " engine; remove --engine " +
+                                            engine);
+  }
+  std::vector<EngineSpec> engines;
+  for (const EngineSpec& spec : kEngines) {
+    if (device == "cuda" && !spec.uses_gpus) continue;
+    if (device == "cpu" && spec.is_for_generation) continue;
+    if (spec.is_installed()) engines.push_back(spec);
+  }
+  if (engines.empty()) engines.push_back(kNativeEngine);  // It gets no card, and so no job.
+  return engines;
+}
+
+void add_phrase(const std::string& phrase, std::string& text) {
+  if (!phrase.empty()) text.append(text.empty() ? "" : "; ").append(phrase);
+}
+
+// Engines that are present in a version that muster does not support.
+std::string version_conflicts() {
+  std::string text;
+  for (const EngineSpec& spec : kEngines) {
+    if (spec.is_installed() || spec.local_advice() == spec.install_advice) continue;
+    add_phrase(std::string("the ") + spec.name + " engine is not used: " + spec.local_advice(),
+               text);
+  }
+  return text;
+}
+
+std::string describe_cards(const io::CardList& list, uint64_t free_bytes) {
+  std::map<std::string, int> counts;
+  for (const io::Card& card : list.cards) {
+    if (card.problem.empty()) ++counts[card.name];
+  }
+  std::string text;
+  for (const auto& [name, count] : counts) {
+    text += (text.empty() ? "" : ", ") + std::to_string(count) + " x " + name;
+  }
+  return text + " (" + format_bytes(free_bytes) + " free)";
+}
+
+pb::Engine gpu_offer(pb::Engine offer, const io::CardList& list) {
+  offer.set_on_gpu(true);
+  offer.clear_memory_bytes();
+  for (const io::Card& card : list.cards) {
+    offer.add_card_free_bytes(card.free_bytes);
+    offer.set_memory_bytes(offer.memory_bytes() + card.free_bytes);
+  }
+  if (list.cards.empty()) offer.add_card_free_bytes(0);  // An empty list would mean "unknown".
+  return offer;
+}
+
+}  // namespace
+
+Result<AbilityProbe> AbilityProbe::create(const WorkerOptions& options) {
+  MUSTER_TRY(const auto engines, chosen_engines(options.engine, options.device));
+  AbilityProbe probe;
+  const bool is_cpu_only = options.engine == kNativeEngine.name || options.role == "storage";
+  probe.device_ = is_cpu_only ? "cpu" : options.device;
+  probe.is_engine_named_ = find_engine(options.engine) != nullptr;
+  const uint64_t usable = engine::usable_memory(), limit = options.memory_bytes;
+  probe.base_.set_memory_bytes(limit > 0 && (usable == 0 || limit < usable) ? limit : usable);
+  probe.base_.set_safetensors_only(options.safetensors_only);
+  for (const EngineSpec& spec : engines) {
+    pb::Engine offer = wire::offer_of(spec);
+    offer.set_memory_bytes(probe.base_.memory_bytes());
+    if (!spec.is_native()) {
+      const auto packages =
+          client::installed_packages(spec.find_program(), wire::quantization_packages());
+      offer.mutable_packages()->Assign(packages.begin(), packages.end());
+    }
+    probe.engines_.push_back({spec, std::move(offer)});
+  }
+  return probe;
+}
+
+bool AbilityProbe::may_change() const {
+  return device_ != "cpu" &&
+         std::ranges::any_of(engines_, [](const Installed& one) { return one.spec.uses_gpus; });
+}
+
+std::string AbilityProbe::update_card_lists(const std::stop_token& stop) {
+  // A PyTorch that sees no card although the driver does is rarely repaired, and slow to ask.
+  constexpr std::chrono::minutes kRetryWithoutCards{30};
+  const bool is_required = device_ == "cuda";
+  const auto gpus = engine::find_gpus();
+  if (!may_change() && (gpus || is_required)) {
+    return (gpus ? gpus->name : "--device cuda") + " needs the " + kFallbackEngine.name +
+           " engine; " + kFallbackEngine.local_advice();
+  }
+  const bool asks_engines = gpus || engine::has_amd_driver();
+  const auto now = std::chrono::steady_clock::now();
+  bool sees_cards = false;
+  for (Installed& one : engines_) {
+    if (!one.spec.uses_gpus || now < one.list_again_at) continue;
+    one.list = asks_engines ? io::list_cards(one.spec.find_program(), stop) : io::CardList();
+    sees_cards |= !one.list.cards.empty();
+    if (one.list.cards.empty() && !one.list.runtime.empty())
+      one.list_again_at = now + kRetryWithoutCards;
+    // AMD's driver also serves the graphics of ordinary processors.
+    if (!gpus && !is_required) one.list.problem.clear();
+  }
+  if (gpus || sees_cards) return is_engine_named_ ? "" : version_conflicts();
+  const bool is_fault = is_required || gpus.error().code != Code::kNotFound;
+  return is_fault ? "no GPU is used: " + gpus.error().message : "";
+}
+
+std::string AbilityProbe::card_problems() const {
+  std::string text;
+  // Engines and cards with the same problem share one phrase.
+  std::map<std::string, std::string> engines_by_phrase;
+  for (const Installed& one : engines_) {
+    std::map<std::string, std::vector<int>> cards_by_problem;
+    cards_by_problem.try_emplace(one.list.problem);
+    for (int number = 0; const io::Card& card : one.list.cards)
+      cards_by_problem[card.problem].push_back(number++);
+    cards_by_problem.erase("");
+    for (const auto& [problem, cards] : cards_by_problem) {
+      const std::string which = cards.empty() ? "any GPU" : "GPU " + card_ids(cards);
+      std::string& names = engines_by_phrase[" cannot use " + which + ": " + problem];
+      names.append(names.empty() ? "" : " and ").append(one.spec.name);
+    }
+  }
+  for (const auto& [phrase, names] : engines_by_phrase) add_phrase(names + phrase, text);
+  return text;
+}
+
+AbilityProbe::Report AbilityProbe::run(const std::stop_token& stop) {
+  Report report{base_, "", ""};
+  pb::Abilities& abilities = report.abilities;
+  std::string notice = device_ == "cpu" ? "" : update_card_lists(stop);
+  add_phrase(card_problems(), notice);
+  abilities.set_notice(wire::fit_text(notice, wire::kMaxTextBytes));
+  for (const Installed& one : engines_) {
+    if (!one.list.runtime.empty())
+      add_phrase(one.spec.name + (": " + one.list.runtime), report.runtimes);
+    const pb::Engine on_cards = gpu_offer(one.offer, one.list);
+    const bool uses_cpu = device_ != "cuda" && (!one.spec.is_for_generation || is_engine_named_);
+    const bool uses_cards = device_ == "cuda" || on_cards.memory_bytes() > 0;
+    if (uses_cpu) *abilities.add_offers() = one.offer;
+    if (uses_cards) *abilities.add_offers() = on_cards;
+    if (uses_cpu || uses_cards) abilities.add_engines(one.spec.name);
+    if (on_cards.memory_bytes() <= abilities.gpu_memory_bytes()) continue;
+    abilities.set_gpu_memory_bytes(on_cards.memory_bytes());
+    report.cards = describe_cards(one.list, on_cards.memory_bytes());
+  }
+  return report;
+}
+
+Result<std::chrono::seconds> probe_interval() {
+  const char* text = std::getenv("MUSTER_GPU_CHECK");
+  const auto interval = cli::parse_duration(text == nullptr || *text == '\0' ? "2m" : text);
+  if (interval) return *interval;
+  return fail(Code::kInvalidArgument, "MUSTER_GPU_CHECK must be a duration such as 30s or 10m");
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,79 @@
+#include "io/engine/card_list.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "base/byte_size.h"
+#include "base/child_process.h"
+#include "base/json.h"
+#include "base/printable.h"
+#include "wire/bounds.h"
+#include "wire/model/model_needs.h"
+
+namespace muster::io {
+namespace {
+
+// run_child() cannot be interrupted, and a worker must stop at once.
+Result<Json> run_cards_command(const Path& program, const std::stop_token& stop) {
+  constexpr size_t kMaxListBytes = 1u << 20;
+  const Descriptor output(::memfd_create("cards", MFD_CLOEXEC));
+  auto child = ChildProcess::start({.arguments = {program.string(), "cards"},
+                                    .descriptors = {{STDOUT_FILENO, output.fd}},
+                                    .group = ProcessGroup::kOwn,
+                                    .dies_with_parent = true});
+  if (!child) return fail(Code::kFailed, "could not be started");
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(2);
+  while (!child->try_wait()) {
+    if (stop.stop_requested() || std::chrono::steady_clock::now() > deadline) {
+      return fail(Code::kFailed, "did not finish within 2 minutes");
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  if (!child->wait().succeeded()) return fail(Code::kFailed, child->wait().describe());
+  std::string text(kMaxListBytes, '\0');
+  text.resize(
+      static_cast<size_t>(std::max<ssize_t>(0, ::pread(output.fd, text.data(), text.size(), 0))));
+  auto listed = parse_json(text, kMaxListBytes);
+  if (listed && get_or_null(*listed, "cards").is_array()) return listed;
+  return fail(Code::kFailed, "printed no list of cards");
+}
+
+std::string card_text(const Json& object, const char* key) {
+  return printable(get_string(object, key).value_or(""), 200);
+}
+
+Card read_card(const Json& entry) {
+  Card card{card_text(entry, "name"), 0, card_text(entry, "problem")};
+  if (!card.problem.empty()) return card;
+  const auto free_bytes =
+      static_cast<uint64_t>(std::max<int64_t>(0, get_int(entry, "free_bytes").value_or(0)));
+  if (wire::card_room(free_bytes) > 0) {
+    card.free_bytes = free_bytes;
+  } else {
+    card.problem = "less than " + format_bytes(wire::kCardWorkingBytes) + " is free";
+  }
+  return card;
+}
+
+}  // namespace
+
+CardList list_cards(const Path& program, const std::stop_token& stop) {
+  const Result<Json> listed = run_cards_command(program, stop);
+  if (!listed) {
+    return {.problem = "'" + program.filename().string() + " cards' " + listed.error().message};
+  }
+  CardList list{.runtime = card_text(*listed, "runtime")};
+  for (const Json& entry : listed->at("cards")) {
+    if (list.cards.size() < wire::kMaxCards) list.cards.push_back(read_card(entry));
+  }
+  if (!list.cards.empty()) return list;
+  list.problem = card_text(*listed, "problem");
+  if (list.problem.empty()) list.problem = "PyTorch finds no GPU";
+  return list;
+}
+
+}  // namespace muster::io

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <cstdint>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+
+namespace muster::io {
+
+struct Card {
+  std::string name;
+  uint64_t free_bytes = 0;  // 0 if there is a problem.
+  std::string problem;      // Why the engine cannot use it.
+};
+
+// The GPUs as one engine's PyTorch sees them.
+struct CardList {
+  std::string runtime{};  // "torch 2.14.0, CUDA 12.8"
+  std::string problem{};  // Why there are no cards.
+  std::vector<Card> cards{};
+};
+
+// Runs an engine's `cards` command, which takes seconds. A failure becomes the list's problem.
+CardList list_cards(const Path& program, const std::stop_token& stop = {});
+
+}  // namespace muster::io

@@ -1,0 +1,312 @@
+#include "io/engine/engine_group.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <set>
+#include <thread>
+#include <tuple>
+#include <utility>
+
+#include "base/cause.h"
+#include "base/printable.h"
+#include "wire/pages/item_requests.h"
+
+namespace muster::io {
+namespace {
+
+constexpr std::chrono::milliseconds kWatchInterval{1000};
+constexpr std::chrono::minutes kLongestLoad{30};
+constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
+constexpr int kMaxCardFaults = 3, kMaxItemFaultsOnGpus = 2;
+
+// The native engine omits generation for a tokenizer that it can encode with but not decode.
+bool cannot_generate(const Json& ready) {
+  const Json& kinds = get_or_null(ready, "kinds");
+  return kinds.is_array() && std::find(kinds.begin(), kinds.end(), "generate") == kinds.end();
+}
+
+std::string first_prompt(const roles::ScoreItem& item) {
+  const auto requests = wire::unpack_requests(item.requests.requests());
+  return requests.empty() ? "" : requests.front().context;
+}
+
+}  // namespace
+
+EngineGroup::EngineGroup(Settings settings, Model model, const wire::Placement& placement)
+    : settings_(std::move(settings)),
+      model_(std::move(model)),
+      engine_(placement.engine),
+      on_gpu_(placement.on_gpu()),
+      copies_(placement.copies.size()) {
+  for (size_t i = 0; i < size(); ++i) copies_[i].cards = placement.copies[i];
+  settings_.limits.memory_bytes /= size();
+  if (settings_.threads > 0)
+    settings_.threads = std::max(1, settings_.threads / static_cast<int>(size()));
+}
+
+std::string EngineGroup::describe() const {
+  size_t cards = 0;
+  for (const Copy& copy : copies_) cards += copy.cards.size();
+  if (!on_gpu_) return engine_ + " on the CPU";
+  return engine_ + " on " + std::to_string(cards) + (cards == 1 ? " GPU" : " GPUs");
+}
+
+void EngineGroup::add(roles::ScoreItems lease) {
+  const uint64_t number = next_lease_++;
+  for (roles::ScoreItem& item : lease.items) {
+    const uint64_t id = item.id;
+    unassigned_[number].emplace(id, Item{std::move(item), number});
+  }
+}
+
+void EngineGroup::withdraw(uint64_t id) {
+  for (auto& [lease, items] : unassigned_) items.erase(id);
+  for (Copy& copy : copies_) {
+    const auto item = copy.items.extract(id);
+    if (item.empty() || !item.mapped().is_sent) continue;
+    copy.withdrawn.push_back(id);
+    copy.is_hung |= Clock::now() - copy.progress_at >= settings_.hung_after;
+  }
+}
+
+std::vector<roles::ScoreItems> EngineGroup::take_leases() {
+  std::vector<roles::ScoreItems> leases;
+  for (auto& [lease, items] : std::exchange(unassigned_, {})) {
+    leases.emplace_back();
+    for (auto& [id, pending] : items) leases.back().items.push_back(std::move(pending.item));
+  }
+  return leases;
+}
+
+void EngineGroup::end_children() {
+  for (Copy& copy : copies_) end_child(copy);
+}
+
+EngineGroup::Events EngineGroup::step(int wake_fd) {
+  assign_leases();
+  bool may_wait = true;
+  for (Copy& copy : copies_) {
+    Status running;
+    if (copy.is_hung) running = fail(Code::kFailed, "the engine made no progress");
+    if (!copy.child && (copy.must_start || !copy.items.empty())) running = start(copy);
+    if (!running) on_failure(copy, running.error());
+    may_wait &= running.has_value();
+    if (is_loaded_ && copy.is_ready) send_changes(copy);
+  }
+  if (may_wait) wait(wake_fd);
+  for (Copy& copy : copies_) receive(copy);
+  watch();
+  std::erase_if(copies_, [](const Copy& copy) { return copy.is_dropped; });
+  is_loaded_ |= !numeric_class_.empty() && (std::ranges::all_of(copies_, &Copy::is_ready) ||
+                                            Clock::now() - first_ready_at_ > kWaitForSlowCopies);
+  return std::exchange(events_, {});
+}
+
+// A lease goes to the copy with the fewest items, and among those to the one whose cache has the
+// most of its prompt. A copy that is still loading while others compute comes last.
+void EngineGroup::assign_leases() {
+  if (has_failed()) return;
+  for (auto& [lease, items] : std::exchange(unassigned_, {})) {
+    if (items.empty()) continue;
+    const std::string prompt = first_prompt(items.begin()->second.item);
+    Copy& best = *std::ranges::min_element(copies_, {}, [&](const Copy& copy) {
+      const auto uncached = prompt.end() - std::ranges::mismatch(prompt, copy.last_prompt).in1;
+      const bool is_loading = !copy.is_ready && (copy.child || copy.must_start);
+      return std::tuple(is_loading, copy.items.size(), uncached);
+    });
+    if (best.items.empty()) best.progress_at = Clock::now();
+    best.last_prompt = first_prompt(items.rbegin()->second.item);
+    best.items.merge(items);
+  }
+}
+
+Status EngineGroup::start(Copy& copy) {
+  copy.must_start = false;
+  MUSTER_TRY_STATUS(model_.check_files());
+  MUSTER_TRY(copy.child,
+             EngineChild::start(settings_.program, engine_, settings_.limits,
+                                on_gpu_ ? card_variables(copy.cards) : CardVariables()));
+  Json message = load_message(model_.pin, model_.folders);
+  message["device"] = on_gpu_ ? "cuda" : "cpu";
+  message["threads"] = settings_.threads;
+  if (settings_.kv_cache_bytes > 0) message["kv_cache_bytes"] = settings_.kv_cache_bytes;
+  if (settings_.safetensors_only) message["safetensors_only"] = true;
+  copy.child->send(message);
+  copy.load_deadline = Clock::now() + kLongestLoad;
+  return {};
+}
+
+void EngineGroup::send_changes(Copy& copy) {
+  if (!copy.withdrawn.empty()) {
+    copy.child->send({{"type", "withdraw"}, {"ids", std::exchange(copy.withdrawn, {})}});
+  }
+  std::map<uint64_t, Json> by_lease;
+  for (auto& [id, pending] : copy.items) {
+    if (!std::exchange(pending.is_sent, true))
+      by_lease[pending.lease].push_back(item_message(pending.item));
+  }
+  for (auto& [lease, items] : by_lease)
+    copy.child->send({{"type", "score"}, {"items", std::move(items)}});
+}
+
+// Answers that follow each other closely share one wake-up and one check of the model's files,
+// which would otherwise cost more than a small model's item on a GPU.
+void EngineGroup::wait(int wake_fd) const {
+  constexpr std::chrono::milliseconds kGatherTime{4};
+  constexpr size_t kMinItemsToGather = 8;
+  const auto started = Clock::now();
+  std::vector<pollfd> watched = {{wake_fd, POLLIN, 0}};
+  size_t pending = 0;
+  for (const Copy& copy : copies_) {
+    if (copy.child) watched.push_back(copy.child->poll_request());
+    pending += copy.items.size();
+  }
+  (void)::poll(watched.data(), watched.size(), static_cast<int>(kWatchInterval.count()));
+  if (watched.front().revents == 0 && pending >= kMinItemsToGather) {
+    std::this_thread::sleep_until(started + kGatherTime);
+  }
+}
+
+void EngineGroup::receive(Copy& copy) {
+  constexpr size_t kMaxMessagesAtOnce = 256;
+  if (!copy.child) return;
+  std::vector<Json> messages;
+  auto next = copy.child->receive({}, -1);
+  while (next && *next) {
+    messages.push_back(std::move(**next));
+    if (messages.size() == kMaxMessagesAtOnce) break;
+    next = copy.child->receive({}, -1);
+  }
+  std::optional<Status> files;
+  for (const Json& message : messages) {
+    if (copy.is_ready) {
+      on_item_message(copy, message, files);
+    } else if (const Status loaded = on_load_reply(copy, message); !loaded) {
+      on_failure(copy, loaded.error());
+    }
+    if (!copy.child) return;
+  }
+  if (!next) on_failure(copy, next.error());
+}
+
+Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
+  const auto type = get_string(reply, "type");
+  if (type == "progress") return {};
+  if (type != "ready") return fail(read_failure(reply, model_.folders));
+  if (model_.must_generate && cannot_generate(reply)) {
+    return fail(Code::kUnsupported,
+                "the " + engine_ + " engine cannot generate text with this model");
+  }
+  const std::string reported = get_string(reply, "numeric_class").value_or("");
+  if (reported.empty()) return fail(Code::kFailed, "the engine reported no numeric class");
+  if (numeric_class_.empty()) {
+    note_ = printable(get_string(reply, "note").value_or(""));
+    first_ready_at_ = Clock::now();
+  } else if (reported != numeric_class_ && size() > 1) {
+    return fail(Code::kFailed, "it computes in another numeric class than the other cards");
+  }
+  numeric_class_ = reported;
+  copy.tolerance = get_number(reply, "tolerance").value_or(0);
+  copy.is_ready = true;
+  copy.progress_at = Clock::now();
+  return {};
+}
+
+// `files` is the result of check_files(), if that has run since the message arrived.
+void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional<Status>& files) {
+  const Json& total = get_or_null(message, "computed_tokens");
+  if (total.is_number_unsigned() && total.get<uint64_t>() > copy.computed_tokens) {
+    events_.computed_tokens += total.get<uint64_t>() - copy.computed_tokens;
+    copy.computed_tokens = total.get<uint64_t>();
+  }
+  const auto type = get_string(message, "type");
+  const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
+  const auto found = copy.items.find(id);
+  copy.has_worked = true;
+  if (found == copy.items.end() || !found->second.is_sent) return;
+  copy.progress_at = Clock::now();
+  if (type == "progress") return;
+  if (type == "failed") {
+    const Error error = read_failure(message, model_.folders);
+    const Cause cause = to_cause(get_string(message, "cause").value_or(""));
+    return cause == Cause::kGpuFault ? on_failure(copy, error, id) : answer(copy, id, fail(error));
+  }
+  if (!files) files = model_.check_files();
+  if (!*files) {
+    end_child(copy);
+    return answer(copy, id, fail(files->error()));
+  }
+  auto scores = read_scores(message, found->second.item.requests);
+  if (scores) scores->tolerance = copy.tolerance;
+  copy.faults = 0;
+  answer(copy, id, std::move(scores));
+}
+
+void EngineGroup::watch() {
+  const auto elapsed = Clock::now() - watched_at_;
+  if (elapsed < kWatchInterval) return;
+  watched_at_ += elapsed;
+  is_starved_ = false;
+  for (Copy& copy : copies_) {
+    if (!copy.child) continue;
+    if (const Status healthy = watch(copy, elapsed); !healthy) on_failure(copy, healthy.error());
+  }
+}
+
+// Applies the limits, and keeps the leases of a child alive while it works, loads or is starved.
+Status EngineGroup::watch(Copy& copy, Clock::duration elapsed) {
+  MUSTER_TRY_STATUS(copy.child->check_memory());
+  const bool starves = copy.child->is_starved() && (!copy.is_ready || !copy.items.empty());
+  if (starves) {
+    is_starved_ = true;
+    copy.load_deadline += elapsed;
+    copy.progress_at = watched_at_;
+  }
+  if (!copy.is_ready && watched_at_ > copy.load_deadline) {
+    return fail(Code::kFailed, "the engine did not load the model within 30 minutes");
+  }
+  if (!std::exchange(copy.has_worked, false) && !starves && copy.is_ready && is_loaded_) return {};
+  std::set<uint64_t> leases;
+  for (const auto& [id, pending] : copy.items) {
+    if (leases.insert(pending.lease).second) events_.progress.push_back(id);
+  }
+  return {};
+}
+
+// `item` is the one that the child blames. After a crash, the oldest is the most likely cause.
+void EngineGroup::on_failure(Copy& copy, const Error& error, std::optional<uint64_t> item) {
+  const bool was_ready = copy.is_ready, was_hung = copy.is_hung;
+  end_child(copy);
+  // A child that dies while idle is replaced when it is needed.
+  copy.must_start = was_ready && (was_hung || !copy.items.empty());
+  copy.is_dropped = !is_loaded_ || (on_gpu_ && (!was_ready || ++copy.faults >= kMaxCardFaults));
+  if (!fault_ && (on_gpu_ || copy.is_dropped)) {
+    fault_ = Fault{on_gpu_ ? engine_ + " on GPU " + card_ids(copy.cards) : describe(), error};
+  }
+  if (!copy.is_dropped && !was_hung && !copy.items.empty()) {
+    const uint64_t id = item.value_or(copy.items.begin()->first);
+    if (!on_gpu_ || ++copy.items.at(id).faults >= kMaxItemFaultsOnGpus) {
+      answer(copy, id, fail(Code::kFailed, error.message));
+    }
+  }
+  for (auto& [id, pending] : std::exchange(copy.items, {})) {
+    Items& lease = unassigned_[pending.lease];
+    lease.emplace(id, std::move(pending));
+  }
+}
+
+void EngineGroup::answer(Copy& copy, uint64_t id, Result<roles::Scores> scores) {
+  copy.items.erase(id);
+  events_.answers.push_back({id, std::move(scores)});
+}
+
+void EngineGroup::end_child(Copy& copy) {
+  copy.child.reset();
+  copy.is_ready = copy.is_hung = false;
+  copy.computed_tokens = 0;
+  copy.withdrawn.clear();
+  for (auto& [id, pending] : copy.items) pending.is_sent = false;
+}
+
+}  // namespace muster::io

@@ -1,0 +1,129 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/engine/engine_child.h"
+#include "io/engine/engine_messages.h"
+#include "wire/model/placement.h"
+
+namespace muster::io {
+
+// The child processes that run one model with one engine: one for each copy of a placement. A lease
+// goes to one child as a whole, so that its items share their prompts there. Not thread-safe.
+//
+// A child that crashes, hangs or reports a GPU fault is restarted. On the CPU, a crash fails the
+// child's oldest item. On GPUs its items move to the other children, and an item fails at its
+// second fault. A copy is dropped if its first load fails, and on GPUs also after a failed reload
+// or three faults without an answer in between. The group has failed when no copy is left.
+class EngineGroup {
+ public:
+  struct Settings {
+    Path program;
+    int threads = 0;              // For all children together. 0: their share of the cores.
+    uint64_t kv_cache_bytes = 0;  // 0: the engine's default.
+    bool safetensors_only = false;
+    // Shorter than a lease lasts without progress, so that the lease's withdrawal ends the child.
+    std::chrono::milliseconds hung_after = std::chrono::seconds(8);
+    EngineChild::Limits limits{};  // For all children together.
+  };
+  struct Model {
+    pb::ModelPin pin;
+    ModelFolders folders;
+    bool must_generate = false;  // A load fails if the engine cannot generate with this model.
+    // Called before a load, and before answers are accepted.
+    std::function<Status()> check_files = [] { return Status(); };
+  };
+  struct Events {
+    std::vector<uint64_t> progress;  // Items that are being computed, or wait for a busy child.
+    std::vector<roles::ItemScored> answers;
+    uint64_t computed_tokens = 0;
+  };
+
+  EngineGroup(Settings settings, Model model, const wire::Placement& placement);
+
+  void add(roles::ScoreItems lease);
+  void withdraw(uint64_t id);
+  // Starts children, sends items and reads messages. Waits for at most a second, or until `wake_fd`
+  // is readable. No item is answered until the step after is_loaded() has become true.
+  Events step(int wake_fd);
+  // Frees the memory. A child is restarted when it gets an item.
+  void end_children();
+  // The unanswered items of a group that has failed.
+  std::vector<roles::ScoreItems> take_leases();
+
+  [[nodiscard]] bool is_loaded() const { return is_loaded_; }
+  [[nodiscard]] bool has_failed() const { return copies_.empty(); }
+  // Whether other programs keep a child that has work from running.
+  [[nodiscard]] bool is_starved() const { return is_starved_; }
+  [[nodiscard]] bool on_gpu() const { return on_gpu_; }
+  [[nodiscard]] size_t size() const { return copies_.size(); }
+  [[nodiscard]] const std::string& numeric_class() const { return numeric_class_; }
+  [[nodiscard]] const std::string& note() const { return note_; }
+  // "vllm on 8 GPUs" or "native on the CPU".
+  [[nodiscard]] std::string describe() const;
+
+  struct Fault {
+    std::string place;  // "vllm on GPU 3"
+    Error error;
+  };
+  // The first failed load or GPU fault.
+  [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Item {
+    roles::ScoreItem item;
+    uint64_t lease = 0;
+    int faults = 0;
+    bool is_sent = false;
+  };
+  using Items = std::map<uint64_t, Item>;  // By id, and so by age.
+  struct Copy {
+    std::vector<int> cards;
+    std::unique_ptr<EngineChild> child;
+    bool must_start = true, is_ready = false, is_dropped = false;
+    bool has_worked = false;  // Since the last watch().
+    bool is_hung = false;
+    int faults = 0;  // Since its last answer.
+    Clock::time_point load_deadline, progress_at;
+    double tolerance = 0;
+    uint64_t computed_tokens = 0;  // The child's total.
+    Items items;
+    std::vector<uint64_t> withdrawn;  // The child has them and has not been notified.
+    std::string last_prompt;
+  };
+
+  void assign_leases();
+  Status start(Copy& copy);
+  static void send_changes(Copy& copy);
+  void wait(int wake_fd) const;
+  void receive(Copy& copy);
+  Status on_load_reply(Copy& copy, const Json& reply);
+  void on_item_message(Copy& copy, const Json& message, std::optional<Status>& files);
+  void watch();
+  Status watch(Copy& copy, Clock::duration elapsed);
+  void on_failure(Copy& copy, const Error& error, std::optional<uint64_t> item = {});
+  void answer(Copy& copy, uint64_t id, Result<roles::Scores> scores);
+  static void end_child(Copy& copy);
+
+  Settings settings_;
+  const Model model_;
+  const std::string engine_;
+  const bool on_gpu_;
+  std::vector<Copy> copies_;
+  std::map<uint64_t, Items> unassigned_;  // By lease.
+  uint64_t next_lease_ = 0;
+  std::string numeric_class_, note_;
+  bool is_loaded_ = false, is_starved_ = false;
+  Clock::time_point first_ready_at_, watched_at_ = Clock::now();
+  std::optional<Fault> fault_;
+  Events events_;
+};
+
+}  // namespace muster::io

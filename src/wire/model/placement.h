@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "wire/pb.h"
+
+namespace muster::wire {
+
+// One way for a worker to run a model.
+struct Placement {
+  std::string engine;
+  // The cards of each copy of the model. On the CPU there is one copy, without cards.
+  std::vector<std::vector<int>> copies;
+
+  [[nodiscard]] bool on_gpu() const { return !copies.front().empty(); }
+};
+
+bool generates(const pb::ModelPin& model);
+
+// In the order in which a worker tries them: GPUs before the CPU, and on GPUs an engine for
+// generation first if the job generates. Each card that can hold the model gets a copy. The other
+// cards are joined into groups that can.
+std::vector<Placement> placements(const pb::Abilities& abilities, const pb::ModelPin& model);
+
+}  // namespace muster::wire

@@ -1,0 +1,158 @@
+"""A machine with GPUs whose engines only sleep. The same module is the program of both GPU engines."""
+
+import collections
+import json
+import os
+import select
+import shlex
+import socket
+import subprocess
+import sys
+import time
+import zlib
+from pathlib import Path
+from typing import Any, TypedDict
+
+from tests.support.stand_in_driver import NAME, make_driver
+from tests.support.stand_in_engine import receive, send
+
+Message = dict[str, Any]
+BATCH_TEXTS = 16  # A card advances this many texts by one token per step.
+FREE_BYTES = 8_000_000_000
+
+
+class Card(TypedDict, total=False):
+    free_bytes: int
+    problem: str
+    failing_engines: list[str]  # Their self-check fails.
+    fault: str  # At an item: "lost" also fails later loads, "memory" does not, and "memory once" does not recur.
+
+
+class StandInCards:
+    """The cards of the workers that are started with `env`. A step scores one item."""
+
+    def __init__(self, folder: str, cards: list[Card], step_seconds: float = 0) -> None:
+        self.folder = Path(folder)
+        self.folder.mkdir()
+        make_driver(folder, version=12040)
+        self.set_cards(cards)
+        self.env = {"LD_LIBRARY_PATH": folder, "CUDA_VISIBLE_DEVICES": ",".join(map(str, range(len(cards))))}
+        for engine in ("transformers", "vllm"):
+            root = Path(__file__).resolve().parents[2]
+            command = ["env", f"PYTHONPATH={root}", sys.executable, "-m", __name__, folder, engine, str(step_seconds)]
+            program = self.folder / engine
+            program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
+            program.chmod(0o755)
+            self.env[f"MUSTER_{engine.upper()}_ENGINE"] = str(program)
+
+    def set_cards(self, cards: list[Card]) -> None:
+        (self.folder / "new").write_text(json.dumps(cards))
+        (self.folder / "new").replace(self.folder / "cards")
+
+    def take_work(self) -> dict[str, list[str]]:
+        """The prompts that were answered since the last call, by engine and cards, as in "vllm 0,1"."""
+        work = collections.defaultdict(list)
+        with (self.folder / "work").open("a+") as log:
+            log.seek(0)
+            for place, prompt in map(json.loads, log):
+                work[place].append(prompt)
+            log.truncate(0)
+        return work
+
+
+def items_text(count: int, generates: bool = False, per_prompt: int = 1) -> str:
+    """Input for `muster ask`."""
+    lines = []
+    for number in range(count):
+        request: Message = {"context": f"{number // per_prompt:05} is a number. " * 20}
+        if generates:
+            request |= {"kind": "generate_until", "max_tokens": 32}
+        else:
+            request |= {"kind": "loglikelihood", "continuation": str(number)}
+        lines.append(json.dumps({"task": "cards", "doc_id": number, "requests": [request]}) + "\n")
+    return "".join(lines)
+
+
+def _steps(item: Message) -> int:
+    request = item["requests"][0]
+    return 1 if isinstance(request, list) else 8 + zlib.crc32(request["context"].encode()) % 24
+
+
+def _result(item: Message) -> Any:
+    if isinstance(item["requests"][0], list):
+        return [-1.0, False, 1, 1.0]
+    count = _steps(item)
+    text = {"text": "a" * count, "token_ids": [7] * count, "ending": "end_token"}
+    return text | {"logprobs": [-1.0] * count, "loglikelihood": -1.0 * count}
+
+
+class _Engine:
+    def __init__(self, folder: Path, name: str, step_seconds: float) -> None:
+        self.folder, self.name, self.step_seconds = folder, name, step_seconds
+        self.visible = os.environ["CUDA_VISIBLE_DEVICES"]
+        cards: list[Card] = json.loads((folder / "cards").read_text())
+        self.cards = [cards[int(number)] for number in self.visible.split(",")]
+        self.fault = self.cards[0].get("fault")
+        self.fault_marker = folder / f"fault-{self.visible}"
+
+    def list_cards(self) -> Message:
+        return {"runtime": "stand-in", "cards": [{"name": NAME, "free_bytes": FREE_BYTES, **c} for c in self.cards]}
+
+    def serve(self, worker: socket.socket) -> None:
+        device = receive(worker)["device"]
+        failed = {"type": "failed", "id": 0, "code": "failed"}
+        if device == "cpu":
+            self.visible, self.fault = "cpu", None
+        elif self.name in self.cards[0].get("failing_engines", []):
+            send(worker, failed | {"message": f"the self-check failed in {Path.home()}/lib"})
+            return
+        elif self.fault == "lost" and self.fault_marker.exists():
+            send(worker, failed | {"message": "no such device"})
+            return
+        if self.name == "vllm":  # The real one has children too.
+            child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            (self.folder / "grandchild").write_text(str(child.pid))
+        send(worker, {"type": "ready", "id": 0, "numeric_class": f"approximate-{self.name}-{device}"})
+        if self.fault and not (self.fault == "memory once" and self.fault_marker.exists()):
+            item = receive(worker)["items"][0]
+            self.fault_marker.touch()
+            words = "the card is lost" if self.fault == "lost" else "out of memory"
+            send(worker, failed | {"id": item["id"], "cause": "gpu fault", "message": words})
+            return
+        self.compute(worker)
+
+    def compute(self, worker: socket.socket) -> None:
+        queue: list[Message] = []
+        due = 0.0
+        while True:
+            while not queue or select.select([worker], [], [], 0)[0]:
+                message = receive(worker)
+                due = due if queue else time.monotonic()
+                queue = [item for item in queue if item["id"] not in message.get("ids", [])]
+                queue += [item | {"left": _steps(item)} for item in message.get("items", [])]
+            due += self.step_seconds
+            time.sleep(max(0, due - time.monotonic()))
+            scores = isinstance(queue[0]["requests"][0], list)
+            for item in queue[: 1 if scores else BATCH_TEXTS]:
+                item["left"] -= 1
+                if item["left"] > 0:
+                    continue
+                queue.remove(item)
+                prompt = item["requests"][0][0 if scores else "context"]
+                with (self.folder / "work").open("a") as log:
+                    log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
+                results = [_result(item)] * len(item["requests"])
+                send(worker, {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results})
+
+
+def main() -> None:
+    folder, name, step_seconds, command, *flags = sys.argv[1:]
+    engine = _Engine(Path(folder), name, float(step_seconds))
+    if command == "serve":
+        engine.serve(socket.socket(fileno=int(flags[flags.index("--fd") + 1])))
+    else:
+        print(json.dumps(engine.list_cards() if command == "cards" else {"visible": engine.visible, "flags": flags}))
+
+
+if __name__ == "__main__":
+    main()

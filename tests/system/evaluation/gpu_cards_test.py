@@ -1,0 +1,128 @@
+"""A worker with several stand-in cards: which engine computes where, and what happens when one fails."""
+
+import json
+import os
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.support.evaluation import score_command
+from tests.support.programs import NEOX
+from tests.support.stand_in_cards import FREE_BYTES, Card, StandInCards, items_text
+from tests.support.stand_in_driver import NAME, make_driver
+from tests.support.test_cases import PoolTest
+from tests.support.waiting import eventually
+
+# A job waits for --quorum_wait before it takes values from another numeric class.
+JOB = ("--llm_name", NEOX, "--redundancy", "1", "--quorum_wait", "1")
+WORKING_BYTES = 1_500_000_000
+NO_DEVICE = 100  # Of cuInit.
+
+
+def is_running(pid: str) -> bool:
+    try:
+        return bool(Path("/proc", pid, "cmdline").read_bytes())
+    except OSError:
+        return False
+
+
+class Cards(PoolTest):
+    def lend(self, cards: list[Card], *flags: str) -> None:
+        self.cards = StandInCards(self.path("cards"), cards, step_seconds=0.002)
+        self.start_pool([["--role", "storage"], flags], env=self.cards.env)
+
+    def ask(self, count: int, generates: bool = False, per_prompt: int = 1) -> str:
+        """Returns the job's note."""
+        done = self.muster("ask", "--json", *JOB, typed=items_text(count, generates, per_prompt))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return str(json.loads(done.stdout.splitlines()[-1])["note"])
+
+    def machine(self) -> Any:
+        machines = json.loads(self.muster("status", "--json").stdout)["machines"]
+        return next(machine for machine in machines if machine["role"] == "auto")
+
+    def test_every_usable_card_works_and_vllm_generates(self) -> None:
+        self.lend([{}, {"problem": "it is too old"}, {}, {"free_bytes": 1000}, {}])
+        self.workers[1].wait_for(f"computing on 3 x {NAME} .24.0 GB free.")
+        status = self.muster("status").stdout
+        for words in ("GPU 24.0 GB", "cannot use GPU 1: it is too old", "GPU 3: less than 1.5 GB is free"):
+            self.assertIn(words, status)
+        self.assertEqual(self.ask(6, generates=True), "")
+        self.assertCountEqual(self.cards.take_work(), ["vllm 0", "vllm 2", "vllm 4"])
+        self.assertEqual(self.ask(60, per_prompt=20), "")
+        prompts = {place: len(set(prompts)) for place, prompts in self.cards.take_work().items()}
+        self.assertEqual(prompts, {"transformers 0": 1, "transformers 2": 1, "transformers 4": 1})
+        grandchild = (self.cards.folder / "grandchild").read_text()
+        eventually(lambda: not is_running(grandchild), "a child of the ended engine still runs")
+
+    def test_a_larger_model_is_spread(self) -> None:
+        self.lend([{"free_bytes": WORKING_BYTES + self.weight_bytes() * 3 // 4}] * 5)
+        self.ask(8)
+        self.assertCountEqual(self.cards.take_work(), ["transformers 0,1", "transformers 2,3"])
+
+    def weight_bytes(self) -> int:
+        info = subprocess.check_output([self.program + "-engine", "info", "--model", NEOX])
+        return 4 * int(json.loads(info)["parameters"])
+
+    def test_a_model_that_fits_no_card_runs_on_the_cpu_with_a_note(self) -> None:
+        self.lend([{"free_bytes": WORKING_BYTES + 1000}])
+        self.assertRegex(self.ask(2), "uses native on the CPU .it needs .* of GPU memory")
+
+    def test_a_device_number_counts_the_visible_cards(self) -> None:
+        cards = StandInCards(self.path("cards"), [{}] * 4)
+        env = cards.env | {"CUDA_VISIBLE_DEVICES": "2,3"}
+        self.start_pool([["--role", "storage"], ["--device", "cuda:1"]], env=env)
+        self.ask(4)
+        self.assertCountEqual(cards.take_work(), ["transformers 3"])
+        command = score_command(NEOX, "/dev/null", "/dev/null", "--device", "cuda:1")
+        seen = json.loads(subprocess.check_output(command, env=os.environ | env))
+        self.assertEqual(seen["visible"], "3")
+        self.assertIn("cuda", seen["flags"])
+        for device in ("cuda:2", "cuda:", "cuda:-1", "cuda:1x", "cuda:99999999999", "mps"):
+            self.assert_fails(self.muster("worker", "--device", device, env=env), 2, f"{device} is not")
+
+    def test_a_failed_self_check_leads_to_the_next_engine(self) -> None:
+        self.lend([{"failing_engines": ["vllm"]}])
+        fallback = "transformers on 1 GPU after vllm on GPU 0 failed"
+        self.assertIn(f"{fallback} (the self-check failed", self.ask(2, generates=True))
+        self.assertCountEqual(self.cards.take_work(), ["transformers 0"])
+        eventually(lambda: self.machine()["notice"].endswith(fallback), "the status shows no fallback")
+
+    def test_the_items_of_a_lost_card_go_to_the_others(self) -> None:
+        self.lend([{}, {"fault": "lost"}])
+        self.assertIn("transformers on GPU 1 failed (the card is lost)", self.ask(20))
+        self.assertCountEqual(self.cards.take_work(), ["transformers 0"])
+
+    def test_the_items_of_the_last_card_go_to_the_cpu(self) -> None:
+        self.lend([{"fault": "lost"}])
+        self.assertIn("uses native on the CPU after transformers on GPU 0 failed (the card is lost)", self.ask(4))
+
+    def test_a_card_that_ran_out_of_memory_once_continues(self) -> None:
+        self.lend([{"fault": "memory once"}])
+        self.assertIn("out of memory", self.ask(4))
+        self.assertCountEqual(self.cards.take_work(), ["transformers 0"])
+
+    def test_with_device_cuda_the_items_go_to_another_machine(self) -> None:
+        self.lend([{"fault": "memory"}], "--device", "cuda", "--engine", "transformers")
+        run = self.begin_run(*JOB, "--tasks", "tinyHellaswag", "--limit", "2")
+        self.coordinator.wait_for("failed on .*: out of memory")
+        self.start("worker", "--role", "compute")
+        self.assertEqual(run.wait(), 0, "\n".join(run.lines))
+        self.assertTrue(self.workers[1].alive())
+
+    def test_a_waiting_job_starts_when_the_driver_appears_and_memory_is_free(self) -> None:
+        cards = StandInCards(self.path("cards"), [{"free_bytes": 0}])
+        make_driver(str(cards.folder), init=NO_DEVICE)
+        self.start_pool([["--role", "storage"], ["--device", "cuda"]], env=cards.env | {"MUSTER_GPU_CHECK": "1s"})
+        self.assertIn("shows no GPU", self.machine()["notice"])
+        run = self.begin_run(*JOB, "--tasks", "tinyHellaswag", "--limit", "2")
+        make_driver(str(cards.folder))
+        self.workers[1].wait_for("less than 1.5 GB is free")
+        cards.set_cards([{}])
+        self.assertEqual(run.wait(), 0, "\n".join(run.lines))
+        self.assertEqual(self.machine()["gpu_memory_bytes"], FREE_BYTES)
+
+
+if __name__ == "__main__":
+    unittest.main()
