@@ -1,12 +1,22 @@
 #include "client/job_pages.h"
 
+#include <algorithm>
+
 #include "client/outage.h"
+#include "eval/generation_settings.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
 #include "wire/token_limit.h"
 
 namespace muster::client {
 namespace {
+
+bool has_long_generation(const eval::TaskData& task) {
+  return std::ranges::any_of(task.items, [](const eval::Item& item) {
+    return std::ranges::any_of(item.requests, eval::needs_long_generation,
+                               &eval::Request::generation);
+  });
+}
 
 // Packs the tasks and names them in the request.
 Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
@@ -19,6 +29,9 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   request.clear_kinds();
   for (const eval::TaskData& task : tasks) request.add_tasks(task.task);
   for (const pb::RequestKind kind : wire::kinds_in(tasks)) request.add_kinds(kind);
+  request.clear_features();
+  if (std::ranges::any_of(tasks, has_long_generation))
+    request.add_features(pb::FEATURE_LONG_GENERATION);
   return job;
 }
 

@@ -33,7 +33,6 @@ inline constexpr ForeignSetting kForeignSettings[] = {
     {"dola_layers"},
     {"constraints"},
     {"force_words_ids"},
-    {"min_p", 0, true},
     {"top_h", std::nullopt, true},
     {"typical_p", 1, true},
     {"epsilon_cutoff", 0, true},

@@ -12,7 +12,6 @@ namespace muster::eval {
 namespace {
 
 constexpr size_t kMaxKwargsBytes = 2048, kMaxStopStrings = 16, kMaxStopStringBytes = 256;
-constexpr double kMaxNewTokens = 4096;
 
 // In lm-eval's order of priority.
 constexpr const char* kLengthKeys[] = {"max_gen_toks", "max_new_tokens", "max_tokens",
@@ -25,6 +24,7 @@ tl::unexpected<Error> bad_setting(const std::string& key, const std::string& exp
 Status check_setting_key(const std::string& key, const Json& value, bool samples) {
   const auto is_key = [&](const char* known) { return key == known; };
   if (std::ranges::any_of(kLengthKeys, is_key) || key == "until" || key == "do_sample" ||
+      key == "suppress_tokens" ||
       std::ranges::any_of(kGenerationSettings, is_key, &GenerationSetting::name)) {
     return {};
   }
@@ -32,7 +32,7 @@ Status check_setting_key(const std::string& key, const Json& value, bool samples
     if (key != foreign.name) continue;
     if (!foreign.has_effect(value) || (foreign.is_for_sampling && !samples)) return {};
   }
-  std::string applied = "until, max_gen_toks, do_sample";
+  std::string applied = "until, max_gen_toks, suppress_tokens, do_sample";
   for (const GenerationSetting& setting : kGenerationSettings) {
     applied.append(&setting == std::end(kGenerationSettings) - 1 ? " and " : ", ")
         .append(setting.name);
@@ -59,9 +59,9 @@ Result<uint32_t> token_budget(const Json& kwargs) {
   for (const char* key : kLengthKeys) {
     if (get_or_null(kwargs, key).is_null()) continue;
     const double tokens = kwargs[key].is_number() ? kwargs[key].get<double>() : 0;
-    if (tokens >= 1 && tokens <= kMaxNewTokens && tokens == std::floor(tokens))
+    if (tokens >= 1 && tokens <= kMaxGeneratedTokens && tokens == std::floor(tokens))
       return static_cast<uint32_t>(tokens);
-    return bad_setting(key, "a whole number from 1 to 4096");
+    return bad_setting(key, "a whole number from 1 to " + std::to_string(kMaxGeneratedTokens));
   }
   return kDefaultGeneratedTokens;
 }
@@ -108,11 +108,35 @@ Result<Generation> to_generation(const Json& kwargs) {
   Generation generation;
   MUSTER_TRY(generation.until, stop_strings(get_or_null(kwargs, "until")));
   MUSTER_TRY(generation.max_tokens, token_budget(kwargs));
+  MUSTER_TRY(generation.suppressed_tokens,
+             to_suppressed_tokens(get_or_null(kwargs, "suppress_tokens")));
   MUSTER_TRY_STATUS(read_sampling(kwargs, generation));
   for (const auto& entry : kwargs.items()) {
     MUSTER_TRY_STATUS(check_setting_key(entry.key(), entry.value(), *generation.do_sample));
   }
   return generation;
+}
+
+Result<std::vector<uint32_t>> to_suppressed_tokens(const Json& value) {
+  const auto is_token = [](const Json& id) {
+    return id.is_number_integer() && id.get<double>() >= 0 && id.get<double>() < kTokenIdLimit;
+  };
+  if (value.is_object() || value.size() > kMaxSuppressedTokens ||
+      !std::all_of(value.begin(), value.end(), is_token)) {
+    return bad_setting("suppress_tokens", "a list of at most 1024 token ids");
+  }
+  std::vector<uint32_t> tokens;
+  for (const Json& id : value) tokens.push_back(id.get<uint32_t>());
+  return tokens;
+}
+
+bool asks_for_long_generation(const Json& kwargs) {
+  return token_budget(kwargs).value_or(0) > kSegmentTokens ||
+         !get_or_null(kwargs, "suppress_tokens").empty() ||
+         std::ranges::any_of(kGenerationSettings, [&](const GenerationSetting& setting) {
+           const Json& value = get_or_null(kwargs, setting.name);
+           return setting.is_extension && value.is_number() && value != setting.neutral;
+         });
 }
 
 }  // namespace muster::eval

@@ -18,10 +18,16 @@ Result<Json> parse_gen_kwargs(std::string_view text);
 std::vector<std::string> token_limit_keys(const Json& kwargs);
 
 // The settings that lm-eval's `generation_kwargs` stand for. As in lm-eval, text is sampled if
-// do_sample is true, or if it is absent and the temperature is above 0. top_k, top_p and
-// repetition_penalty stay absent unless they are given. The seed is 0.
+// do_sample is true, or if it is absent and the temperature is above 0. The other numeric
+// settings stay absent unless they are given. The seed is 0.
 //
 // kUnsupported names a key that the pool cannot apply, or a value that is out of range.
 Result<Generation> to_generation(const Json& kwargs);
+
+// The value of `suppress_tokens`: null, a token id or a list of them.
+Result<std::vector<uint32_t>> to_suppressed_tokens(const Json& value);
+
+// Whether `kwargs` can make a task's requests need FEATURE_LONG_GENERATION.
+bool asks_for_long_generation(const Json& kwargs);
 
 }  // namespace muster::eval

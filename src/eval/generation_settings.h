@@ -10,6 +10,11 @@
 
 namespace muster::eval {
 
+// A text is generated and voted on in segments. A grant must hold the tokens of all earlier ones.
+inline constexpr uint32_t kSegmentTokens = 4096, kMaxGeneratedTokens = 131'072;
+inline constexpr uint32_t kTokenIdLimit = 1u << 21;  // Ids below it take three bytes in a message.
+inline constexpr size_t kMaxSuppressedTokens = 1024;
+
 // A closed interval, and how an error describes it.
 struct SettingRange {
   double low, high;
@@ -31,10 +36,14 @@ struct GenerationSetting {
   double fallback;     // transformers' default, if neither the request nor the model has a value.
   SettingRange valid;  // What the engines can apply.
   SettingRange typed;  // What --gen_kwargs accepts. It is narrower, to catch typing errors.
+  // It needs FEATURE_LONG_GENERATION. Digests, ids and grants have it only if it is not neutral.
+  bool is_extension = false;
+  bool has_model_default = true;  // transformers reads it from generation_config.json.
 
   [[nodiscard]] bool is_whole() const { return std::holds_alternative<Whole>(member); }
   [[nodiscard]] bool accepts(const Json& value, const SettingRange& range) const;
   [[nodiscard]] std::optional<double> get(const Generation& generation) const;
+  [[nodiscard]] bool has_effect(const Generation& generation) const;
   // `value` is valid. A whole number of -1, which is vLLM's "no limit", becomes 0.
   void set(double value, Generation& generation) const;
   // Adds the setting to a JSON object, unless it is absent.
@@ -74,6 +83,38 @@ inline constexpr GenerationSetting kGenerationSettings[] = {
      .fallback = 1,
      .valid = {kLeastPositive, kLargestFinite, "above 0"},
      .typed = {0.01, 100, "from 0.01 to 100"}},
+    {.name = "min_p",
+     .member = &Generation::min_p,
+     .is_for_sampling = true,
+     .neutral = 0,
+     .fallback = 0,
+     .valid = {0, 1, "from 0 to 1"},
+     .typed = {0, 1, "from 0 to 1"},
+     .is_extension = true},
+    {.name = "presence_penalty",
+     .member = &Generation::presence_penalty,
+     .is_for_sampling = false,
+     .neutral = 0,
+     .fallback = 0,
+     .valid = {-2, 2, "from -2 to 2"},
+     .typed = {-2, 2, "from -2 to 2"},
+     .is_extension = true,
+     .has_model_default = false},
+    {.name = "frequency_penalty",
+     .member = &Generation::frequency_penalty,
+     .is_for_sampling = false,
+     .neutral = 0,
+     .fallback = 0,
+     .valid = {-2, 2, "from -2 to 2"},
+     .typed = {-2, 2, "from -2 to 2"},
+     .is_extension = true,
+     .has_model_default = false},
 };
+
+// Removes the extensions that have no effect. A model's defaults would fill them in again.
+Generation without_idle_extensions(Generation generation);
+
+// Whether a request with these settings of its own needs FEATURE_LONG_GENERATION.
+bool needs_long_generation(const Generation& generation);
 
 }  // namespace muster::eval

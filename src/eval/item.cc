@@ -27,6 +27,8 @@ void add_generation(const Generation& generation, Hasher& hasher) {
   hasher.add_field(std::to_string(generation.max_tokens));
   add_setting(generation.do_sample, hasher);
   for (const GenerationSetting& setting : kGenerationSettings) {
+    if (setting.is_extension && !setting.has_effect(generation)) continue;
+    if (setting.is_extension) hasher.add_field(setting.name);
     std::visit([&](auto field) { add_setting(generation.*field, hasher); }, setting.member);
   }
   hasher.add_field(std::to_string(generation.end_tokens.size()));
@@ -35,6 +37,10 @@ void add_generation(const Generation& generation, Hasher& hasher) {
   hasher.add_field(std::to_string(generation.repeat));
   for (const uint32_t token : generation.suppressed_tokens) {
     hasher.add_field("suppress " + std::to_string(token));
+  }
+  if (!generation.think_end.empty()) hasher.add_field("think_end " + generation.think_end);
+  if (generation.think_end_id) {
+    hasher.add_field("think_end_id " + std::to_string(*generation.think_end_id));
   }
 }
 

@@ -78,9 +78,9 @@ const std::vector<Bound> kListedBounds = {
     list("ItemRequests.drafts", kDrafts),
     list("ItemRequests.prefix", kMaxGeneratedTokens),
     {"Draft.numeric_class", kClass},
-    list("Draft.token_ids", kMaxGeneratedTokens),
+    list("Draft.token_ids", kSegmentTokens),
     {"Generation.until", kMaxStopStringBytes, kMaxStopStrings},
-    {"Generation.think_end", kClass},
+    {"Generation.think_end", kMaxThinkEndBytes},
     list("Generation.end_tokens", kMaxEndTokens),
     list("Generation.suppressed_tokens", kMaxSuppressedTokens),
     // Jobs.

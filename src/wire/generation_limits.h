@@ -4,16 +4,20 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "eval/generation_settings.h"
 #include "wire/pb.h"
 
 // The limits of a generate request and of its answer. They make every answer fit a record.
 namespace muster::wire {
 
-inline constexpr uint32_t kMaxGeneratedTokens = 4096;
-inline constexpr size_t kMaxGeneratedBytes = 48u << 10;
-inline constexpr uint32_t kTokenIdLimit = 1u << 21;  // Ids below it take three bytes in a message.
+using eval::kMaxGeneratedTokens;
+using eval::kMaxSuppressedTokens;
+using eval::kSegmentTokens;
+using eval::kTokenIdLimit;
+
+inline constexpr size_t kMaxGeneratedBytes = 48u << 10;  // Of one segment.
 inline constexpr size_t kMaxStopStrings = 64, kMaxStopStringBytes = 1024, kMaxEndTokens = 256;
-inline constexpr size_t kMaxSuppressedTokens = 1024;
+inline constexpr size_t kMaxThinkEndBytes = 100;
 
 // The work of generating one token, as the number of text bytes that take as long to score.
 inline constexpr size_t kGeneratedTokenCost = 64;

@@ -203,9 +203,9 @@ TEST(Bounds, TheLargestGenerationFitsARecord) {
   pb::Record record;
   pb::Response& response = *record.mutable_answer()->add_responses();
   response.set_text(std::string(kMaxGeneratedBytes, 'x'));
-  response.mutable_token_ids()->Resize(kMaxGeneratedTokens, kTokenIdLimit - 1);
-  response.set_tokens(kMaxGeneratedTokens);
-  EXPECT_TRUE(is_valid_generation(response, kMaxGeneratedTokens));
+  response.mutable_token_ids()->Resize(kSegmentTokens, kTokenIdLimit - 1);
+  response.set_tokens(kSegmentTokens);
+  EXPECT_TRUE(is_valid_generation(response, kSegmentTokens));
   // Room for the terms of a lease of one item, and for the answer's names and digests.
   record.mutable_answer()->mutable_grant()->set_body(std::string(2048, 'x'));
   EXPECT_TRUE(check_bounds(record));

@@ -43,6 +43,8 @@ Json generate_line(const eval::Request& request) {
     line["seed"] = generation.seed;
   }
   write(false);
+  if (!generation.suppressed_tokens.empty())
+    line["suppressed_tokens"] = generation.suppressed_tokens;
   return line;
 }
 

@@ -138,8 +138,8 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
   command
       .add_option("--gen_kwargs", flags.gen_kwargs,
                   "Settings for tasks that generate text, as KEY=VALUE pairs or a JSON object: "
-                  "until, max_gen_toks, do_sample, temperature, top_k, top_p and "
-                  "repetition_penalty")
+                  "until, max_gen_toks, do_sample, temperature, top_k, top_p, min_p, "
+                  "repetition_penalty, presence_penalty, frequency_penalty and suppress_tokens")
       ->type_name("ARGS")
       ->group(kModelGroup);
 }

@@ -8,12 +8,21 @@
 namespace muster::cli {
 namespace {
 
+// Null for the answer of an older worker.
+Json ending_json(pb::Ending ending) {
+  if (ending == pb::ENDING_END_TOKEN) return "end_token";
+  if (ending == pb::ENDING_STOP_STRING) return "stop_string";
+  return ending == pb::ENDING_LIMIT ? Json("limit") : Json();
+}
+
 Json asked_response_json(eval::Kind kind, const pb::Response& response) {
   Json json = Json::object();
   if (kind == eval::Kind::kGenerate) {
     json["text"] = response.text();
     json["token_ids"] =
         std::vector<uint32_t>(response.token_ids().begin(), response.token_ids().end());
+    json["ending"] = ending_json(response.ending());
+    if (response.has_answer_offset()) json["answer_offset"] = response.answer_offset();
   }
   json["loglikelihood"] = response.loglikelihood();
   if (kind == eval::Kind::kLoglikelihood) json["is_greedy"] = response.is_greedy();
@@ -23,6 +32,7 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
 
 int64_t agreeing_votes_of(const pb::ItemResult& result) {
   if (result.has_reused_from()) return result.reused_from().votes();
+  if (result.segment_votes() > 0) return result.segment_votes();
   return std::count_if(result.votes().begin(), result.votes().end(),
                        [](const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); });
 }

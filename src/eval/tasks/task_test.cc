@@ -199,7 +199,10 @@ TEST(GenerationKwargs, UpdateThoseOfTheTask) {
       {R"({"num_beams": 4})", "'num_beams' is not supported"},
       {R"({"do_sample": true})", "temperature must be above 0"},
       {R"({"do_sample": "yes"})", "True or False"},
-      {R"({"max_gen_toks": 4097})", "1 to 4096"},
+      {R"({"max_gen_toks": 131073})", "1 to 131072"},
+      {R"({"min_p": 1.5})", "min_p must be from 0 to 1"},
+      {R"({"presence_penalty": 3})", "from -2 to 2"},
+      {R"({"suppress_tokens": [-1]})", "token ids"},
       {R"({"top_k": 1.5})", "whole number"},
       {R"({"until": [""]})", "until must be"},
       {"[]", "JSON object"}};

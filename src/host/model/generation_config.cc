@@ -39,6 +39,7 @@ class GenerationReader {
     if (!generation.suppressed_tokens().empty()) {
       object("sets", "suppress_tokens", pb::OBSTACLE_SCOPE_NOTHING);
     }
+    if (generation.has_min_p()) object("sets", "min_p", pb::OBSTACLE_SCOPE_NOTHING);
     return std::move(defaults_);
   }
 
@@ -70,13 +71,14 @@ class GenerationReader {
   eval::Generation read_numeric() {
     eval::Generation generation;
     for (const eval::GenerationSetting& row : eval::kGenerationSettings) {
+      if (!row.has_model_default) continue;
       const pb::ObstacleScope scope = row.is_for_sampling ? kSampledText : kAllText;
       const auto value = number(row.name, row.valid.low, row.valid.high, scope);
       if (!value) continue;
       row.set(*value, generation);
       if (!row.accepts(*value, row.valid)) object_to_value(row.name, scope);
     }
-    return generation;
+    return eval::without_idle_extensions(generation);
   }
 
   void read_do_sample() {

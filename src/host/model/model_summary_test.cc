@@ -246,13 +246,14 @@ TEST(GenerationConfig, ASettingStopsOnlyTheDecodingThatItChanges) {
   };
   EXPECT_EQ(allows(R"({"min_p":0,"min_length":1,"top_k":-1,"suppress_tokens":[5]})"),
             "greedy sampled");
+  EXPECT_EQ(allows(R"({"min_p":0.1})"), "greedy sampled");
   EXPECT_EQ(allows(R"({"typical_p":0.9,"top_p":2,"suppress_tokens":[5]})"), "greedy");
   EXPECT_EQ(allows(R"({"min_p":0.1,"no_repeat_ngram_size":2})"), "");
 }
 
 TEST(GenerationConfig, TheModelsLimitFitsThePoolAndLeavesRoomForAPrompt) {
-  Files files = {{kGenerationConfig, R"({"max_new_tokens":32768})"}};
-  EXPECT_EQ(pin_with(files).generation().max_tokens(), 4096u);
+  Files files = {{kGenerationConfig, R"({"max_new_tokens":999999})"}};
+  EXPECT_EQ(pin_with(files).generation().max_tokens(), 131'072u);
   files["config.json"] = R"({"model_type":"gpt2","n_positions":4096})";
   EXPECT_EQ(pin_with(files).generation().max_tokens(), 0u);
 }

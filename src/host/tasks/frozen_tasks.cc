@@ -35,13 +35,14 @@ void complete_generation(const eval::Generation& model, eval::Generation& asked)
   if (model.max_tokens > 0) asked.max_tokens = model.max_tokens;
   if (asked.max_tokens == 0) asked.max_tokens = eval::kDefaultGeneratedTokens;
   if (asked.end_tokens.empty()) asked.end_tokens = model.end_tokens;
-  asked.suppressed_tokens = model.suppressed_tokens;
+  if (asked.suppressed_tokens.empty()) asked.suppressed_tokens = model.suppressed_tokens;
   const bool samples = asked.do_sample.value_or(asked.temperature.value_or(0) > 0);
   asked.do_sample = samples;
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings) {
     const double value = setting.get(asked).value_or(setting.get(model).value_or(setting.fallback));
     setting.set(samples || !setting.is_for_sampling ? value : setting.neutral, asked);
   }
+  asked = eval::without_idle_extensions(std::move(asked));
   if (samples) return;
   asked.seed = 0;
   asked.repeat = 0;

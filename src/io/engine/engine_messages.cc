@@ -34,6 +34,8 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
                {"drafts", Json::array()}};
   if (!settings.suppressed_tokens.empty())
     message["suppressed_tokens"] = settings.suppressed_tokens;
+  if (!settings.think_end.empty()) message["think_end"] = settings.think_end;
+  if (settings.think_end_id) message["think_end_id"] = *settings.think_end_id;
   if (settings.do_sample) message["do_sample"] = *settings.do_sample;
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
     setting.write(settings, message);

@@ -12,11 +12,11 @@
 #include "eval/tasks/task_group.h"
 #include "roles/server/lm_eval_request.h"
 #include "wire/failure.h"
+#include "wire/model/generation_needs.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
 #include "wire/most_asked.h"
 #include "wire/task_options.h"
-#include "wire/token_limit.h"
 
 namespace muster::roles::server {
 namespace {
@@ -150,14 +150,12 @@ bool needs_look_up(const pb::JobRequest& request) {
 
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   pb::ModelPin pin = request.directory_pin();
-  if (pin.has_generation()) {
-    pb::Generation& defaults = *pin.mutable_generation();
-    if (wire::has_own_token_limit(request)) defaults.clear_max_tokens();
-    if (!wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) defaults.clear_suppressed_tokens();
-  }
+  if (pin.has_generation()) *pin.mutable_generation() = wire::applicable_defaults(request);
   std::set<int> features(pin.features().begin(), pin.features().end());
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) features.insert(pb::FEATURE_GENERATION);
   if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) features.insert(pb::FEATURE_ROLLING);
+  if (wire::needs_long_generation(request)) features.insert(pb::FEATURE_LONG_GENERATION);
+  features.insert(request.features().begin(), request.features().end());
   pin.mutable_features()->Assign(features.begin(), features.end());
   compat::mark_for_release_2(pin);
   return pin;

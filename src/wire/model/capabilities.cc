@@ -5,6 +5,7 @@
 
 #include "compat/pins.h"
 #include "eval/model_family.h"
+#include "wire/model/generation_needs.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/option_values.h"
 #include "wire/task_options.h"
@@ -76,6 +77,7 @@ Needs needs_of(const pb::JobRequest& request) {
   Needs needs = needs_of(request.directory_pin());
   if (!has_kind(request, pb::REQUEST_KIND_GENERATE))
     needs.features.reset(pb::FEATURE_SUPPRESSED_TOKENS);
+  require(pb::FEATURE_LONG_GENERATION, needs_long_generation(request), needs);
   require_options(request.options(), request.options().dtype(), needs);
   require(pb::FEATURE_ONE_WORD_NAMES, !request.has_directory_pin() && is_one_word(request.model()),
           needs);

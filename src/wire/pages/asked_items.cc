@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/printable.h"
+#include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
 #include "wire/json_fields.h"
 #include "wire/pages/item_requests.h"
@@ -33,6 +34,17 @@ Result<std::vector<std::string>> get_stop_strings(const Json& request) {
   return fail(Code::kDataLoss, "until must be a list of strings");
 }
 
+Status read_think_end(const Json& request, eval::Generation& generation) {
+  const Json& marker = get_or_null(request, "think_end_token");
+  if (marker.is_string()) {
+    generation.think_end = marker.get<std::string>();
+  } else if (const auto id = get_unsigned<uint32_t>(request, "think_end_token")) {
+    generation.think_end_id = *id;
+  }
+  if (marker.is_null() || generation.thinks()) return {};
+  return fail(Code::kDataLoss, "think_end_token must be a non-empty string or a token id");
+}
+
 Result<eval::Generation> read_asked_generation(const Json& json) {
   eval::Generation generation;
   MUSTER_TRY(generation.until, get_stop_strings(json));
@@ -44,6 +56,9 @@ Result<eval::Generation> read_asked_generation(const Json& json) {
     MUSTER_TRY(const double value, get_number(json, setting.name));
     setting.set(value, generation);
   }
+  MUSTER_TRY(generation.suppressed_tokens,
+             eval::to_suppressed_tokens(get_or_null(json, "suppress_tokens")));
+  MUSTER_TRY_STATUS(read_think_end(json, generation));
   MUSTER_TRY(const auto seed, get_optional(json, "seed", get_unsigned<uint64_t>));
   MUSTER_TRY(const auto repeat, get_optional(json, "repeat", get_unsigned<uint32_t>));
   generation.seed = seed.value_or(0);
@@ -71,8 +86,9 @@ Status read_asked_rolling(const Json& json, pb::Request& out) {
 }
 
 Status read_asked_generate(const Json& json, pb::Request& out) {
-  std::vector<std::string_view> keys = {"kind",      "context", "until", "max_tokens",
-                                        "do_sample", "seed",    "repeat"};
+  std::vector<std::string_view> keys = {"kind",       "context",         "until",
+                                        "max_tokens", "do_sample",       "seed",
+                                        "repeat",     "suppress_tokens", "think_end_token"};
   for (const auto& setting : eval::kGenerationSettings) keys.emplace_back(setting.name);
   MUSTER_TRY_STATUS(check_keys(json, keys));
   out.set_kind(pb::REQUEST_KIND_GENERATE);

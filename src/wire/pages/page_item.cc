@@ -37,6 +37,15 @@ Status check_stops(const pb::Generation& generation) {
   return {};
 }
 
+Status check_think_end(const pb::Generation& generation) {
+  const bool has_both = generation.has_think_end_id() && !generation.think_end().empty();
+  if (has_both || generation.think_end_id() >= kTokenIdLimit || !is_utf8(generation.think_end())) {
+    return refuse_item("think_end_token must be a string or a token id");
+  }
+  return check_at_most(generation.think_end().size(), kMaxThinkEndBytes, "think_end_token",
+                       "bytes");
+}
+
 Status check_page_generation(const pb::Generation& generation) {
   if (generation.max_tokens() < 1 || generation.max_tokens() > kMaxGeneratedTokens) {
     return refuse_item("max_tokens is " + std::to_string(generation.max_tokens()) +
@@ -47,8 +56,9 @@ Status check_page_generation(const pb::Generation& generation) {
     if (setting.valid.contains(setting.get(settings).value_or(setting.neutral))) continue;
     return refuse_item(std::string(setting.name) + " must be " + setting.valid.text);
   }
-  if (!generation.suppressed_tokens().empty())
-    return refuse_item("only a model can suppress tokens");
+  MUSTER_TRY_STATUS(check_at_most(settings.suppressed_tokens.size(), kMaxSuppressedTokens,
+                                  "suppress_tokens", "tokens"));
+  MUSTER_TRY_STATUS(check_think_end(generation));
   MUSTER_TRY_STATUS(check_stops(generation));
   return check_at_most(static_cast<size_t>(generation.end_tokens_size()), kMaxEndTokens,
                        "the request", "end tokens");

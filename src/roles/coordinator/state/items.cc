@@ -52,7 +52,7 @@ std::string excess_of(const pb::ItemRequests& item) {
     if (request.kind() != pb::REQUEST_KIND_GENERATE) continue;
     if (item.requests_size() > 1) return "has other requests beside a generation";
     const uint32_t tokens = request.generation().max_tokens();
-    if (tokens == 0 || tokens > kMaxGeneratedTokens) {
+    if (tokens == 0 || tokens > kSegmentTokens) {
       return "asks for " + std::to_string(tokens) + " tokens; max_gen_toks must be 1 to 4096";
     }
   }

@@ -6,6 +6,7 @@
 #include "base/cause.h"
 #include "base/digest.h"
 #include "base/name_key.h"
+#include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
@@ -45,7 +46,8 @@ Status hash_task(const std::string& name, const eval::TaskOptions& options, Hash
   if (eval::uses_fewshot_seed(*task, options)) hasher.add_field(text_of(options.fewshot_seed));
   if (task->scoring.output == eval::Output::kGenerate) {
     MUSTER_TRY(const eval::Generation generation, eval::generation_of(*task, options));
-    hasher.add_field(wire::to_message(generation).SerializeAsString());
+    hasher.add_field(
+        wire::to_message(eval::without_idle_extensions(generation)).SerializeAsString());
   }
   return {};
 }
@@ -99,7 +101,10 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   // Release 2 adds fields only for requests that release 1 could not express.
   if (wire::has_options(pin.options())) hasher.add_field(wire::options_digest(pin.options()));
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
-    hasher.add_field(pin.generation().SerializeAsString());
+    pb::Generation defaults = pin.generation();
+    // Greedy uploads had their ids before the pin had min_p. The commit determines it.
+    if (wire::is_upload(request)) defaults.clear_min_p();
+    hasher.add_field(defaults.SerializeAsString());
   }
   if (pin.has_shared()) {
     std::set<std::string> owners;

@@ -1,0 +1,47 @@
+#include "wire/model/generation_needs.h"
+
+#include <algorithm>
+
+#include "eval/generation_kwargs.h"
+#include "eval/generation_settings.h"
+#include "wire/task_options.h"
+#include "wire/token_limit.h"
+
+namespace muster::wire {
+namespace {
+
+Json gen_kwargs_of(const pb::JobRequest& request) {
+  return eval::parse_gen_kwargs(request.gen_kwargs()).value_or(Json::object());
+}
+
+// Built-in tasks are greedy unless the user asks otherwise. Other requests are not known here.
+bool may_use_default_min_p(const pb::JobRequest& request) {
+  if (is_upload(request) || request.has_lm_eval()) return true;
+  const Json kwargs = gen_kwargs_of(request);
+  return kwargs.contains("do_sample") && kwargs["do_sample"] != false && !kwargs.contains("min_p");
+}
+
+}  // namespace
+
+pb::Generation applicable_defaults(const pb::JobRequest& request) {
+  pb::Generation defaults = request.directory_pin().generation();
+  if (has_own_token_limit(request)) defaults.clear_max_tokens();
+  if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) defaults.clear_suppressed_tokens();
+  if (!may_use_default_min_p(request)) defaults.clear_min_p();
+  return defaults;
+}
+
+bool needs_long_generation(const pb::JobRequest& request) {
+  if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) return false;
+  const pb::Generation defaults = applicable_defaults(request);
+  const auto& declared = request.features();
+  // A coordinator builds lm-eval's requests only after the job is accepted.
+  const bool is_unknown = request.has_lm_eval() && !is_upload(request);
+  return is_unknown ||
+         std::count(declared.begin(), declared.end(), pb::FEATURE_LONG_GENERATION) > 0 ||
+         !request.think_end_token().empty() ||
+         eval::asks_for_long_generation(gen_kwargs_of(request)) || defaults.has_min_p() ||
+         defaults.max_tokens() > eval::kSegmentTokens;
+}
+
+}  // namespace muster::wire

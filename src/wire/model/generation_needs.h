@@ -1,0 +1,14 @@
+#pragma once
+
+#include "wire/pb.h"
+
+namespace muster::wire {
+
+// The generation defaults of the request's pinned model, without those that cannot apply to the
+// job.
+pb::Generation applicable_defaults(const pb::JobRequest& request);
+
+// Whether the job's settings, requests or pinned model need FEATURE_LONG_GENERATION.
+bool needs_long_generation(const pb::JobRequest& request);
+
+}  // namespace muster::wire
