@@ -27,13 +27,26 @@ constexpr size_t generated_bytes_limit(uint32_t max_tokens) {
   return std::min(kMaxGeneratedBytes, size_t{64} * max_tokens);
 }
 
-// Whether the response has the form and the size of an answer to a generate request.
-inline bool is_valid_generation(const pb::Response& response, uint32_t max_tokens) {
-  const auto& ids = response.token_ids();
-  return !ids.empty() && response.tokens() == static_cast<uint32_t>(ids.size()) &&
-         response.tokens() <= max_tokens &&
-         response.text().size() <= generated_bytes_limit(max_tokens) &&
-         std::all_of(ids.begin(), ids.end(), [](uint32_t id) { return id < kTokenIdLimit; });
-}
+// A text ends with the segment that brings it to kMaxTextBytesSoFar, so that its result fits an
+// envelope. The result has the token ids only if they fit into kMaxWholeTextBytes too.
+inline constexpr size_t kMaxWholeTextBytes = 880u << 10;
+inline constexpr size_t kMaxTextBytesSoFar = kMaxWholeTextBytes - kMaxGeneratedBytes;
+inline constexpr size_t kMaxVotersOfText = size_t{11} * (kMaxGeneratedTokens / kSegmentTokens);
+
+// Such a text takes so long that others join it in the engine's batch, under further leases.
+constexpr bool is_lengthy(uint32_t max_tokens) { return max_tokens > 512; }
+
+// The thresholds for checking a text (docs/internals/voting.md), in units of the model's tolerance.
+// They were chosen with SmolLM2 in bfloat16 on a CPU. Neither a GPU nor experts were tried.
+struct TextCheck {
+  // The engines apply these to a draft.
+  static constexpr uint32_t kBlockTokens = 1024;
+  static constexpr double kBaseSlack = 3, kSlackPerToken = 0.01, kRefutingSlack = 2;
+  // The coordinator applies these to the log-probabilities of two votes.
+  static constexpr uint32_t kComparedTokens = 256;
+  static constexpr double kBaseDifference = 3, kDifferencePerToken = 0.25;
+  static constexpr double kMinNatsPerToken = 0.005;  // Rounding grows with the context.
+  static constexpr uint32_t kMaxRepairs = 6;         // Of one segment.
+};
 
 }  // namespace muster::wire

@@ -9,6 +9,7 @@
 #include "wire/generation_limits.h"
 #include "wire/join.h"
 #include "wire/line_rules.h"
+#include "wire/segments.h"
 
 namespace muster::wire {
 namespace {
@@ -154,6 +155,8 @@ void fill(Message& message, const FieldDescriptor* field, size_t bytes) {
       return reflection->AddUInt32(&message, field, 0);
     case FieldDescriptor::CPPTYPE_UINT64:
       return reflection->AddUInt64(&message, field, 0);
+    case FieldDescriptor::CPPTYPE_FLOAT:
+      return reflection->AddFloat(&message, field, 0);
     case FieldDescriptor::CPPTYPE_DOUBLE:
       return reflection->AddDouble(&message, field, 0);
     case FieldDescriptor::CPPTYPE_ENUM:
@@ -205,9 +208,11 @@ TEST(Bounds, TheLargestGenerationFitsARecord) {
   response.set_text(std::string(kMaxGeneratedBytes, 'x'));
   response.mutable_token_ids()->Resize(kSegmentTokens, kTokenIdLimit - 1);
   response.set_tokens(kSegmentTokens);
+  response.mutable_logprobs()->Resize(TextCheck::kComparedTokens, -1);
+  response.set_ending(pb::ENDING_LIMIT);
   EXPECT_TRUE(is_valid_generation(response, kSegmentTokens));
-  // Room for the terms of a lease of one item, and for the answer's names and digests.
-  record.mutable_answer()->mutable_grant()->set_body(std::string(2048, 'x'));
+  // Room for the terms of a full lease, and for the answer's names and digests.
+  record.mutable_answer()->mutable_grant()->set_body(std::string(2900, 'x'));
   EXPECT_TRUE(check_bounds(record));
   pb::Envelope envelope;
   envelope.mutable_put()->add_records()->set_body(record.SerializeAsString());

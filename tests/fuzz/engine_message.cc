@@ -8,7 +8,7 @@
 #include "base/printable.h"
 #include "io/engine/engine_messages.h"
 #include "target.h"
-#include "wire/generation_limits.h"
+#include "wire/segments.h"
 
 namespace muster::fuzz {
 namespace {
@@ -77,6 +77,7 @@ void run(std::string_view input) {
 std::vector<std::string> seeds() {
   return {R"({"model_digest":"d","results":[[-1.5,true,2,0.25],[-7,false,1,3]],"cut_to":2048})",
           (R"({"model_digest":"d","results":[{"text":"a b","token_ids":[5,2097151],)"
+           R"("logprobs":[-0.25,-0.25],"ending":"end_token","answer_offset":1,"repairable":[],)"
            R"("loglikelihood":-0.5,"is_greedy":false}]})"),
           R"({"model_digest":"d","results":[[-1,true,4294967297,0]]})",
           R"({"model_digest":"d","results":[[-1,true,1,0]],"cut_to":4294967297})",

@@ -33,7 +33,8 @@ def result_of(request):
         return [*loglikelihood(*request), 1, 1.0]
     if request["kind"] == "rolling":
         return [*loglikelihood("", request["text"]), 1, 1.0]
-    return {"text": generated(request["context"]), "tokens": 1, "token_ids": [1], "loglikelihood": -1.0}
+    tokens = {"tokens": 1, "token_ids": [1], "logprobs": [-1.0], "loglikelihood": -1.0}
+    return {"text": generated(request["context"]), "ending": "stop_string", **tokens}
 
 
 def main():

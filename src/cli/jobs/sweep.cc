@@ -90,6 +90,7 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     sum.set_settled_items(sum.settled_items() + (is_done ? total : job.row.settled_items()));
     pb::Activity& activity = *sum.mutable_activity();
     activity.set_machines(activity.machines() + job.row.activity().machines());
+    activity.set_open_tokens(activity.open_tokens() + job.row.activity().open_tokens());
     activity.set_items_done(activity.items_done() + (is_done ? static_cast<double>(total)
                                                              : job.row.activity().items_done()));
     if (activity.limit().empty()) activity.set_limit(job.row.activity().limit());

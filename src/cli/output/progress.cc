@@ -57,6 +57,10 @@ std::string ProgressView::rate(const pb::JobRow& row) const {
   const uint32_t working = row.activity().machines();
   std::string machines = working == 0 ? "" : "  " + machines_text(working);
   if (working == 0 && !row.reason().empty()) return "";  // A waiting job has no rate.
+  if (const uint64_t tokens = row.activity().open_tokens(); tokens > 0) {
+    machines += (machines.empty() ? "  " : ", ") + std::to_string(tokens) + " tokens in open texts";
+    if (row.settled_items() == 0) return machines;  // Their lengths are unknown.
+  }
   if (first_done_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return machines;
   const double per_second = done / passed.count();
   char text[96];
@@ -104,7 +108,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
     drawn_ = true;
     return;
   }
-  const bool moved = items_done(row) != last_done_;
+  const bool moved = items_done(row) != last_done_ || row.activity().open_tokens() != last_tokens_;
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
   const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (!due || (!is_built && reason.empty())) return;
@@ -113,6 +117,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
                             behind;
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());
   last_done_ = items_done(row);
+  last_tokens_ = row.activity().open_tokens();
   last_line_ = now;
   last_reason_ = reason;
 }

@@ -31,6 +31,7 @@ class ProgressView {
 
   bool terminal_;
   bool drawn_ = false, was_unassigned_ = false;
+  uint64_t last_tokens_ = 0;
   double first_done_ = -1, last_done_ = -1;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{}, shown_at_{};
   std::string last_reason_, prefix_;

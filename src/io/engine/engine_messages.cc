@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "base/printable.h"
 #include "eval/generation_settings.h"
@@ -10,6 +11,7 @@
 #include "wire/generation_limits.h"
 #include "wire/model/option_values.h"
 #include "wire/pages/item_requests.h"
+#include "wire/segments.h"
 
 namespace muster::io {
 namespace {
@@ -21,6 +23,18 @@ uint64_t noise_seed_of(const pb::ItemRequests& item) {
     seed = seed << 8 | static_cast<unsigned char>(byte);
   }
   return seed >> 1;
+}
+
+void add_drafts_to_check(const pb::ItemRequests& item, Json& message) {
+  for (const pb::Draft& draft : item.drafts()) {
+    const std::vector<uint32_t> ids(draft.token_ids().begin(), draft.token_ids().end());
+    message["drafts"].push_back(ids);
+    message["draft_classes"].push_back(draft.numeric_class());
+  }
+  message["check"] = {{"block", wire::TextCheck::kBlockTokens},
+                      {"base", wire::TextCheck::kBaseSlack},
+                      {"per_token", wire::TextCheck::kSlackPerToken},
+                      {"refute", wire::TextCheck::kRefutingSlack}};
 }
 
 Json generate_message(const eval::Request& request, const pb::ItemRequests& item) {
@@ -39,10 +53,12 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
   if (settings.do_sample) message["do_sample"] = *settings.do_sample;
   for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
     setting.write(settings, message);
-  for (const pb::Draft& draft : item.drafts()) {
-    const std::vector<uint32_t> ids(draft.token_ids().begin(), draft.token_ids().end());
-    message["drafts"].push_back(ids);
+  if (settings.max_tokens > wire::kSegmentTokens) {
+    message["fit_context"] = true;
+    message["segment_tokens"] = wire::kSegmentTokens;
+    message["prefix"] = std::vector<uint32_t>(item.prefix().begin(), item.prefix().end());
   }
+  if (!item.drafts().empty()) add_drafts_to_check(item, message);
   return message;
 }
 
@@ -70,7 +86,44 @@ Result<pb::Response> read_score_row(const Json& row) {
   return response;
 }
 
-Result<pb::Response> read_generated(const Json& result, uint32_t max_tokens) {
+// An unknown ending leaves the response invalid.
+void read_ending(const Json& result, pb::Response& response) {
+  const Json& ending = get_or_null(result, "ending");
+  if (ending == "end_token") response.set_ending(pb::ENDING_END_TOKEN);
+  if (ending == "stop_string") response.set_ending(pb::ENDING_STOP_STRING);
+  if (ending == "limit" || ending == "context") response.set_ending(pb::ENDING_LIMIT);
+  response.set_filled_context(ending == "context");
+  response.set_continues(ending == "segment");
+  if (const Json& offset = get_or_null(result, "text_offset"); is_token_count(offset)) {
+    response.set_text_offset(offset.get<uint32_t>());
+  }
+  if (const Json& offset = get_or_null(result, "answer_offset"); is_token_count(offset)) {
+    response.set_answer_offset(offset.get<uint32_t>());
+  }
+}
+
+Status read_voting_fields(const Json& result, const pb::ItemRequests& item,
+                          pb::Response& response) {
+  const Json& logprobs = get_or_null(result, "logprobs");
+  const auto is_float = [](const Json& value) {
+    return value.is_number() && std::fabs(value.get<double>()) <= std::numeric_limits<float>::max();
+  };
+  if (!logprobs.is_array() || logprobs.size() != response.tokens() ||
+      !std::all_of(logprobs.begin(), logprobs.end(), is_float)) {
+    return fail(Code::kFailed, "the engine returned no log-probability for a generated token");
+  }
+  for (const uint32_t position : wire::compared_positions(noise_seed_of(item), response.tokens())) {
+    response.add_logprobs(logprobs[position].get<float>());
+  }
+  const Json& repairable = get_or_null(result, "repairable");
+  for (uint32_t i = 0; i < static_cast<uint32_t>(item.drafts_size()); ++i) {
+    if (std::count(repairable.begin(), repairable.end(), Json(i)) > 0) response.add_repairable(i);
+  }
+  return {};
+}
+
+Result<pb::Response> read_generated(const Json& result, const pb::ItemRequests& item,
+                                    uint32_t max_tokens) {
   const Json &text = get_or_null(result, "text"), &ids = get_or_null(result, "token_ids");
   const Json& sum = get_or_null(result, "loglikelihood");
   const auto is_token = [](const Json& id) {
@@ -85,8 +138,12 @@ Result<pb::Response> read_generated(const Json& result, uint32_t max_tokens) {
   response.set_is_greedy(get_or_null(result, "is_greedy") != false);
   for (const Json& id : ids) response.add_token_ids(id.get<uint32_t>());
   response.set_tokens(static_cast<uint32_t>(ids.size()));
-  if (!wire::is_valid_generation(response, max_tokens) || !is_utf8(response.text())) {
-    return fail(Code::kFailed, "the engine returned a generation that is empty or too long");
+  read_ending(result, response);
+  MUSTER_TRY_STATUS(read_voting_fields(result, item, response));
+  if (!wire::is_valid_generation(response, max_tokens, static_cast<uint32_t>(item.prefix_size())) ||
+      !is_utf8(response.text())) {
+    return fail(Code::kFailed,
+                "the engine returned a generation that is empty, too long or not ended");
   }
   return response;
 }
@@ -126,7 +183,7 @@ Result<roles::Scores> read_scores(const Json& message, const pb::ItemRequests& i
   for (const pb::Request& request : item.requests()) {
     const Json& result = results[scores.responses.size()];
     const bool generates = request.kind() == pb::REQUEST_KIND_GENERATE;
-    auto response = generates ? read_generated(result, request.generation().max_tokens())
+    auto response = generates ? read_generated(result, item, request.generation().max_tokens())
                               : read_score_row(result);
     if (!response) return fail(response.error());
     if (!std::isfinite(response->loglikelihood()) || !std::isfinite(response->margin())) {

@@ -398,7 +398,8 @@ pb::ItemRequests generate_item() {
 TEST(EngineMessages, CarryEachKindOfRequest) {
   EXPECT_EQ(item_message({1, generate_item()})["requests"].dump(),
             R"([{"kind":"generate","context":"a","until":["x"],"max_gen_toks":2,"end_tokens":[],)"
-            R"("noise_seed":9223372036854775807,"drafts":[[7]],"top_k":0}])");
+            R"("noise_seed":9223372036854775807,"drafts":[[7]],"top_k":0,"draft_classes":[""],)"
+            R"("check":{"block":1024,"base":3.0,"per_token":0.01,"refute":2.0}}])");
   pb::ItemRequests others;
   wire::pack_requests({{"a", "b"}, {"", "c", eval::Kind::kRolling}}, *others.mutable_requests());
   EXPECT_EQ(item_message({1, others})["requests"].dump(),
@@ -407,7 +408,9 @@ TEST(EngineMessages, CarryEachKindOfRequest) {
 
 TEST(EngineMessages, AGenerationIsReadOnlyIfItFitsItsRequest) {
   const auto read = [](const Json& change) {
-    Json result = Json::parse(R"({"text":"b","token_ids":[7,8],"loglikelihood":-1.5})");
+    Json result = Json::parse(
+        R"({"text":"b","token_ids":[7,8],"loglikelihood":-1.5,)"
+        R"("logprobs":[-1,-0.5],"ending":"limit","answer_offset":0,"repairable":[0,9]})");
     result.update(change);
     return read_scores({{"model_digest", "d"}, {"results", Json::array({result})}},
                        generate_item());
@@ -415,10 +418,12 @@ TEST(EngineMessages, AGenerationIsReadOnlyIfItFitsItsRequest) {
   const auto scores = read({{"is_greedy", false}});
   ASSERT_TRUE(scores);
   EXPECT_EQ(scores->responses[0].ShortDebugString(),
-            R"(loglikelihood: -1.5 tokens: 2 text: "b" token_ids: 7 token_ids: 8)");
+            R"(loglikelihood: -1.5 tokens: 2 text: "b" token_ids: 7 token_ids: 8 )"
+            "ending: ENDING_LIMIT answer_offset: 0 logprobs: -1 logprobs: -0.5 repairable: 0");
   for (const char* change :
        {R"({"token_ids":[]})", R"({"token_ids":[1,2,3]})", R"({"token_ids":[-1]})",
-        R"({"token_ids":[4294967297]})", R"({"text":1})", R"({"loglikelihood":null})"}) {
+        R"({"token_ids":[4294967297]})", R"({"text":1})", R"({"logprobs":[-1]})",
+        R"({"ending":null})", R"({"ending":"segment"})", R"({"loglikelihood":null})"}) {
     EXPECT_FALSE(read(Json::parse(change))) << change;
   }
   EXPECT_FALSE(read({{"text", std::string(129, 'x')}}));

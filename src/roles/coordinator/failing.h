@@ -57,7 +57,7 @@ class Failing {
   // Nobody could vote when it was last looked.
   [[nodiscard]] bool is_stuck() const { return stuck_since_.has_value(); }
 
-  void check() const { objections_.check(items_.size()); }
+  void check() const { objections_.check(items_.index_limit()); }
 
  private:
   [[nodiscard]] bool cannot_go_on(Instant now) const;

@@ -241,6 +241,7 @@ void Job::run(Instant now, Effects& effects) {
   }
   if (!journal_.is_cut_off(now)) supervising_.expire_leases(now, effects);
   settling_.watch_owners(now, effects);
+  settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
   classes_.keep(now, situation(), leasing_.has_changed(), quorum_wait(), effects);
   leasing_.grant_all(now, situation(), effects);
@@ -265,7 +266,7 @@ void Job::on_put_done(Instant now, const std::string& store, const pb::PutDone& 
   for (uint32_t item : acknowledged.items) items_.acknowledge(item);
   if (!acknowledged.seal || phase_ != Phase::kSealing) return;
   phase_ = Phase::kReading;
-  journal_.begin_reading(now, items_.size());
+  journal_.begin_reading(now, items_.index_limit());
 }
 
 // The store is there, but at another view, which the server will tell of; or a later coordinator
@@ -463,6 +464,7 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   activity.set_items_done(static_cast<double>(items_.size()) -
                           static_cast<double>(items_.votes_wanted()) /
                               static_cast<double>(redundancy()));
+  activity.set_open_tokens(items_.open_tokens());
   activity.set_limit(bottlenecks_.warning());
   if (!activity.limit().empty() && activity.limit() != before)
     report_.note_event(now, "", activity.limit());

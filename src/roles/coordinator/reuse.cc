@@ -14,7 +14,8 @@ size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
     if (standings.is_quarantined(vote.machine())) return 0;
     voters.insert(rules.distinct_owners ? vote.owner() : vote.machine());
   }
-  return voters.size();
+  if (result.segment_votes() == 0) return voters.size();
+  return rules.distinct_owners ? result.segment_owners() : result.segment_votes();
 }
 
 }  // namespace

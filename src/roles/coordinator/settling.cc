@@ -10,7 +10,7 @@
 #include "roles/coordinator/state/drafts.h"
 #include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/voters.h"
-#include "wire/generation_limits.h"
+#include "wire/segments.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
@@ -23,18 +23,25 @@ bool is_finite(const pb::Answer& answer) {
   });
 }
 
-// Whether each response has the form that its kind of request calls for.
-bool has_right_kind(const Item& item, const pb::Answer& answer) {
-  return std::all_of(answer.responses().begin(), answer.responses().end(), [&](const auto& r) {
-    return item.generates() ? is_valid_generation(r, item.max_tokens)
-                            : r.text().empty() && r.token_ids().empty();
-  });
-}
-
 // The journal has verified them.
 pb::GrantTerms terms_of(const pb::Answer& answer) {
   pb::Record record;
   return record.ParseFromString(answer.grant().body()) ? record.grant() : pb::GrantTerms();
+}
+
+// Whether each response has the form that its kind of request calls for.
+bool has_right_kind(const Item& item, const pb::Answer& answer) {
+  return std::all_of(answer.responses().begin(), answer.responses().end(), [&](const auto& r) {
+    if (!item.generates()) return r.text().empty() && r.token_ids().empty() && r.logprobs().empty();
+    if (r.logprobs().empty() && terms_of(answer).gives_logprobs()) return false;
+    return is_valid_generation(r, item.requests.requests(0).generation().max_tokens(),
+                               item.segment * kSegmentTokens);
+  });
+}
+
+// A later segment's verdict holds only after the same earlier tokens.
+std::string settled_digest(const Item& item) {
+  return item.segment > 0 ? item.requests.digest() : "";
 }
 
 // Whether a valid answer is ignored. Its machine is neither credited nor charged.
@@ -62,8 +69,18 @@ Vote value_of(const pb::Settled& settled) {
 
 bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::string& owner,
                            Effects& effects) {
+  const uint32_t index = opened.record.answer().item();
+  const bool has_lease = parts_.leases.holders(index).contains(opened.machine);
+  // What was there when this coordinator came was in time, for all that it can know.
+  const bool is_late = running_ && !has_lease;
+  if (parts_.items.has(index)) return add_vote(now, opened, owner, is_late, effects);
+  if (index < parts_.items.index_limit()) early_answers_[index].push_back({opened, owner, is_late});
+  return true;
+}
+
+bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::string& owner,
+                        bool is_late, Effects& effects) {
   const pb::Answer& answer = opened.record.answer();
-  if (answer.item() >= parts_.items.size()) return true;
   const Item& item = parts_.items[answer.item()];
   const bool fits = answer.request_digest() == item.requests.digest() &&
                     answer.responses_size() == item.requests.requests_size() && is_finite(answer);
@@ -74,15 +91,13 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
     return false;
   }
   const bool was_disputed = item.votes.disputed();
-  const bool has_lease = parts_.leases.holders(item.index()).contains(opened.machine);
   Vote vote{opened.machine,
             owner,
             opened.digest,
             answer.numeric_class(),
             {answer.responses().begin(), answer.responses().end()},
             answer.model_digest(),
-            // What was there when this coordinator came was in time, for all that it can know.
-            running_ && !has_lease};
+            is_late};
   vote.tolerance = answer.tolerance();
   vote.choices = choices_of(*item.item, vote.responses);
   if (item.generates()) describe_generation(item, terms_of(answer), vote);
@@ -93,7 +108,9 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   }
   if (vote.is_late) MUSTER_PROBE("an answer comes when its machine's turn is over");
   if (item.is_settled()) judge(now, item, vote, effects);
+  const auto repaired = repaired_voters(item, vote);
   if (parts_.items.vote(item.index(), std::move(vote)) != ItemVotes::Added::kNew) return true;
+  if (!repaired.empty()) withdraw_repaired(now, item, repaired, effects);
   parts_.owners.on_vote(now);
   parts_.machines.on_served(opened.machine);
   recount(item);
@@ -107,15 +124,57 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   return true;
 }
 
+void Settling::withdraw_repaired(Instant now, const Item& item,
+                                 const std::vector<std::string>& machines, Effects& effects) {
+  MUSTER_PROBE("a text is repaired");
+  parts_.items.repair(item.index(), machines);
+  for (const std::string& machine : machines) {
+    effects.note(parts_.items.name_of(item) + ": the text of " + short_id(machine) +
+                     " was repaired, and is checked again",
+                 {.job = key_.job(), .machine = machine});
+    for (const LeaseId& id : std::set(parts_.leases.of(machine))) {
+      parts_.leasing.release(now, id, machine, item.index());
+    }
+  }
+}
+
 void Settling::take_settled(const OpenedRecord& opened) {
   const pb::Settled& settled = opened.record.settled();
   const uint64_t epoch = opened.record.epoch();
   const bool believed =
-      epoch < key_.epoch() && settled.item() < parts_.items.size() &&
+      epoch < key_.epoch() && settled.item() < parts_.items.index_limit() &&
       settled.responses_size() == parts_.items[settled.item()].requests.requests_size();
   if (!believed || running_) return;
-  Adopted& best = adopted_[settled.item()];
+  Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
   if (epoch > best.epoch) best = {epoch, settled};
+}
+
+void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
+  const auto found = adopted_.extract({item.index(), settled_digest(item)});
+  if (!found.empty()) adopt(now, found.mapped(), effects);
+}
+
+void Settling::continue_texts(Instant now, Effects& effects) {
+  for (auto opened = parts_.items.continue_texts(); !opened.empty();
+       opened = parts_.items.continue_texts()) {
+    for (const uint32_t index : opened) open_segment(now, parts_.items[index], effects);
+  }
+}
+
+void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
+  MUSTER_PROBE("a text continues in another segment");
+  for (const std::string& machine : parts_.standings.quarantined()) {
+    (void)parts_.items.distrust(item.index(), machine);
+  }
+  // As before begin(), nothing settles until all answers and an earlier verdict have been read.
+  const bool was_running = std::exchange(running_, false);
+  for (const Answer& early : early_answers_[item.index()]) {
+    (void)add_vote(now, early.opened, early.owner, early.is_late, effects);
+  }
+  early_answers_.erase(item.index());
+  running_ = was_running;
+  adopt_if_settled(now, item, effects);
+  settle_if_agreed(now, item, redundancy_, effects);
 }
 
 // The value and the votes stay as they are; the record is this epoch's.
@@ -139,6 +198,7 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   const Vote& value = *agreeing->front();
   pb::Settled settled;
   settled.set_item(item.index());
+  settled.set_request_digest(settled_digest(item));
   for (const Vote* vote : *agreeing) settled.add_votes(std::string(vote->digest.view()));
   settled.mutable_responses()->Add(value.responses.begin(), value.responses.end());
   settled.set_numeric_class(value.numeric_class);
@@ -148,8 +208,10 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
   settled.set_trusted_alone(item.provisional && votes == 1);
   settle(settled, votes);
-  effects.count(Count::What::kItemSettled,
-                parts_.is_upload ? Count::kUploadedTask : parts_.items.tasks()[item.task].task);
+  if (!item.generates() || !value.responses.front().continues()) {
+    effects.count(Count::What::kItemSettled,
+                  parts_.is_upload ? Count::kUploadedTask : parts_.items.tasks()[item.task].task);
+  }
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
   parts_.leasing.stop_settled(item, effects);
 }
@@ -175,9 +237,10 @@ const std::string* Settling::unknown_class() const {
 void Settling::begin(Instant now, Effects& effects) {
   running_ = true;
   parts_.owners.on_vote(now);
-  for (const auto& [item, adopted] : std::exchange(adopted_, {})) adopt(now, adopted, effects);
+  for (const Item& item : parts_.items) adopt_if_settled(now, item, effects);
   watch_owners(now, effects);
   for (const Item& item : parts_.items) settle_if_agreed(now, item, redundancy_, effects);
+  continue_texts(now, effects);
 }
 
 // ---- Whose votes count.
@@ -185,6 +248,7 @@ void Settling::begin(Instant now, Effects& effects) {
 // Where owners have no vote to add and do not agree, those that came late are heard before the
 // machines of one count as several.
 void Settling::recount(const Item& item) {
+  if (!item.segments.empty()) return;
   const bool are_exhausted = owners_are_exhausted(situation(), item);
   const bool hears_all = are_exhausted && !item.is_settled() && item.votes.disputed();
   if (hears_all) parts_.items.accept_late(item.index());

@@ -50,6 +50,8 @@ class Settling {
   [[nodiscard]] const std::string* unknown_class() const;
   // All is read.
   void begin(Instant now, Effects& effects);
+  // Opens the segments that follow settled ones, with what was already read about them.
+  void continue_texts(Instant now, Effects& effects);
   // Nothing is settled any more.
   void end() { running_ = false; }
 
@@ -86,6 +88,17 @@ class Settling {
     uint64_t epoch = 0;
     pb::Settled settled;
   };
+  struct Answer {
+    OpenedRecord opened;
+    std::string owner;
+    bool is_late = false;
+  };
+  bool add_vote(Instant now, const OpenedRecord& opened, const std::string& owner, bool is_late,
+                Effects& effects);
+  void withdraw_repaired(Instant now, const Item& item, const std::vector<std::string>& machines,
+                         Effects& effects);
+  void open_segment(Instant now, const Item& item, Effects& effects);
+  void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);
   void settle(const pb::Settled& settled, size_t votes);
   void settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects);
@@ -103,7 +116,9 @@ class Settling {
   bool adaptive_;
   Parts parts_;
   bool running_ = false;
-  std::map<uint32_t, Adopted> adopted_;  // Until begin(), by item.
+  // By Settled.item and Settled.request_digest, until begin() or until the segment opens.
+  std::map<std::pair<uint32_t, std::string>, Adopted> adopted_;
+  std::map<uint32_t, std::vector<Answer>> early_answers_;  // To segments that are not open yet.
 };
 
 }  // namespace muster::roles::coordinator

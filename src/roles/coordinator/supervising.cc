@@ -27,6 +27,12 @@ std::string yielding_report(const Machines::Lent* machine) {
   return machine->preparing_cause == Cause::kYielding ? machine->preparing : "";
 }
 
+// One fault of an engine ends all leases of its batch, and counts once.
+bool is_part_of_last_failure(Instant now, const Lease& lease, const Machines& machines) {
+  const Machines::Lent* machine = machines.find(lease.machine);
+  return lease.crowding > 1 && machine != nullptr && now < machine->not_before;
+}
+
 }  // namespace
 
 // ---- Who is lent.
@@ -54,13 +60,16 @@ void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Ef
   for (const std::string& name : names) {
     gone.insert(parts_.leases.of(name).begin(), parts_.leases.of(name).end());
   }
+  std::set<std::string> batches;  // The lengthy leases of a machine fail as one.
   for (const LeaseId& id : gone) {
     const std::string& machine = parts_.leases.find(id)->machine;
     effects.warn("machine " + short_id(machine) + " is gone; lease " + std::to_string(id.number) +
                      " will be reassigned",
                  {.job = key_.job(), .machine = machine, .lease = name_of(id)});
     effects.count(Count::What::kLeaseExpired, "machine_gone");
-    came_to_nothing(now, machine, effects);
+    if (!parts_.leases.find(id)->is_lengthy() || batches.insert(machine).second) {
+      came_to_nothing(now, machine, effects);
+    }
     parts_.leasing.suspend(id);
   }
   for (const std::string& name : names) {
@@ -172,6 +181,7 @@ void Supervising::on_progress(Instant now, const std::string& name, const pb::Le
 void Supervising::expire_leases(Instant now, Effects& effects) {
   for (const Leasing::Expired& expired : parts_.leasing.expire(now, effects)) {
     const std::string& name = expired.lease.machine;
+    if (is_part_of_last_failure(now, expired.lease, parts_.machines)) continue;
     parts_.report.note_event(now, name,
                              "lost a lease of " + describe(expired.lease.items) +
                                  (expired.stood ? ": no progress for 10 s"
@@ -208,8 +218,11 @@ std::optional<Error> Supervising::on_lease_failed(Instant now, const std::string
   const auto& items = lease->items;
   if (std::find(items.begin(), items.end(), failed.item()) == items.end()) return std::nullopt;
   // In a list it is not known whose fault it was: only an attempt on the item alone excludes.
-  const bool alone = items.size() == 1;
+  const bool alone = items.size() == 1 && lease->crowding == 1;
+  const bool is_repeat =
+      !failed.users_fault() && is_part_of_last_failure(now, *lease, parts_.machines);
   parts_.leasing.close(id);
+  if (is_repeat) return std::nullopt;
   parts_.machines.note_failed_item(name, failed.item());
   suspects_.insert(name);
   auto why = note_failure(now, name, failed, alone, effects);

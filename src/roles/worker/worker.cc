@@ -15,6 +15,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/records/record.h"
 #include "wire/records/run_key.h"
+#include "wire/segments.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::worker {
@@ -92,7 +93,7 @@ void Worker::check() const {
   std::set<LeaseId> queued(queued_.begin(), queued_.end());
   queued.insert(in_engine_.begin(), in_engine_.end());
   MUSTER_CHECK(queued.size() == queued_.size() + in_engine_.size());
-  MUSTER_CHECK(in_engine_.size() <= kMaxLeasesInEngine * kMaxCards);
+  MUSTER_CHECK(ordinary_leases_in_engine() <= kMaxLeasesInEngine * kMaxCards);
   for (const LeaseId& id : queued) MUSTER_CHECK(leases_.contains(id));
   std::set<std::pair<LeaseId, uint32_t>> answered;
   for (const auto& [tag, answer] : waiting_answers_) answered.emplace(answer.lease, answer.item);
@@ -304,6 +305,9 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   Lease lease{grant.key(), grant.terms(), {}, {}, grant.batch_key(), {}};
   for (const pb::ItemRequests& item : grant.items()) {
     lease.items.emplace(next_item_id_++, item).first->second.set_digest(digest_of(item));
+    for (const pb::Request& request : item.requests()) {
+      lease.is_lengthy |= is_lengthy(request.generation().max_tokens());
+    }
   }
   effects.note("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
                    (lease.items.size() == 1 ? " item" : " items"),
@@ -354,10 +358,15 @@ void Worker::recall_leases(Effects& effects) {
   effects.run.push_back(std::move(stop));
 }
 
+size_t Worker::ordinary_leases_in_engine() const {
+  return static_cast<size_t>(std::ranges::count_if(
+      in_engine_, [this](const LeaseId& id) { return !leases_.at(id).is_lengthy; }));
+}
+
 void Worker::score_next(Effects& effects) {
   if (loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
   if (waiting_answers_.size() >= kMaxWaitingAnswers) return;
-  while (!queued_.empty() && in_engine_.size() < kMaxLeasesInEngine * engines_) {
+  while (!queued_.empty() && ordinary_leases_in_engine() < kMaxLeasesInEngine * engines_) {
     in_engine_.push_back(queued_.front());
     queued_.pop_front();
     ScoreItems score;
@@ -413,7 +422,7 @@ void Worker::store_answer(const LeaseId& id, Lease& lease, const pb::ItemRequest
   record.set_epoch(lease.key.epoch());
   auto* answer = record.mutable_answer();
   answer->set_item(item.item());
-  answer->set_request_digest(item.digest());
+  answer->set_request_digest(segment_digest(item.digest(), item.prefix()));
   *answer->mutable_grant() = lease.terms;
   answer->set_numeric_class(numeric_class_);
   answer->set_model_digest(scores.model_digest);

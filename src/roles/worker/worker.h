@@ -57,8 +57,10 @@ class Worker final : public Role {
     std::set<uint32_t> unacknowledged;  // Items whose answers are in the outbox.
     std::string batch_key;
     UnsignedRecords answers;  // Since the last Put.
+    bool is_lengthy = false;  // It joins the engine's batch at once, however many leases are there.
   };
 
+  [[nodiscard]] size_t ordinary_leases_in_engine() const;
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_pool_state(const pb::PoolState& state, Effects& effects);
   void end_job(const char* why, Effects& effects);

@@ -5,10 +5,12 @@
 
 #include "eval/tasks/evaluate.h"
 #include "roles/coordinator/state/votes.h"
+#include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_tasks.h"
 #include "sim/world/stand_in_text.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
+#include "wire/segments.h"
 #include "wire/short_id.h"
 
 namespace muster::sim {
@@ -59,6 +61,27 @@ class JobItems {
   std::vector<std::pair<size_t, const eval::Item*>> items_;
 };
 
+// The responses that a result must have for an item, or none if a verdict is missing.
+// `find(index, digest)` gives the verdict on a later segment, or null.
+template <typename Find>
+std::vector<pb::Response> whole_value(const pb::Settled& first, const JobItems& items,
+                                      const Find& find) {
+  std::vector<pb::Response> value;
+  for (const pb::Response& response : first.responses()) {
+    value.push_back(wire::without_voting_fields(response));
+  }
+  if (value.empty() || !value.front().continues()) return value;
+  const std::string digest(eval::request_digest(items.item(first.item()).requests).view());
+  pb::Response text;
+  for (const pb::Settled* segment = &first; segment != nullptr;) {
+    wire::append_segment(segment->responses(0), text);
+    if (!text.continues()) return {text};
+    segment = find(segment->item() + static_cast<uint32_t>(items.size()),
+                   wire::segment_digest(digest, text.token_ids()));
+  }
+  return {};
+}
+
 // A settled item never changes, neither value nor votes, while one store that acknowledged it
 // survives. Nobody is held to it once a database was lost: a run may have begun twice then, under
 // the same epochs, and the stores hold what came of both.
@@ -70,7 +93,8 @@ class SettledNeverChanges final : public Checker {
     if (!known.record.has_settled() || !is_held(ledger_.view(), known.digest)) return;
     const ItemKey key = item_key(known.record, known.record.settled().item());
     const std::string verdict = known.record.settled().SerializeAsString();
-    auto [entry, is_new] = settled_.try_emplace(key, First{verdict, known.digest});
+    auto [entry, is_new] = settled_.try_emplace({key, known.record.settled().request_digest()},
+                                                First{verdict, known.digest});
     if (!is_new && entry->second.verdict != verdict) {
       wrong(name_of(key) + " was settled otherwise before");
     }
@@ -91,7 +115,7 @@ class SettledNeverChanges final : public Checker {
     std::string verdict;
     Digest digest;  // Of the record that was acknowledged last.
   };
-  std::map<ItemKey, First> settled_;
+  std::map<std::pair<ItemKey, std::string>, First> settled_;  // A segment also by its prefix.
   bool database_lost_ = false;
 };
 
@@ -115,6 +139,11 @@ class VotesAreSound final : public Checker {
       if (!is_vote) return wrong(name_of(key) + " counts something that is no vote on it");
       if (!ledger_.was_asked(*vote))
         return wrong(name_of(key) + " counts a vote that nobody asked for");
+      const auto& responses = vote->record.answer().responses();
+      if (settled.votes_size() > 1 &&
+          std::any_of(responses.begin(), responses.end(), is_unchecked)) {
+        return wrong(name_of(key) + " counts a check that was not computed");
+      }
       owners.insert(vote->owner);
       if (const auto& model = vote->record.answer().model_digest(); !model.empty()) {
         models.insert(model);
@@ -273,7 +302,9 @@ class NumbersAreRight final : public Checker {
       }
       // A machine that swaps choices can move a value by one tolerance beyond the honest noise.
       const double noise = plan_.noise * (has_swapper(plan_) ? 1 + 2 * kMaxHonestClaim : 1);
-      if (!is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
+      // Other checkers follow a long text. It never equals its target, nor does its first segment.
+      if (!is_long_text(items.item(i).requests.front()) &&
+          !is_allowed(settled.numeric_class(), value, items.item(i).requests, noise) &&
           !only_liars_voted(settled, world_, ledger_)) {
         return wrong(name_of(key) + " has a value that no honest machine of its class gives");
       }
@@ -306,22 +337,27 @@ class NoWrongTextIsSettled final : public Checker {
     const pb::JobKey& key = envelope.grant().key();
     for (const pb::ItemRequests& item : envelope.grant().items()) {
       if (item.requests(0).kind() != pb::REQUEST_KIND_GENERATE) continue;
-      asked_.try_emplace({key.job(), key.run(), item.item()},
-                         wire::unpack_requests(item.requests()).front());
+      const ItemKey asked{key.job(), key.run(), item.item()};
+      asked_.try_emplace({asked, item.prefix().empty() ? "" : item.digest()},
+                         wire::unpack_requests(item.requests()).front(),
+                         Tokens(item.prefix().begin(), item.prefix().end()));
     }
   }
   void on_acknowledged(const KnownRecord& known) override {
     if (!known.record.has_settled()) return;
     const pb::Settled& settled = known.record.settled();
-    const auto asked = asked_.find(item_key(known.record, settled.item()));
+    const auto asked =
+        asked_.find({item_key(known.record, settled.item()), settled.request_digest()});
     if (asked == asked_.end() || only_liars_voted(settled, world_, ledger_)) return;
-    if (!is_possible_text(settled.responses(0), asked->second)) {
-      wrong(name_of(asked->first) + " has a text that no honest machine accepts");
+    const auto& [question, prefix] = asked->second;
+    if (is_long_text(question) ? !is_possible_segment(settled.responses(0), question, prefix)
+                               : !is_possible_text(settled.responses(0), question)) {
+      wrong(name_of(asked->first.first) + " has a text that no honest machine accepts");
     }
   }
 
  private:
-  std::map<ItemKey, Question> asked_;
+  std::map<std::pair<ItemKey, std::string>, std::pair<Question, Tokens>> asked_;
 };
 
 // One machine neither raises an item's tolerance nor decides a near tie. Two votes that pick
@@ -397,7 +433,7 @@ class ItemsAreKept final : public Checker {
     for (size_t i = 0; i < items.size(); ++i) {
       const ItemKey key(save->row.job(), save->row.run(), static_cast<uint32_t>(i));
       const eval::Scoring& scoring = items.tasks()[items.task(i)].scoring;
-      if (!is_as_settled({save->row.epoch(), key}, *kept[i], items.item(i), scoring)) return;
+      if (!is_as_settled({save->row.epoch(), key}, *kept[i], items, scoring)) return;
     }
   }
 
@@ -418,7 +454,7 @@ class ItemsAreKept final : public Checker {
     return kept;
   }
   using OfEpoch = std::pair<uint64_t, ItemKey>;
-  bool is_as_settled(const OfEpoch& by, const pb::ItemResult& kept, const eval::Item& item,
+  bool is_as_settled(const OfEpoch& by, const pb::ItemResult& kept, const JobItems& items,
                      const eval::Scoring& scoring) {
     const ItemKey& key = by.second;
     const auto found = settled_.find(by);
@@ -427,10 +463,18 @@ class ItemsAreKept final : public Checker {
       return false;
     }
     const pb::Settled& settled = found->second->record.settled();
-    bool is_same = kept.responses_size() == settled.responses_size();
+    const eval::Item& item = items.item(settled.item());
+    const auto value = whole_value(
+        settled, items, [&](uint32_t index, const std::string& digest) -> const pb::Settled* {
+          const auto later = settled_.find({by.first, item_key(found->second->record, index)});
+          if (later == settled_.end()) return nullptr;
+          const pb::Settled& segment = later->second->record.settled();
+          return segment.request_digest() == digest ? &segment : nullptr;
+        });
+    bool is_same = kept.responses_size() == std::ssize(value);
     for (int i = 0; is_same && i < kept.responses_size(); ++i) {
       const pb::Response& response = kept.responses(i);
-      is_same = response.SerializeAsString() == settled.responses(i).SerializeAsString();
+      is_same = response.SerializeAsString() == value[static_cast<size_t>(i)].SerializeAsString();
     }
     const auto responses = wire::to_responses(kept.responses());
     const bool is_right = is_same && eval::is_right(scoring, eval::judge(scoring, item, responses));

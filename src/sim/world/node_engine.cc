@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/probe.h"
 #include "sim/world/process.h"
+#include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_text.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
@@ -18,7 +19,7 @@ constexpr const char* kNobodyHas = "ORG/nobody-has";  // A model that is on no m
 // Whether the lie is to give a wrong answer to every item.
 bool is_plain_lie(const std::string& lie) {
   return !lie.empty() && lie != kOtherWeights && lie != kSwapsChoices && lie != kEchoesDrafts &&
-         lie != kWritesAtTheEdge;
+         lie != kWritesAtTheEdge && !is_long_text_lie(lie);
 }
 
 void lower_loglikelihood(uint64_t hash, pb::Response& response) {
@@ -66,6 +67,13 @@ void NodeEngine::score_next() {
   for (Duration passed = seconds(1); passed < takes; passed += seconds(1)) {
     while_scoring(passed, roles::Scoring{item.id});
   }
+  for (const roles::ScoreItem& other : waiting_) {  // A real engine has these in its batch.
+    const auto& requests = other.requests.requests();
+    if (requests.empty() || requests[0].generation().max_tokens() != kLongTextTokens) continue;
+    for (Duration passed{}; passed < takes; passed += seconds(1)) {
+      while_scoring(passed, roles::Scoring{other.id});
+    }
+  }
   while_scoring(takes, roles::ItemScored{item.id, outcome(item)});
 }
 
@@ -99,6 +107,7 @@ std::string NodeEngine::model_digest() const {
 pb::Response NodeEngine::generated(const Question& question, const pb::ItemRequests& item,
                                    uint64_t draw) const {
   const ModelClass& its_class = node_.engine.model_class;
+  if (is_long_text(question)) return generate_segment(its_class, node_.engine.lie, item, draw);
   if (node_.engine.lie == kWritesAtTheEdge) return generate_at_the_edge(its_class, question, draw);
   std::vector<Tokens> drafts;
   for (const pb::Draft& draft : item.drafts()) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <functional>
 
+#include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_tasks.h"
 
 namespace muster::sim {
@@ -502,6 +503,26 @@ static void bring_an_edge_writer(Rng& rng, Plan& plan) {
   bring_a_text_liar(rng, plan, kWritesAtTheEdge);
 }
 
+static bool has_long_texts(const Plan& plan) {
+  return plan.jobs.front().model.ends_with(kLongTextModel);
+}
+
+// The first job generates texts of several segments. A machine that only reports progress may hold
+// a segment for hours, which would outlast a seed.
+static void lengthen_texts(Rng& rng, Plan& plan) {
+  JobPlan& job = plan.jobs.front();
+  const auto crawls = [](const NodePlan& node) { return node.per_item > kHurt; };
+  if (has_long_texts(plan) || job.items > 1000 || std::ranges::any_of(plan.nodes, crawls)) return;
+  job.model += kLongTextModel;
+  job.items = 1 + static_cast<int>(rng.below(12));
+}
+
+template <const char* Lie>
+static void bring_a_long_text_liar(Rng& rng, Plan& plan) {
+  lengthen_texts(rng, plan);
+  if (has_long_texts(plan)) bring_a_text_liar(rng, plan, Lie);
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -509,12 +530,23 @@ struct NatureDraw {
 };
 
 constexpr NatureDraw kNatures[] = {
-    {"slow loading", 8, load_slowly},           {"model of nobody", 10, lack_a_model},
-    {"stranger", 16, bring_a_stranger},         {"crawler", 10, bring_a_crawler},
-    {"slow freezing", 4, freeze_slowly},        {"same key", 16, copy_a_key},
-    {"large job", 500, draw_large_job},         {"odd class", 16, bring_an_odd_class},
-    {"other weights", 12, bring_other_weights}, {"noisy model", 6, make_models_noisy},
-    {"lazy checker", 10, bring_a_lazy_checker}, {"edge text", 10, bring_an_edge_writer},
+    {"slow loading", 8, load_slowly},
+    {"model of nobody", 10, lack_a_model},
+    {"stranger", 16, bring_a_stranger},
+    {"crawler", 10, bring_a_crawler},
+    {"slow freezing", 4, freeze_slowly},
+    {"same key", 16, copy_a_key},
+    {"large job", 500, draw_large_job},
+    {"odd class", 16, bring_an_odd_class},
+    {"other weights", 12, bring_other_weights},
+    {"noisy model", 6, make_models_noisy},
+    {"lazy checker", 10, bring_a_lazy_checker},
+    {"edge text", 10, bring_an_edge_writer},
+    {"long texts", 20, lengthen_texts},
+    {"token swapper", 60, bring_a_long_text_liar<kSwapsTokens>},
+    {"guessing checker", 60, bring_a_long_text_liar<kGuessesLogprobs>},
+    {"no logprobs", 60, bring_a_long_text_liar<kOmitsLogprobs>},
+    {"false repairs", 60, bring_a_long_text_liar<kRepairsFalsely>},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -555,8 +587,9 @@ Plan draw_plan(uint64_t seed, const std::string& only) {
   plan.retain = seconds(std::array{0, 5, 1000}[retain.below(3)]);
   if (!anything) leave_in_peace(plan);
   draw_more_natures(rng.fork("more natures"), plan, only);
-  // Intruders report no tolerance, and two machines together can lower it.
-  if ((anything && plan.noise == 0) || act_named(only)) {
+  // Intruders report no tolerance, and two machines together can lower it. Nor do they know
+  // segments.
+  if ((anything && plan.noise == 0 && !has_long_texts(plan)) || act_named(only)) {
     draw_intruders(rng.fork("intruders"), plan, act_named(only));
   }
   draw_reader(rng.fork("reader"), plan);

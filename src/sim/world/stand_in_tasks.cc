@@ -1,6 +1,7 @@
 #include "sim/world/stand_in_tasks.h"
 
 #include "eval/tasks/task.h"
+#include "sim/world/stand_in_long_text.h"
 #include "sim/world/stand_in_text.h"
 
 namespace muster::sim {
@@ -103,6 +104,8 @@ Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRe
       std::string text = request.model();
       text.append(name).append(std::to_string(doc)).append(padding);
       tasks->back().items.push_back(item_of(kind, doc, text));
+      if (kind != eval::Kind::kGenerate || !request.model().ends_with(kLongTextModel)) continue;
+      tasks->back().items.back().requests.front().generation.max_tokens = kLongTextTokens;
     }
   }
   return tasks;

@@ -9,6 +9,7 @@ namespace muster::sim {
 
 // A model whose name ends in one of these gets rolling or generate requests in its first task.
 inline constexpr char kRollingModel[] = "-rolling", kGeneratingModel[] = "-generating";
+inline constexpr char kLongTextModel[] = "-long-generating";  // Its texts have several segments.
 
 // The items of a job as the simulator freezes them: those of its tasks by number, with short texts.
 Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRequest& request);

@@ -106,7 +106,10 @@ pb::Response response_with(const Tokens& tokens, const ModelClass& model_class,
   for (const uint32_t token : tokens) {
     at.advance(token);
     sum += at.log_probability();
+    response.add_logprobs(static_cast<float>(at.log_probability()));
   }
+  const bool has_end_token = !tokens.empty() && tokens.back() == kEndToken;
+  response.set_ending(has_end_token ? pb::ENDING_END_TOKEN : pb::ENDING_LIMIT);
   const uint64_t noise = mix(response.text(), rounding_of(model_class, draw));
   response.set_loglikelihood(sum + rounding_error(model_class, response.tokens(), noise));
   return response;

@@ -333,6 +333,7 @@ Json vote_count_json(const ItemView& item) {
     vote.agrees() ? ++agree : ++disagree;
     if (vote.agrees() && !vote.same_bits()) count["same_bits"] = false;
   }
+  if (item.result->segment_votes() > 0) agree = item.result->segment_votes();
   count["agree"] = agree;
   count["disagree"] = disagree;
   return count;

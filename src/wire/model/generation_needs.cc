@@ -35,10 +35,7 @@ bool needs_long_generation(const pb::JobRequest& request) {
   if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) return false;
   const pb::Generation defaults = applicable_defaults(request);
   const auto& declared = request.features();
-  // A coordinator builds lm-eval's requests only after the job is accepted.
-  const bool is_unknown = request.has_lm_eval() && !is_upload(request);
-  return is_unknown ||
-         std::count(declared.begin(), declared.end(), pb::FEATURE_LONG_GENERATION) > 0 ||
+  return std::count(declared.begin(), declared.end(), pb::FEATURE_LONG_GENERATION) > 0 ||
          !request.think_end_token().empty() ||
          eval::asks_for_long_generation(gen_kwargs_of(request)) || defaults.has_min_p() ||
          defaults.max_tokens() > eval::kSegmentTokens;

@@ -27,10 +27,13 @@ pb::ItemResult reusable_part(const pb::ItemResult& result) {
     voter.set_owner(vote.owner());
     if (kept.votes_size() == 1) voter.set_numeric_class(vote.numeric_class());
   }
-  const bool is_confirmed = wire::is_settled(result.marks()) && kept.votes_size() >= 2;
+  const bool is_confirmed =
+      wire::is_settled(result.marks()) && kept.votes_size() >= 2 && result.segment_votes() != 1;
   if (!is_confirmed || !Digest::from_bytes(result.request_digest())) return {};
   *kept.mutable_responses() = result.responses();
   kept.set_tolerance(result.tolerance());
+  kept.set_segment_votes(result.segment_votes());
+  kept.set_segment_owners(result.segment_owners());
   return kept;
 }
 
@@ -145,14 +148,15 @@ Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& 
     }
     const AnswersByDigest answers = read_answers(sql, {row.job(), row.run()}, scope, list);
     for (int i = begin; i < end; ++i) {
-      if (bytes > kMostAnswerReplyBytes) return reply;
-      reply.set_looked_up(static_cast<uint32_t>(i) + 1);
       const auto answer = answers.find(to_hex(digests[i]));
-      if (answer == answers.end() || answer->second.has_revoked_vote) continue;
-      pb::ItemResult& found = *reply.add_found();
-      found = answer->second.result;
-      found.set_request_digest(digests[i]);
-      bytes += found.ByteSizeLong();
+      if (answer != answers.end() && !answer->second.has_revoked_vote) {
+        pb::ItemResult found = answer->second.result;
+        found.set_request_digest(digests[i]);
+        bytes += found.ByteSizeLong();
+        if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;
+        *reply.add_found() = std::move(found);
+      }
+      reply.set_looked_up(static_cast<uint32_t>(i) + 1);
     }
   }
   return reply;

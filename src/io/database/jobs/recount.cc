@@ -5,6 +5,7 @@
 #include "io/database/jobs/item_rows.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/rows.h"
+#include "wire/generation_limits.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/revoked_votes.h"
 
@@ -16,10 +17,16 @@ void recount_item(const std::set<std::string>& revoked, pb::ItemResult& item,
                   pb::TaskResult& task) {
   std::vector<std::string> voters = supporters_of(item);
   const size_t lost = std::erase_if(voters, [&](const auto& id) { return revoked.contains(id); });
-  if (lost == 0 || voters.size() >= task.wanted_votes()) return;
+  // Each revoked voter of a long text may have voted on its weakest segment.
+  const size_t weakest = item.has_reused_from() && item.responses_size() == 1 &&
+                                 item.responses(0).tokens() > wire::kSegmentTokens
+                             ? item.reused_from().votes()
+                             : item.segment_votes();
+  const size_t left = weakest > 0 ? weakest - std::min(weakest, lost) : voters.size();
+  if (lost == 0 || left >= task.wanted_votes()) return;
   item.set_marks(item.marks() | wire::item_mark::kBelow);
   task.set_items_revoked(task.items_revoked() + 1);
-  task.set_least_votes(std::min(task.least_votes(), static_cast<uint32_t>(voters.size())));
+  task.set_least_votes(std::min(task.least_votes(), static_cast<uint32_t>(left)));
 }
 
 void forget_earlier_recount(pb::TaskResult& task) {

@@ -7,6 +7,7 @@
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
 #include "wire/envelope.h"
+#include "wire/generation_limits.h"
 #include "wire/results/merge_scores.h"
 
 namespace muster::roles::coordinator {
@@ -22,7 +23,9 @@ size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
   size_t generated = 0;
   for (const pb::Request& request : item.requests.requests()) {
     const size_t tokens = request.generation().max_tokens();
-    generated += std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId;
+    const size_t later_segments = tokens == 0 ? 0 : (tokens - 1) / kSegmentTokens;
+    generated += std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId +
+                 later_segments * (kMostText + kVotes * (kOfVote + kOfNumber));
   }
   return kOfItem + scoring.metrics.size() * kOfNumber + requests * kOfResponse + generated +
          kVotes * (kOfVote + requests * kOfNumber);
@@ -163,7 +166,7 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
   for (uint32_t i = chunk.begin; i < chunk.end; ++i) {
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;
-    if (chunk.is_whole() || is_new) result = item_result(items[i], task.scoring, wanted_);
+    if (chunk.is_whole() || is_new) result = item_result(items.outcome(i), task.scoring, wanted_);
     if (const auto scores = scores_.find(task.task); scores != scores_.end()) {
       merge_scores(scores->second.items(static_cast<int>(chunk.first + i - chunk.begin)), result);
     }

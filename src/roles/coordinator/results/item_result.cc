@@ -7,18 +7,20 @@
 #include "roles/coordinator/state/judging.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
+#include "wire/segments.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
 namespace mark = item_mark;
 
+bool has_disagreeing_vote(const Item* item) {
+  return std::ranges::any_of(item->votes.all(),
+                             [&](const Vote& vote) { return !judgement_of(*item, vote).agrees; });
+}
+
 uint32_t marks_of(const Item& item, const eval::Scoring& scoring, bool is_right, size_t wanted) {
-  const auto& votes = item.votes.all();
-  const bool disagreed =
-      !item.is_reused && std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
-        return !judgement_of(item, vote).agrees;
-      });
+  const bool disagreed = !item.is_reused && std::ranges::any_of(item.parts(), has_disagreeing_vote);
   return mark::kSettled | (is_right ? mark::kRight : 0) | (disagreed ? mark::kDisagreed : 0) |
          (item.votes_at_settling < wanted ? mark::kBelow : 0) |
          (is_tie(item, scoring) ? mark::kTie : 0) | (item.trusted_alone ? mark::kTrustedAlone : 0);
@@ -45,13 +47,49 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_difference(from_value.largest);
   out.set_allowed(from_value.allowed);
   if (const auto token = parting_token(vote, item.value)) {
-    out.set_first_different_token(*token);
+    out.set_first_different_token(item.segment * kSegmentTokens + *token);
   }
   if (out.same_bits()) return out;
   for (const pb::Response& response : vote.responses) {
     out.add_loglikelihoods(response.loglikelihood());
   }
   return out;
+}
+
+bool is_support(const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); }
+
+// A machine that supported any segment is listed as a supporter, so that revoking its votes reaches
+// the text.
+void merge_vote(pb::ItemVote vote, pb::ItemResult& out) {
+  vote.clear_loglikelihoods();  // A segment's sum cannot be compared with the text's.
+  for (pb::ItemVote& earlier : *out.mutable_votes()) {
+    if (earlier.machine() != vote.machine()) continue;
+    if (!is_support(earlier)) earlier.Swap(&vote);
+    earlier.set_gave_value(earlier.gave_value() || vote.gave_value());
+    earlier.set_charged(earlier.charged() || vote.charged());
+    earlier.set_same_bits(earlier.same_bits() && vote.same_bits());
+    return;
+  }
+  *out.add_votes() = std::move(vote);
+}
+
+void add_votes_of_segments(const Item& text, pb::ItemResult& out) {
+  size_t least_machines = SIZE_MAX, least_owners = SIZE_MAX;
+  for (const Item* segment : text.segments) {
+    std::set<std::string> machines, owners;
+    for (const Vote& vote : segment->votes.all()) {
+      const pb::ItemVote judged = vote_of(*segment, vote);
+      merge_vote(judged, out);
+      if (!is_support(judged)) continue;
+      machines.insert(vote.machine);
+      owners.insert(vote.owner);
+    }
+    least_machines = std::min(least_machines, machines.size());
+    least_owners = std::min(least_owners, owners.size());
+  }
+  // The answers to an adopted segment may be lost, and 0 would mean a text without segments.
+  out.set_segment_votes(static_cast<uint32_t>(std::max<size_t>(1, least_machines)));
+  out.set_segment_owners(static_cast<uint32_t>(std::max<size_t>(1, least_owners)));
 }
 
 }  // namespace
@@ -85,7 +123,9 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
       eval::judge(scoring, *item.item, to_responses(item.value.responses));
   pb::ItemResult out;
   out.set_marks(marks_of(item, scoring, eval::is_right(scoring, values), wanted));
-  out.mutable_responses()->Add(item.value.responses.begin(), item.value.responses.end());
+  for (const pb::Response& response : item.value.responses) {
+    *out.add_responses() = without_voting_fields(response);
+  }
   out.mutable_values()->Add(values.begin(), values.end());
   out.set_request_digest(item.requests.digest());
   out.set_tolerance(item.value.tolerance);
@@ -95,6 +135,7 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
     return out;
   }
   for (const Vote& vote : item.votes.all()) *out.add_votes() = vote_of(item, vote);
+  if (!item.segments.empty()) add_votes_of_segments(item, out);
   std::stable_partition(out.mutable_votes()->begin(), out.mutable_votes()->end(),
                         [](const pb::ItemVote& vote) { return vote.gave_value(); });
   return out;

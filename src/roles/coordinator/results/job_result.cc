@@ -10,6 +10,7 @@
 #include "wire/records/run_key.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/task_notes.h"
+#include "wire/segments.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -100,6 +101,16 @@ pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
                          "instruct model, add --apply_chat_template");
 }
 
+std::string note_on_full_contexts(std::span<const Item> items) {
+  const auto count = std::ranges::count_if(items, [](const Item& item) {
+    return is_ended_by_limit(item) && item.value.responses.front().filled_context();
+  });
+  if (count == 0) return "";
+  return std::to_string(count) + " of " + std::to_string(items.size()) +
+         " generated texts filled the model's context, so a higher max_gen_toks would not lengthen "
+         "them";
+}
+
 void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskResult& out) {
   for (const Item& item : items) {
     if (const uint32_t length = prompt_cut_to(item)) {
@@ -110,6 +121,7 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
   add_thinking(items, out);
   out.set_cut_texts(std::ranges::count_if(items, is_ended_by_limit));
   wire::add_notes({wire::make_note(pb::Note::CUTS, wire::note_on_cuts(out))}, out);
+  add_note(note_on_full_contexts(items), out);
   const uint32_t limit = model.generation().max_tokens();
   if (limit == 0 || std::ranges::none_of(items, &Item::generates)) return;
   add_note("the model's max_new_tokens sets the limit to " + std::to_string(limit) +
@@ -117,11 +129,15 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
            out);
 }
 
+bool has_contested_vote(const Item* item) {
+  return item->votes.disputed() && std::ranges::any_of(item->votes.all(), [&](const Vote& vote) {
+           return judgement_of(*item, vote).is_contested;
+         });
+}
+
 std::string note_on_contests(std::span<const Item> items) {
   const auto count = std::ranges::count_if(items, [](const Item& item) {
-    return item.votes.disputed() && std::ranges::any_of(item.votes.all(), [&](const Vote& vote) {
-             return judgement_of(item, vote).is_contested;
-           });
+    return std::ranges::any_of(item.parts(), has_contested_vote);
   });
   if (count == 0) return "";
   return "in " + std::to_string(count) + " of " + std::to_string(items.size()) +
@@ -173,7 +189,11 @@ pb::TaskResult describe_task(const FrozenTask& task) {
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
                        const Items& items) {
   auto responses = std::make_shared<SettledResponses>(tasks->size());
-  for (const Item& item : items) (*responses)[item.task].push_back(item.value.responses);
+  for (const Item& item : items) {
+    for (pb::Response& response : (*responses)[item.task].emplace_back(item.value.responses)) {
+      response = wire::without_voting_fields(std::move(response));
+    }
+  }
   const auto& groups = row.request().groups();
   return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}, row};
 }
@@ -217,11 +237,13 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
 
 std::map<std::string, std::string> contested_votes(const Items& items) {
   std::map<std::string, std::string> found;
-  for (const Item& item : items) {
-    if (!item.votes.disputed()) continue;
-    for (const Vote& vote : item.votes.all()) {
-      if (found.contains(vote.machine) || !judgement_of(item, vote).is_contested) continue;
-      found[vote.machine] = items.name_of(item) + ", " + difference(vote, item.value);
+  for (const Item& whole : items) {
+    for (const Item* item : whole.parts()) {
+      if (!item->votes.disputed()) continue;
+      for (const Vote& vote : item->votes.all()) {
+        if (found.contains(vote.machine) || !judgement_of(*item, vote).is_contested) continue;
+        found[vote.machine] = items.name_of(*item) + ", " + difference(vote, item->value);
+      }
     }
   }
   return found;

@@ -59,7 +59,9 @@ pb::Timeline Timeline::finish(Instant now, const Situation& s) {
 std::map<std::string, uint32_t> answers_by_machine(const Items& items) {
   std::map<std::string, uint32_t> answers;
   for (const Item& item : items) {
-    for (const Vote& vote : item.votes.all()) ++answers[vote.machine];
+    for (const Item* part : item.parts()) {
+      for (const Vote& vote : part->votes.all()) ++answers[vote.machine];
+    }
   }
   return answers;
 }

@@ -29,6 +29,11 @@ uint32_t block_end(const Items& items, const Item& item) {
   return end;
 }
 
+uint32_t first_sample(const Items& items, uint32_t position) {
+  while (position > 0 && items.at_position(position - 1).has_next_sample) --position;
+  return position;
+}
+
 // Only a first voter continues with its prefix in the next block. Later ones must not be able to
 // follow an accomplice through the job.
 bool continues_at(const Situation& s, const Item& last, uint32_t position) {
@@ -36,6 +41,14 @@ bool continues_at(const Situation& s, const Item& last, uint32_t position) {
   const Item& next = s.items.at_position(position);
   return next.prefix == last.prefix && next.needed > 0 && next.votes.size() == 0 &&
          s.holders(next).empty();
+}
+
+// Whether another machine is checking a segment that this one would continue.
+bool awaits_check(const Situation& s, const std::string& machine) {
+  return std::ranges::any_of(s.items.wanting(), [&](uint32_t i) {
+    const Vote* vote = s.items[i].is_lengthy ? s.items[i].votes.find(machine) : nullptr;
+    return vote != nullptr && vote->responses.front().continues() && !s.holders(s.items[i]).empty();
+  });
 }
 
 }  // namespace
@@ -77,6 +90,10 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   for (const uint32_t i : s.items.by_lot()) {
     if (s.items[i].chosen == machine) offer(s.items[i], Scope::kOwnItems, draft);
   }
+  // Texts that have begun come before new ones. Their checkers are still chosen at random.
+  for (const uint32_t i : s.items.continued()) {
+    if (s.items[i].votes.size() == 0) offer(s.items[i], Scope::kOwnItems, draft);
+  }
   const auto found = open().lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
   const uint32_t drawn = found == open().end() ? *open().begin() : *found;
   uint32_t start = s.items.at_position(drawn).block;
@@ -88,7 +105,7 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
     if (continues_at(s, last, end)) start = end;
   }
   offer_from(start, Scope::kUnclaimed, draft);
-  if (draft.empty()) offer_from(drawn, Scope::kAnything, draft);
+  if (draft.empty()) offer_from(first_sample(s.items, drawn), Scope::kAnything, draft);
 
   std::optional<Lease> lease = std::move(draft).finish();
   if (!lease) return lease;
@@ -97,9 +114,20 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   return lease;
 }
 
+std::optional<Lease> Allocator::cached_segments(const std::string& machine) const {
+  const Situation& s = situation_;
+  if (s.items.continued().empty()) return std::nullopt;
+  LeaseDraft draft(s, pace_, machine, now_);
+  for (const uint32_t i : s.items.continued()) {
+    if (has_cached_prefix(s.items[i], machine)) offer(s.items[i], Scope::kOwnItems, draft);
+  }
+  return std::move(draft).finish();
+}
+
 void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
   const Situation& s = situation_;
   const std::string& machine = draft.machine();
+  if (!draft.takes(item)) return;
   // After a failure it tries other items first, which shows whether it or the item is at fault.
   const bool is_retry = item.failures.contains(machine) && !s.machines.is_reliable(machine);
   if (is_retry && scope != Scope::kAnything) return;
@@ -166,7 +194,8 @@ std::vector<std::string> released(const Situation& s, Instant now) {
                          s.leases.of(name).empty();
     const bool is_held_back = s.machines.backoffs().waits(now, name);
     // Until a reference class is committed, any machine may turn out to belong to it.
-    const bool is_useless = !s.items.rules().classes.empty() && !is_useful(s, name);
+    const bool is_useless =
+        !s.items.rules().classes.empty() && !is_useful(s, name) && !awaits_check(s, name);
     if (retires || is_held_back || is_useless) names.push_back(name);
   }
   return names;

@@ -34,6 +34,8 @@ class Allocator {
 
   // None if there is nothing for this idle machine.
   std::optional<Lease> next_lease(const std::string& machine, Rng& rng);
+  // A lease of the segments whose earlier tokens the machine has cached; none if there are none.
+  [[nodiscard]] std::optional<Lease> cached_segments(const std::string& machine) const;
 
  private:
   enum class Scope { kOwnItems, kUnclaimed, kAnything };

@@ -15,7 +15,9 @@ void add_drafts(const Item& item, pb::ItemRequests& requests, pb::GrantTerms& te
   pb::GrantedDrafts& granted = *terms.add_drafts();
   granted.set_item(item.index());
   for (const Vote* vote : drafts_of(item)) {
-    *requests.add_drafts()->mutable_token_ids() = vote->responses.front().token_ids();
+    pb::Draft& draft = *requests.add_drafts();
+    draft.set_numeric_class(vote->numeric_class);
+    *draft.mutable_token_ids() = vote->responses.front().token_ids();
     granted.add_hashes(vote->text);
   }
 }
@@ -24,7 +26,7 @@ void add_drafts(const Item& item, pb::ItemRequests& requests, pb::GrantTerms& te
 
 pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lease,
                       const std::string& owner, const Items& items, const Keys& keys,
-                      bool reads_answers) {
+                      bool reads_answers, bool gives_logprobs) {
   pb::Envelope envelope = envelope_to(address(pb::ROLE_WORKER, lease.machine));
   pb::Grant& grant = *envelope.mutable_grant();
   *grant.mutable_key() = key;
@@ -39,6 +41,7 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
     requests = items[i].requests;
     if (!items[i].generates()) continue;
     terms.set_reads_answers(reads_answers);
+    terms.set_gives_logprobs(gives_logprobs);
     add_drafts(items[i], requests, terms);
   }
   *grant.mutable_terms() = sign_grant(key, terms, keys);

@@ -11,10 +11,10 @@
 namespace muster::roles::coordinator {
 
 // What a machine is sent when it gets a lease: the terms, signed, and the requests with their
-// drafts. `reads_answers` is as in pb::Loan.
+// drafts. The flags are as in pb::Loan.
 pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lease,
                       const std::string& owner, const Items& items, const Keys& keys,
-                      bool reads_answers = false);
+                      bool reads_answers = false, bool gives_logprobs = false);
 
 // "items 0..24" for a console: a range where it is one.
 std::string describe(const std::vector<uint32_t>& items);

@@ -17,7 +17,8 @@ namespace muster::roles::coordinator {
 namespace {
 
 constexpr Duration kChosenFor = seconds(30);
-constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
+constexpr Duration kLengthyChosenFor = seconds(120);  // In addition, once it has the item.
+constexpr size_t kCheckedTokenCost = 4;               // A draft is scored like text.
 
 // The lease's cost without the tokens that its machine did not have to generate.
 size_t work_done(const Lease& lease, const Items& items) {
@@ -37,6 +38,16 @@ size_t engines_to_fill(const Machines::Lent& machine) {
   return machine.failures > 0 ? 1 : machine.engines;
 }
 
+// Checks that shared the engine with other leases say nothing about its speed.
+bool shows_speed(const Lease& lease, const Items& items) {
+  const auto was_generated = [&](uint32_t i) {
+    const Vote* vote = items[i].votes.find(lease.machine);
+    return vote != nullptr && !vote->took_draft();
+  };
+  return lease.is_measured &&
+         (lease.crowding == 1 || std::ranges::any_of(lease.items, was_generated));
+}
+
 }  // namespace
 
 void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
@@ -54,8 +65,15 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   Allocator allocator(s, pace, now);
   std::vector<std::string> still_idle;
   for (const std::string& name : idle) {
+    while (auto lease = allocator.cached_segments(name)) {
+      grant(std::move(*lease), effects);
+      if (!can_extend_batch(name)) break;
+    }
+  }
+  for (const std::string& name : idle) {
     while (auto lease = allocator.next_lease(name, rng_)) {
       grant(std::move(*lease), effects);
+      if (can_extend_batch(name)) continue;
       if (leases_.of(name).size() >= engines_to_fill(*machines_.find(name))) break;
     }
     if (leases_.of(name).empty()) still_idle.push_back(name);
@@ -66,12 +84,16 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
 void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
   for (uint32_t i : items_.by_lot()) {
     const Item& item = items_[i];
-    const bool is_at_it = leases_.holders(i).contains(item.chosen);
+    const bool is_at_it = leases_.holders(i).contains(item.chosen) &&
+                          !(item.is_lengthy && item.votes.has(item.chosen));
     const bool can = is_at_it || may_be_drawn(s, item.chosen, item);
-    if (now >= item.chosen_until || !can) {
+    const bool needs_time =
+        is_at_it && item.is_lengthy && now < item.chosen_until + kLengthyChosenFor;
+    if ((now >= item.chosen_until && !needs_time) || !can) {
       items_.choose(i, draw_voter(s, item, rng_), now + kChosenFor);
     }
-    look_again_at(item.chosen_until, effects);
+    look_again_at(item.chosen_until + (now < item.chosen_until ? Duration() : kLengthyChosenFor),
+                  effects);
   }
 }
 
@@ -90,10 +112,20 @@ bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine
          static_cast<double>(lease.bytes) < kShortLeaseSeconds * machine.bytes_per_second;
 }
 
+// Lengthy texts end at different times, so others join them while they run.
+bool Leasing::can_extend_batch(const std::string& name) const {
+  constexpr size_t kMaxLeases = 48;  // A worker holds 64, including those that it is still storing.
+  const std::set<LeaseId>& held = leases_.of(name);
+  const auto is_lengthy = [this](const LeaseId& id) { return leases_.find(id)->is_lengthy(); };
+  return held.size() < kMaxLeases && std::ranges::all_of(held, is_lengthy) &&
+         machines_.known().at(name).gives_logprobs && machines_.is_reliable(name);
+}
+
 std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
-    if (!machine.ready || !needs_lease(name, machine) || machines_.is_retiring(name)) continue;
+    if (!machine.ready || machines_.is_retiring(name)) continue;
+    if (!needs_lease(name, machine) && !can_extend_batch(name)) continue;
     if (machine.not_before > now) {
       look_again_at(machine.not_before, effects);
     } else {
@@ -134,9 +166,14 @@ void Leasing::grant(Lease granted, Effects& effects) {
                    describe(lease.items) + (lease.is_copy ? ", a copy" : ""),
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
+  if (lease.is_lengthy()) {
+    leases_.note_load(lease.machine, open_items(items_, leases_, lease.machine).size() /
+                                         machines_.find(lease.machine)->engines);
+  }
   const std::string& owner = *machines_.owner(lease.machine);
   const bool reads_answers = machines_.reads_answers(lease.machine);
-  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers);
+  pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers,
+                                   machines_.known().at(lease.machine).gives_logprobs);
   envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
   effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);
@@ -154,13 +191,13 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
   const std::string& name = terms.machine();
   Lease lease{.machine = name, .granted = now, .deadline = now + Lease::kWithoutProgress};
   for (uint32_t item : terms.items()) {
-    if (item >= items_.size() || items_[item].is_settled()) continue;
+    if (!items_.has(item) || items_[item].is_settled()) continue;
     const bool held_still =
         std::find(held.items().begin(), held.items().end(), item) != held.items().end();
     if (!may_go_on(name, item) || !held_still || items_[item].votes.has(name)) continue;
     lease.add(items_[item]);
   }
-  const std::set<LeaseId> others = leases_.of(name);
+  const std::set<LeaseId> others = lease.is_lengthy() ? std::set<LeaseId>() : leases_.of(name);
   const bool is_latest = others.empty() || *others.rbegin() < id;
   if (lease.items.empty() || !is_latest) return say_withdraw(name, id, effects);
   for (const LeaseId& other : others) withdraw(other, effects);
@@ -184,10 +221,12 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
     // The oldest leases are already running on the machine's other engines.
     const Machines::Lent* lent = machines_.find(machine);
     for (size_t place = 1; const LeaseId& next : leases_.of(machine)) {
+      if (leases_.find(next)->is_lengthy()) continue;
       if (lent == nullptr || place++ >= lent->engines) leases_.start(next, now);
     }
-    if (!ended || !ended->is_measured) continue;
-    machines_.note_speed(machine, work_done(*ended, items_), now - ended->granted);
+    if (!ended || !shows_speed(*ended, items_)) continue;
+    const double work = ended->crowding * static_cast<double>(work_done(*ended, items_));
+    machines_.note_speed(machine, static_cast<size_t>(work), now - ended->granted);
   }
 }
 

@@ -40,7 +40,7 @@ class Leasing {
   // else was granted. Whose turn is over does not take it again, though he has kept the terms: he
   // could wait with them until an accomplice is asked for the same item.
   //
-  // Of several leases that it shows, the latest goes on.
+  // Of several leases that it shows, the latest goes on, and all lengthy ones.
   void adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms, const pb::HeldLease& held,
              Effects& effects);
   // Answered by `machine`: whatever lease of it has all its answers has ended.
@@ -66,6 +66,7 @@ class Leasing {
   void draw_voters(Instant now, const Situation& situation, Effects& effects);
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
   [[nodiscard]] bool needs_lease(const std::string& name, const Machines::Lent& machine) const;
+  [[nodiscard]] bool can_extend_batch(const std::string& name) const;
   void look_again_at(Instant due, Effects& effects);
   void copy_stragglers(Instant now, const Situation& situation, const Pace& pace,
                        const std::vector<std::string>& idle, Effects& effects);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/generation_limits.h"
+
 namespace muster::roles::coordinator {
 namespace {
 
@@ -51,6 +53,19 @@ bool missed_a_draft(const Item& item, const Vote& vote) {
   const auto& votes = item.votes.all();
   return std::any_of(votes.begin(), votes.end(),
                      [&](const Vote& earlier) { return !vote.rejected(earlier.text); });
+}
+
+std::vector<std::string> repaired_voters(const Item& item, const Vote& vote) {
+  if (item.is_settled() || vote.is_late || has_text(item, vote.text)) return {};
+  if (item.repairs >= TextCheck::kMaxRepairs) return {};
+  std::vector<std::string> machines;
+  for (const Vote& earlier : item.votes.all()) {
+    if (vote.rejected(earlier.text) && !vote.refuted(earlier.text) &&
+        is_same_model(vote, earlier)) {
+      machines.push_back(earlier.machine);
+    }
+  }
+  return machines;
 }
 
 }  // namespace muster::roles::coordinator

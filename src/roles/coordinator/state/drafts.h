@@ -23,4 +23,8 @@ void describe_generation(const Item& item, const pb::GrantTerms& terms, Vote& vo
 // differ from them at a near tie, so it is no vote against them.
 bool missed_a_draft(const Item& item, const Vote& vote);
 
+// The machines whose text this new vote has repaired. They must check the repair, so their votes
+// are withdrawn. A late vote repairs nothing, and the number of repairs is limited.
+std::vector<std::string> repaired_voters(const Item& item, const Vote& vote);
+
 }  // namespace muster::roles::coordinator

@@ -3,11 +3,13 @@
 
 #include <gmock/gmock.h>
 
+#include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/results/model_note.h"
 #include "roles/coordinator/settling.h"
 #include "roles/coordinator/state/judging.h"
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/no_keys.h"
+#include "wire/segments.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -29,8 +31,8 @@ pb::Response generated(const TokenIds& ids, double sum = -3, bool is_greedy = tr
 // One item that generates up to 100 tokens.
 class DraftsTest : public SituationStage {
  protected:
-  explicit DraftsTest(size_t redundancy = 2)
-      : SituationStage({.redundancy = redundancy, .items = 1, .max_tokens = 100}) {
+  explicit DraftsTest(size_t redundancy = 2, uint32_t max_tokens = 100, size_t count = 1)
+      : SituationStage({.redundancy = redundancy, .items = count, .max_tokens = max_tokens}) {
     settling.begin(now, effects);
   }
 
@@ -66,7 +68,9 @@ class DraftsTest : public SituationStage {
     OpenedRecord opened{sha256(machine), machine, {}};
     opened.record.set_epoch(key.epoch());
     pb::Answer& its = *opened.record.mutable_answer();
-    its.set_request_digest(items[0].requests.digest());
+    its.set_item(grants.at(machine).items(0).item());
+    its.set_request_digest(grants.at(machine).items(0).digest());
+    its.set_tolerance(tolerance);
     its.set_numeric_class(*machines.class_of(machine));
     *its.mutable_grant() = grants.at(machine).terms();
     *its.add_responses() = response;
@@ -98,6 +102,16 @@ class DraftsTest : public SituationStage {
     return names;
   }
 
+  // A machine of this release.
+  void ready_current(const std::string& machine, const std::string& its_class = "A") {
+    ready({machine}, its_class);
+    pb::Lend lend;
+    lend.add_loans()->set_machine(machine);
+    lend.mutable_loans(0)->set_gives_logprobs(true);
+    (void)machines.arrive(now, lend, effects);
+  }
+
+  double tolerance = 0;
   NoKeys keys;
   Rng rng{1};
   Journal journal{key, keys};
@@ -266,6 +280,118 @@ TEST_F(DraftsTest, AReusedItemIsNotLeasedAndIgnoresAnswers) {
   EXPECT_TRUE(leases.empty());
 }
 
+pb::Response repair(const TokenIds& ids) {
+  pb::Response response = generated(ids);
+  response.add_repairable(0);
+  return response;
+}
+
+pb::Response with_logprobs(uint32_t tokens, float value, bool continues = false) {
+  pb::Response response = generated(TokenIds(tokens, 7));
+  response.mutable_logprobs()->Resize(static_cast<int>(std::min(tokens, 256u)), value);
+  continues ? response.set_continues(true) : response.set_ending(pb::ENDING_END_TOKEN);
+  return response;
+}
+
+TEST_F(DraftsTest, TheFirstVoterChecksARepairOfItsText) {
+  ask_and_reply("a1", generated({1, 3}));
+  ask_and_reply("b1", repair({1, 2}));
+  ready({"c1", "d1", "e1", "f1", "g1"});
+  ASSERT_EQ(grant(), MachineNames{"a1"});
+  EXPECT_EQ(drafts_for("a1"), (Drafts{{1, 2}}));
+  EXPECT_TRUE(items[0].needs_all_votes());
+  reply("a1", generated({1, 2}));
+  EXPECT_EQ(charged(), MachineNames{});
+}
+
+TEST_F(DraftsTest, ARepairWithAWrongTextIsCharged) {
+  ask_and_reply("a1", generated({1, 2}));
+  ask_and_reply("b1", repair({9}));
+  ask_and_reply("a1", generated({1, 2}));
+  ask_and_reply("c1", generated({1, 2}));
+  EXPECT_EQ(charged(), MachineNames{"b1"});
+}
+
+TEST_F(DraftsTest, AfterTheLastRepairAThirdMachineDecidesWithoutACharge) {
+  ask_and_reply("a1", generated({0}));
+  for (uint32_t i = 1; i <= TextCheck::kMaxRepairs + 1; ++i) {
+    ask_and_reply(i % 2 == 0 ? "a1" : "b1", repair({i}));
+  }
+  ask_and_reply("c1", generated({TextCheck::kMaxRepairs}));
+  EXPECT_EQ(charged(), MachineNames{});
+}
+
+TEST_F(DraftsTest, TheRightSumDoesNotExcuseGuessedOrMissingLogprobs) {
+  tolerance = 0.43;
+  ask_and_reply("a1", with_logprobs(100, -0.9F));
+  ready_current("b1", "B");
+  ASSERT_EQ(grant(), MachineNames{"b1"});
+  EXPECT_FALSE(reply("b1", generated(TokenIds(100, 7))));
+  EXPECT_TRUE(reply("b1", with_logprobs(100, -0.5F)));
+  ready_current("c1", "B");
+  ASSERT_EQ(grant(), MachineNames{"c1"});
+  reply("c1", with_logprobs(100, -0.93F));
+  EXPECT_EQ(charged(), MachineNames{"b1"});
+}
+
+class SegmentsTest : public DraftsTest {
+ protected:
+  SegmentsTest() : DraftsTest(2, 5000) {
+    for (const char* machine : {"a1", "b1"})
+      ask_and_reply(machine, with_logprobs(kSegmentTokens, -1, true));
+    settling.continue_texts(now, effects);
+  }
+};
+
+TEST_F(SegmentsTest, TheSameMachinesContinueAText) {
+  EXPECT_EQ(items.settled(), 0u);
+  EXPECT_EQ(items.open_tokens(), kSegmentTokens);
+  ready({"c1", "d1", "e1", "f1", "g1"});
+  ASSERT_EQ(grant(), MachineNames{"a1"});
+  EXPECT_EQ(grants["a1"].items(0).prefix_size(), 4096);
+  EXPECT_FALSE(reply("a1", with_logprobs(905, -1))) << "beyond the limit";
+  EXPECT_FALSE(reply("a1", with_logprobs(900, -1, true))) << "a short segment";
+  EXPECT_TRUE(reply("a1", with_logprobs(904, -1)));
+  EXPECT_EQ(grant(), MachineNames{"b1"});
+}
+
+TEST_F(SegmentsTest, TheResultIsTheWholeTextWithTheVotesOfItsWeakestSegment) {
+  pb::Response last = with_logprobs(4, -1);
+  last.set_text_offset(3);
+  give_back("b1");
+  for (const char* machine : {"a1", "c1"}) ask_and_reply(machine, last);
+  settling.continue_texts(now, effects);
+  items.acknowledge(1);
+  EXPECT_EQ(items.acknowledged(), 0u);
+  items.acknowledge(0);
+  EXPECT_EQ(items.acknowledged(), 1u);
+  const pb::ItemResult result = item_result(items.outcome(0), {}, 2);
+  EXPECT_EQ(result.responses(0).text(), "textext");
+  EXPECT_EQ(result.responses(0).token_ids_size(), 4100);
+  EXPECT_EQ(result.request_digest(), items[0].requests.digest());
+  EXPECT_EQ(result.votes_size(), 3);
+  EXPECT_EQ(result.segment_votes(), 2u);
+}
+
+class LengthyTextsTest : public DraftsTest {
+ protected:
+  LengthyTextsTest() : DraftsTest(2, 32'768, 100) {}
+};
+
+TEST_F(LengthyTextsTest, ABatchIsRefilledAndChecksDoNotWaitForIt) {
+  for (const char* machine : {"a1", "b1"}) {
+    ready_current(machine);
+    measure(machine, 40 * kGeneratedTokenCost);
+  }
+  ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
+  EXPECT_EQ(grants["a1"].items_size(), 20);
+  EXPECT_EQ(grant(), MachineNames{});
+  reply("a1", with_logprobs(2, -1));
+  ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
+  EXPECT_EQ(grants["a1"].items_size(), 1);
+  EXPECT_EQ(drafts_for("b1"), (Drafts{{7, 7}}));
+}
+
 class ThreeVotesDraftsTest : public DraftsTest {
  protected:
   ThreeVotesDraftsTest() : DraftsTest(3) {}
@@ -305,8 +431,9 @@ TEST(GenerationLimits, AnItemThatNoRecordCanHoldFailsTheJob) {
   EXPECT_EQ(verdict({request, request}), "task item 0 has other requests beside a generation");
   request.generation.until.assign(65, "x");
   EXPECT_THAT(verdict({request}), testing::HasSubstr("Generation.until"));
-  request.generation.max_tokens = 4097;
-  EXPECT_EQ(verdict({request}), "task item 0 asks for 4097 tokens; max_gen_toks must be 1 to 4096");
+  request.generation.max_tokens = 131'073;
+  EXPECT_EQ(verdict({request}),
+            "task item 0 asks for 131073 tokens; max_gen_toks must be 1 to 131072");
 }
 
 }  // namespace

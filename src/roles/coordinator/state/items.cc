@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "wire/generation_limits.h"
 #include "wire/pages/item_requests.h"
+#include "wire/segments.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -39,6 +40,8 @@ void measure_work(Item& item) {
     item.is_long |= request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD;
     item.max_tokens = std::max(item.max_tokens, request.generation().max_tokens());
   }
+  item.is_lengthy = is_lengthy(item.max_tokens);
+  item.max_tokens = std::min(kSegmentTokens, item.max_tokens - item.segment * kSegmentTokens);
   item.bytes = text_bytes(item.requests) + kGeneratedTokenCost * item.max_tokens;
 }
 
@@ -52,12 +55,37 @@ std::string excess_of(const pb::ItemRequests& item) {
     if (request.kind() != pb::REQUEST_KIND_GENERATE) continue;
     if (item.requests_size() > 1) return "has other requests beside a generation";
     const uint32_t tokens = request.generation().max_tokens();
-    if (tokens == 0 || tokens > kSegmentTokens) {
-      return "asks for " + std::to_string(tokens) + " tokens; max_gen_toks must be 1 to 4096";
+    if (tokens == 0 || tokens > kMaxGeneratedTokens) {
+      return "asks for " + std::to_string(tokens) + " tokens; max_gen_toks must be 1 to " +
+             std::to_string(kMaxGeneratedTokens);
     }
   }
   const Status within = check_bounds(item);
   return within ? "" : "cannot be sent: " + within.error().message;
+}
+
+// Whether it is a settled part of a text, which does not count as a settled item.
+bool is_settled_segment(const Item& item) {
+  return item.is_settled() && item.generates() && !item.is_reused &&
+         !item.value.responses.empty() &&
+         (item.segment > 0 || item.value.responses.front().continues());
+}
+
+bool are_samples(const Item& a, const Item& b) {
+  return a.generates() && b.generates() && a.task == b.task && a.item->doc_id == b.item->doc_id &&
+         a.item->requests.front().context == b.item->requests.front().context;
+}
+
+// A text is as well checked as its weakest segment.
+void make_whole(const Item& last, pb::Response text, Item& whole) {
+  whole.value = last.value;
+  whole.value.responses = {std::move(text)};
+  whole.votes_at_settling = last.votes_at_settling;
+  whole.trusted_alone = last.trusted_alone;
+  for (const Item* segment = &last; segment != nullptr; segment = segment->previous) {
+    whole.segments.insert(whole.segments.begin(), segment);
+    whole.votes_at_settling = std::min(whole.votes_at_settling, segment->votes_at_settling);
+  }
 }
 
 void put(Items::Indices& items, uint32_t index, bool in) {
@@ -69,6 +97,12 @@ void put(Items::Indices& items, uint32_t index, bool in) {
 bool Item::excludes(const std::string& machine) const {
   const auto found = failures.find(machine);
   return found != failures.end() && found->second >= kExcludedAt;
+}
+
+bool Item::needs_all_votes() const {
+  const auto continues = [](const Vote& vote) { return vote.responses.front().continues(); };
+  return votes.disputed() || repairs > 0 ||
+         (generates() && std::ranges::any_of(votes.all(), continues));
 }
 
 std::set<std::string> Item::excluded() const {
@@ -90,6 +124,11 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
       state.requests = to_requests(static_cast<uint32_t>(items_.size()), item, digests.back());
       measure_work(state);
       state.is_check = rng.below(kOneInChecked) == 0;
+      if (state.generates()) {
+        max_segments_ = std::max<size_t>(
+            max_segments_, 1 + item.requests.front().generation.max_tokens / kSegmentTokens);
+      }
+      if (!items_.empty()) items_.back().has_next_sample = are_samples(items_.back(), state);
       items_.push_back(std::move(state));
     }
     const std::vector<Digest> own(digests.begin() + static_cast<int64_t>(first), digests.end());
@@ -106,6 +145,9 @@ void Items::order_by_prefix() {
   for (Item& item : items_) {
     item.prefix = item.index();
     lease_order_.push_back(item.index());
+    if (item.index() > 0 && items_[item.index() - 1].has_next_sample) {
+      item.prefix = items_[item.index() - 1].prefix;
+    }
     if (item.item->requests.empty()) continue;
     const std::string_view context = item.item->requests.front().context;
     if (context.size() < kSharedPrefixBytes) continue;
@@ -120,6 +162,21 @@ void Items::order_by_prefix() {
     item.position = i;
     item.block = block;
   }
+}
+
+bool Items::has(uint32_t index) const {
+  return index < index_limit() &&
+         (segments_.contains(index) || items_[place_of(index)].index() == index);
+}
+
+const Item& Items::operator[](uint32_t index) const {
+  const auto settled = segments_.find(index);
+  return settled == segments_.end() ? items_[place_of(index)] : settled->second;
+}
+
+Item& Items::at(uint32_t index) {
+  const auto settled = segments_.find(index);
+  return settled == segments_.end() ? items_[place_of(index)] : settled->second;
 }
 
 std::string Items::too_large() const {
@@ -138,7 +195,7 @@ void Items::set_classes(std::vector<std::string> classes) {
 void Items::set_distinct_owners(bool distinct) { rules_.distinct_owners = distinct; }
 
 void Items::recount(uint32_t index, bool by_machine) {
-  Item& item = items_[index];
+  Item& item = at(index);
   item.by_machine = by_machine;
   item.votes.recount(rules_of(item));
   refresh(item);
@@ -151,73 +208,139 @@ void Items::refresh_votes_of(const std::string& machine) {
 }
 
 ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
-  Item& item = items_[index];
+  Item& item = at(index);
   const std::string numeric_class = vote.numeric_class;
   if (item.is_first(vote.machine)) item.first = vote.machine;
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
   if (classes_.size() < kMostClasses) classes_.insert(numeric_class);
-  if (item.acknowledged) changed_results_.insert(index);
+  const Item& result = items_[place_of(index)];
+  if (result.acknowledged && !is_settled_segment(result)) changed_results_.insert(place_of(index));
   refresh(item);
   return added;
 }
 
 bool Items::distrust(uint32_t index, const std::string& machine) {
-  Item& item = items_[index];
+  Item& item = at(index);
   const bool had_voted = item.votes.distrust(machine, rules_of(item));
   if (had_voted) refresh(item);
   return had_voted;
 }
 
+void Items::repair(uint32_t index, const std::vector<std::string>& machines) {
+  Item& item = at(index);
+  ++item.repairs;
+  item.chosen.clear();
+  item.repaired.insert(machines.begin(), machines.end());
+  for (const std::string& machine : machines) item.votes.withdraw(machine, rules_of(item));
+  refresh(item);
+}
+
 void Items::accept_late(uint32_t index) {
-  Item& item = items_[index];
+  Item& item = at(index);
   item.votes.accept_late(rules_of(item));
   refresh(item);
 }
 
 void Items::accept_near_ties(uint32_t index) {
-  Item& item = items_[index];
+  Item& item = at(index);
   item.votes.accept_near_ties(rules_of(item));
   refresh(item);
 }
 
 void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone) {
-  Item& item = items_[index];
+  Item& item = at(index);
   MUSTER_CHECK(!item.is_settled() && votes > 0);
   item.value = std::move(value);
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
-  ++settled_;
+  is_settled_segment(item) ? void(paused_.insert(place_of(index))) : void(++settled_);
   refresh(item);
 }
 
 void Items::reuse(uint32_t index, Vote value, size_t votes) {
-  items_[index].is_reused = true;
-  items_[index].votes = {};
+  at(index).is_reused = true;
+  at(index).votes = {};
   settle(index, std::move(value), votes);
   acknowledge(index);
 }
 
+std::vector<uint32_t> Items::continue_texts() {
+  std::vector<uint32_t> opened;
+  for (const uint32_t place : std::exchange(paused_, {})) {
+    continue_text(place);
+    if (!items_[place].is_settled()) opened.push_back(items_[place].index());
+  }
+  return opened;
+}
+
+void Items::continue_text(uint32_t place) {
+  Item& next = items_[place];
+  const uint32_t index = next.index();
+  Item& last = segments_.emplace(index, std::move(next)).first->second;
+  next = {.item = last.item,
+          .task = last.task,
+          .prefix = last.prefix,
+          .position = last.position,
+          .block = last.block,
+          .is_check = last.is_check};
+  next.requests = to_requests(place, *last.item, eval::request_digest(last.item->requests));
+  // Keeping each segment's prefix would take quadratic memory.
+  google::protobuf::RepeatedField<uint32_t>().Swap(last.requests.mutable_prefix());
+  pb::Response& text = open_texts_[place];
+  append_segment(last.value.responses.front(), text);
+  if (text.continues()) {
+    next.segment = last.segment + 1;
+    next.previous = &last;
+    next.requests.set_item(index + static_cast<uint32_t>(size()));
+    next.requests.set_digest(segment_digest(next.requests.digest(), text.token_ids()));
+    *next.requests.mutable_prefix() = text.token_ids();
+  } else {
+    make_whole(last, std::move(text), next);
+    open_texts_.erase(place);
+    ++settled_;
+    acknowledge_text(place);
+  }
+  measure_work(next);
+  refresh(next);
+}
+
+void Items::acknowledge_text(uint32_t place) {
+  Item& text = items_[place];
+  if (text.segments.empty() || !std::ranges::all_of(text.segments, &Item::acknowledged)) return;
+  text.acknowledged = true;
+  ++acknowledged_;
+  changed_results_.insert(place);
+}
+
+uint64_t Items::open_tokens() const {
+  uint64_t tokens = 0;
+  for (const auto& [place, text] : open_texts_) tokens += text.tokens();
+  return tokens;
+}
+
 void Items::acknowledge(uint32_t index) {
-  if (std::exchange(items_[index].acknowledged, true)) return;
+  if (std::exchange(at(index).acknowledged, true)) return;
+  if (is_settled_segment(at(index))) return acknowledge_text(place_of(index));
   ++acknowledged_;
   changed_results_.insert(index);
 }
 
 void Items::fail(uint32_t index, const std::string& machine, int weight, const std::string& why) {
-  Item& item = items_[index];
+  Item& item = at(index);
   item.failures[machine] += weight;
   item.last_failure = why;
   refresh(item);
 }
 
 void Items::choose(uint32_t index, const std::string& machine, Instant until) {
-  items_[index].chosen = machine;
-  items_[index].chosen_until = until;
+  at(index).chosen = machine;
+  at(index).chosen_until = until;
 }
 
 std::string Items::name_of(const Item& item) const {
-  return (*tasks_)[item.task].task + " item " + std::to_string(item.item->doc_id);
+  return (*tasks_)[item.task].task + " item " + std::to_string(item.item->doc_id) +
+         (item.segment > 0 ? ", segment " + std::to_string(item.segment + 1) : "");
 }
 
 size_t Items::needed(const Item& item, size_t enough) const {
@@ -237,7 +360,8 @@ void Items::refresh(Item& item) {
   item.provisional = provisional;
   const bool touched = item.votes.size() > 0 || !item.failures.empty();
   put(wanting_, item.index(), wants > 0);
-  put(wanting_positions_, item.position, wants > 0);
+  put(wanting_positions_, item.position, at_position(item.position).needed > 0);
+  put(continued_, item.index(), wants > 0 && item.segment > 0);
   put(tried_, item.index(), wants > 0 && touched && item.votes.lacks_candidate());
   put(by_lot_, item.index(), wants > 0 && item.needs_lot());
   put(outvoted_, item.index(), !item.is_settled() && item.votes.outvotes_candidates());
@@ -247,15 +371,16 @@ void Items::check() const {
   Indices wanting, by_lot, tried, outvoted;
   size_t votes_wanted = 0, settled = 0, acknowledged = 0, provisional = 0;
   for (const Item& item : items_) {
-    MUSTER_CHECK(&item == &items_[item.index()] && &item == &at_position(item.position));
+    MUSTER_CHECK(&item == &items_[place_of(item.index())] && &item == &at_position(item.position));
     MUSTER_CHECK(wanting_positions_.contains(item.position) == (item.needed > 0));
     if (!item.is_settled()) item.votes.check(rules_of(item));
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
     MUSTER_CHECK(!item.provisional || (!item.is_settled() && item.needed == 0));
     MUSTER_CHECK(!item.acknowledged || item.is_settled());
     votes_wanted += item.needed;
-    settled += item.is_settled() ? 1 : 0;
-    acknowledged += item.acknowledged ? 1 : 0;
+    MUSTER_CHECK(paused_.contains(place_of(item.index())) == is_settled_segment(item));
+    settled += item.is_settled() && !is_settled_segment(item) ? 1 : 0;
+    acknowledged += item.acknowledged && !is_settled_segment(item) ? 1 : 0;
     provisional += item.provisional ? 1 : 0;
     const bool touched = item.votes.size() > 0 || !item.failures.empty();
     put(wanting, item.index(), item.needed > 0);

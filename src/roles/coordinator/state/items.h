@@ -18,6 +18,9 @@
 namespace muster::roles::coordinator {
 
 // One item of a job: what is asked, who has answered, what came of it.
+//
+// Each segment of a long text is voted on as an item of its own. The text's place among the job's
+// items holds the open segment, and in the end the whole text, which has no votes of its own.
 struct Item {
   static constexpr int kExcludedAt = 2;  // Failures of one machine on it.
 
@@ -27,8 +30,17 @@ struct Item {
   [[nodiscard]] bool generates() const { return max_tokens > 0; }
   [[nodiscard]] bool excludes(const std::string& machine) const;
   [[nodiscard]] std::set<std::string> excluded() const;
-  // Its next voter is drawn by lot: some answers do not agree, or an attempt has failed.
-  [[nodiscard]] bool needs_lot() const { return votes.disputed() || !failures.empty(); }
+  // Its next voter is drawn by lot: some answers do not agree, an attempt has failed, or a text was
+  // repaired.
+  [[nodiscard]] bool needs_lot() const {
+    return votes.disputed() || !failures.empty() || repairs > 0;
+  }
+  // A proven machine may not answer it alone. Later segments cannot rest on a provisional one.
+  [[nodiscard]] bool needs_all_votes() const;
+  // The items that were voted on: a whole text's segments, or else itself.
+  [[nodiscard]] std::vector<const Item*> parts() const {
+    return segments.empty() ? std::vector{this} : segments;
+  }
   // Nobody had answered before this machine, or nobody has yet.
   [[nodiscard]] bool is_first(const std::string& machine) const {
     return first == machine || (first.empty() && votes.size() == 0);
@@ -60,6 +72,15 @@ struct Item {
   bool is_reused = false;  // An earlier job computed its value. It has no votes.
   std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
+
+  // The members below describe a generation.
+  bool is_lengthy = false;            // See wire::is_lengthy().
+  bool has_next_sample = false;       // The next item has the same document and prompt.
+  uint32_t segment = 0;               // Its number within the text.
+  const Item* previous = nullptr;     // The segment before it.
+  std::vector<const Item*> segments;  // Of a whole text that has several.
+  uint32_t repairs = 0;
+  std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
 };
 
 // All items of a job: what is asked, who has answered, what is settled, what is still wanted. The
@@ -94,6 +115,8 @@ class Items {
   ItemVotes::Added vote(uint32_t index, Vote vote);
   // The machine's vote does not count any more; whether it had one.
   bool distrust(uint32_t index, const std::string& machine);
+  // Withdraws the votes of the machines whose text was repaired.
+  void repair(uint32_t index, const std::vector<std::string>& machines);
   // Nobody else can vote: those that came late count like others.
   void accept_late(uint32_t index);
   // Nobody else can vote: answers within the tolerance agree, whichever choice they pick.
@@ -102,6 +125,8 @@ class Items {
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
   // Settles and acknowledges an open item (checked) with an earlier job's value, without a record.
   void reuse(uint32_t index, Vote value, size_t votes);
+  // Replaces each settled segment by the next one, or by the whole text. Returns the new segments.
+  [[nodiscard]] std::vector<uint32_t> continue_texts();
   // Its record is kept by all stores. A second time changes nothing.
   void acknowledge(uint32_t index);
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.
@@ -120,7 +145,13 @@ class Items {
   // has voted since.
   [[nodiscard]] Indices take_changed_results() { return std::exchange(changed_results_, {}); }
 
-  [[nodiscard]] const Item& operator[](uint32_t index) const { return items_[index]; }
+  // By the index in leases and records: segment s of item i has the index i + s * size().
+  [[nodiscard]] bool has(uint32_t index) const;
+  [[nodiscard]] const Item& operator[](uint32_t index) const;
+  // What has come of one of the job's items so far. Iteration gives the same.
+  [[nodiscard]] const Item& outcome(uint32_t index) const { return items_[index]; }
+  // No index reaches this.
+  [[nodiscard]] size_t index_limit() const { return size() * max_segments_; }
   [[nodiscard]] size_t size() const { return items_.size(); }
   [[nodiscard]] auto begin() const { return items_.begin(); }
   [[nodiscard]] auto end() const { return items_.end(); }
@@ -148,6 +179,9 @@ class Items {
     return items_[lease_order_[position]];
   }
   [[nodiscard]] const Indices& by_lot() const { return by_lot_; }  // Of those: needs_lot().
+  [[nodiscard]] const Indices& continued() const {
+    return continued_;
+  }  // Of those: later segments.
   // Of those: tried already, and no answer gives a value.
   [[nodiscard]] const Indices& tried_without_candidate() const { return tried_; }
   // Open, and most agree on what no reference class says.
@@ -162,10 +196,18 @@ class Items {
   [[nodiscard]] size_t settled() const { return settled_; }
   [[nodiscard]] size_t acknowledged() const { return acknowledged_; }
   [[nodiscard]] size_t provisional() const { return provisional_; }
+  // The tokens in the settled segments of texts that have not ended.
+  [[nodiscard]] uint64_t open_tokens() const;
 
   void check() const;
 
  private:
+  Item& at(uint32_t index);
+  [[nodiscard]] uint32_t place_of(uint32_t index) const {
+    return index % static_cast<uint32_t>(size());
+  }
+  void continue_text(uint32_t place);
+  void acknowledge_text(uint32_t place);
   void order_by_prefix();
   void refresh(Item& item);
   [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
@@ -175,12 +217,16 @@ class Items {
   VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
   std::shared_ptr<const FrozenTasks> tasks_;
   std::vector<Item> items_;
+  std::map<uint32_t, Item> segments_;            // Settled ones, by index.
+  std::map<uint32_t, pb::Response> open_texts_;  // Their sum, by place in `items_`.
+  Indices paused_;                               // The places that hold a settled segment.
+  size_t max_segments_ = 1;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.
   std::set<uint32_t> wanting_positions_;
   std::string digest_;
   std::vector<std::string> task_digests_;  // Of each task's requests.
   std::set<std::string> classes_;
-  Indices wanting_, by_lot_, tried_, outvoted_, left_alone_, changed_results_;
+  Indices wanting_, continued_, by_lot_, tried_, outvoted_, left_alone_, changed_results_;
   std::map<uint32_t, Instant> excluded_since_;
   uint64_t changes_ = 0;
   size_t votes_wanted_ = 0, settled_ = 0, acknowledged_ = 0, provisional_ = 0;

@@ -23,12 +23,12 @@ bool is_refuted_text(const Item& item, const Vote& vote, std::span<const Vote* c
   // A dishonest draft can lie at the edge of the tolerance, where one honest engine accepts it and
   // another does not. The engine that accepts it reports that it would have chosen differently.
   const auto is_own_choice = [](const Vote* one) { return one->responses.front().is_greedy(); };
-  const bool rejected_the_value = vote.rejected(supporters.front()->text) &&
+  const bool rejected_the_value = vote.refuted(supporters.front()->text) &&
                                   std::all_of(supporters.begin(), supporters.end(), is_own_choice);
   const bool was_rejected =
       (!vote.took_draft() || is_own_choice(&vote)) &&
       std::all_of(supporters.begin(), supporters.end(),
-                  [&](const Vote* supporter) { return supporter->rejected(vote.text); });
+                  [&](const Vote* supporter) { return supporter->refuted(vote.text); });
   return rejected_the_value || was_rejected;
 }
 

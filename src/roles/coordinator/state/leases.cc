@@ -31,11 +31,14 @@ void Lease::add(const Item& item) {
   bytes += item.bytes;
   is_long |= item.is_long;
   is_exclusive |= item.generates();
+  if (item.is_lengthy) lengthy_tokens = std::max(lengthy_tokens, item.max_tokens);
 }
 
 Duration Lease::least_time() const {
   constexpr size_t kSlowestBytesPerSecond = 16;  // Four seconds for each generated token.
   if (!is_long) return {};
+  // It may have to wait for room in the engine's batch.
+  if (is_lengthy()) return seconds(std::max<int64_t>(3600, int64_t{4} * lengthy_tokens));
   const size_t longest = items.size() == 1 ? 3600 : 600;
   return seconds(static_cast<int64_t>(std::min(longest, bytes / kSlowestBytesPerSecond)));
 }
@@ -94,6 +97,14 @@ void Leases::renew(const LeaseId& id, Instant deadline) { leases_.at(id).deadlin
 void Leases::end_by(const LeaseId& id, Instant latest) {
   Lease& lease = leases_.at(id);
   lease.latest = std::min(lease.latest, latest);
+}
+
+void Leases::note_load(const std::string& machine, size_t items) {
+  for (const LeaseId& id : of(machine)) {
+    Lease& lease = leases_.at(id);
+    lease.crowding = std::max(lease.crowding,
+                              static_cast<double>(items) / static_cast<double>(lease.items.size()));
+  }
 }
 
 void Leases::allow_copies(const LeaseId& id) {

@@ -26,12 +26,16 @@ struct Lease {
   std::vector<uint32_t> items;
   size_t bytes = 0;
   Instant granted{}, deadline{};
-  Instant latest{};           // However much progress there is.
-  bool is_copy = false;       // Other machines hold its items, but are late.
-  bool is_measured = true;    // How long it takes tells the machine's speed.
-  bool is_long = false;       // Some item is (Item::is_long).
-  bool is_exclusive = false;  // It generates text and may not be copied yet.
+  Instant latest{};             // However much progress there is.
+  bool is_copy = false;         // Other machines hold its items, but are late.
+  bool is_measured = true;      // How long it takes tells the machine's speed.
+  bool is_long = false;         // Some item is (Item::is_long).
+  bool is_exclusive = false;    // It generates text and may not be copied yet.
+  uint32_t lengthy_tokens = 0;  // The largest token limit of its lengthy items.
+  // The most items that its engine had open at once, as a multiple of its own.
+  double crowding = 1;
 
+  [[nodiscard]] bool is_lengthy() const { return lengthy_tokens > 0; }
   void add(const Item& item);
   // How long it may last in any case while it reports progress. A machine's measured speed says
   // little about a long item.
@@ -66,6 +70,8 @@ class Leases {
   void end_by(const LeaseId& id, Instant latest);  // Only ever earlier.
   // Its machine begins it only now, because it was busy with another.
   void start(const LeaseId& id, Instant now) { leases_.at(id).granted = now; }
+  // Each engine of the machine has so many items open.
+  void note_load(const std::string& machine, size_t items);
   void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);

@@ -60,6 +60,7 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
       known.owner = owner_of(name, loan.owner());
     known.is_vouched_for = loan.trusted();
     known.reads_answers |= loan.reads_answers();
+    known.gives_logprobs = loan.gives_logprobs();
     known.is_outclassed = loan.has_abler_peer();
     if (!is_new) continue;
     if (known.failed_leases == 0) lent_.at(name).assumed_speed = loan.assumed_speed();

@@ -56,6 +56,7 @@ class Machines {
     std::optional<Patience> patience;
     bool is_outclassed = false;       // See has_abler_peer().
     bool reads_answers = false;       // As in pb::Loan, now or earlier.
+    bool gives_logprobs = false;      // As in pb::Loan. Its engine also batches several leases.
     bool is_vouched_for = false;      // The operator trusts it.
     int fruitless = 0;                // Leases that came to nothing, since an answer.
     std::set<uint32_t> failed_items;  // Since its last answer.

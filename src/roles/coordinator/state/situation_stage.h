@@ -21,6 +21,7 @@ struct StageSetting {
   bool adaptive = false;
   uint32_t max_tokens = 0;  // Above 0, every item generates text.
   size_t prefixes = 1;      // Items whose indices differ by this number have the same context.
+  size_t samples = 1;       // Items of each document.
 };
 
 // For tests: a job to decide about, made by hand. Values are of class "A" unless a test says
@@ -32,7 +33,7 @@ class SituationStage : public testing::Test {
     tasks->push_back({.task = "task"});
     for (size_t i = 0; i < setting.items; ++i) {
       eval::Item& item = tasks->back().items.emplace_back();
-      item.doc_id = static_cast<int64_t>(10 + i);
+      item.doc_id = static_cast<int64_t>(10 + i / setting.samples);
       const auto letter = static_cast<char>('x' - i % setting.prefixes);
       item.requests.push_back({std::string(setting.bytes - 5, letter), " yes"});
       if (setting.max_tokens == 0) continue;

@@ -104,7 +104,9 @@ std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {
     if (!may_be_drawn(s, name, item)) continue;
     const bool comes_second =
         has_text_to_check(item) ? !is_preferred_checker(s, name) : !s.machines.is_reliable(name);
-    const size_t turn = 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);
+    // Otherwise a false repair would replace an honest voter, perhaps by an accomplice.
+    const bool checks_repair = item.repaired.contains(name) && s.machines.is_reliable(name);
+    const size_t turn = checks_repair ? 0 : 1 + 2 * turn_of(s, name, item) + (comes_second ? 1 : 0);
     if (turn > first) continue;
     if (turn < first) names.clear();
     first = turn;
@@ -132,7 +134,7 @@ bool has_nobody(const Situation& s, const Item& item) {
 }
 
 bool is_answered_alone(const Situation& s, const Item& item) {
-  if (!s.adaptive || item.votes.disputed()) return false;
+  if (!s.adaptive || item.needs_all_votes()) return false;
   const std::set<std::string>& at_it = s.holders(item);
   return std::any_of(at_it.begin(), at_it.end(), [&](const std::string& machine) {
     return s.standings.is_trusted(machine) && s.is_reference(machine);
@@ -140,7 +142,7 @@ bool is_answered_alone(const Situation& s, const Item& item) {
 }
 
 size_t votes_enough(const Situation& s, const Item& item, size_t redundancy) {
-  if (!s.adaptive || item.is_check || item.votes.disputed()) return redundancy;
+  if (!s.adaptive || item.is_check || item.needs_all_votes()) return redundancy;
   const auto& votes = item.votes.all();
   const bool has_trusted = std::any_of(votes.begin(), votes.end(), [&](const Vote& vote) {
     return s.standings.is_trusted(vote.machine) && s.items.rules().may_give(vote.numeric_class);

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/check.h"
+#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -15,8 +16,34 @@ bool has_same_tokens(const pb::Response& a, const pb::Response& b) {
   return a.tokens() == b.tokens() && a.text() == b.text() && !first_different_token(a, b);
 }
 
+// An older worker reports neither an ending nor single log-probabilities.
+bool has_same_ending(const pb::Response& a, const pb::Response& b) {
+  const bool is_older = a.logprobs().empty() || b.logprobs().empty();
+  return (is_older || a.ending() == b.ending()) && a.continues() == b.continues() &&
+         a.text_offset() == b.text_offset() && a.filled_context() == b.filled_context() &&
+         a.has_answer_offset() == b.has_answer_offset() && a.answer_offset() == b.answer_offset();
+}
+
+// Summed over the tokens that both report, in nats.
+double logprob_distance(const pb::Response& a, const pb::Response& b) {
+  double sum = 0;
+  for (int i = 0; i < std::min(a.logprobs_size(), b.logprobs_size()); ++i) {
+    sum += std::fabs(static_cast<double>(a.logprobs(i)) - static_cast<double>(b.logprobs(i)));
+  }
+  return sum;
+}
+
+// The sum of a long text can be guessed within its tolerance. Single values cannot.
+bool has_close_logprobs(const pb::Response& a, const pb::Response& b, double tolerance) {
+  const double per_token =
+      std::max(TextCheck::kDifferencePerToken * tolerance, TextCheck::kMinNatsPerToken);
+  return logprob_distance(a, b) <=
+         TextCheck::kBaseDifference * tolerance + per_token * a.logprobs_size();
+}
+
 bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance) {
-  if (!has_same_tokens(a, b)) return false;
+  if (!has_same_tokens(a, b) || !has_same_ending(a, b) || !has_close_logprobs(a, b, tolerance))
+    return false;
   const double allowed = allowed_difference(a, tolerance);
   const bool near = std::fabs(a.loglikelihood() - b.loglikelihood()) <= allowed;
   const bool tied = std::max(a.margin(), b.margin()) <= allowed;  // By both, else one could say so.
@@ -24,6 +51,7 @@ bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance
 }
 
 bool agree_exactly(const pb::Response& a, const pb::Response& b) {
+  if (!has_same_ending(a, b) || logprob_distance(a, b) > 0) return false;
   return has_same_tokens(a, b) && a.loglikelihood() == b.loglikelihood() &&
          (is_generation(a) || (a.is_greedy() == b.is_greedy() && a.margin() == b.margin()));
 }
@@ -33,7 +61,15 @@ std::string generation_difference(const pb::Response& odd, const pb::Response& o
     return "its text differs from token " + std::to_string(*token) + " on";
   }
   if (odd.text() != others.text()) return "its text does not match its tokens";
+  if (!has_same_ending(odd, others)) return "the same text with another ending";
   char text[128];
+  if (const double distance = logprob_distance(odd, others);
+      distance > std::fabs(odd.loglikelihood() - others.loglikelihood())) {
+    std::snprintf(text, sizeof text,
+                  "the same text with log-probabilities that differ by %.3g per token",
+                  distance / odd.logprobs_size());
+    return text;
+  }
   std::snprintf(text, sizeof text, "the same text with log-likelihood %.9g, others %.9g",
                 odd.loglikelihood(), others.loglikelihood());
   return text;
@@ -68,6 +104,13 @@ bool Vote::took_draft() const {
 bool Vote::rejected(uint64_t other_text) const {
   const auto taken = std::find(drafts.begin(), drafts.end(), text);
   return std::find(drafts.begin(), taken, other_text) != taken;
+}
+
+bool Vote::refuted(uint64_t other_text) const {
+  const auto& repairable = responses.front().repairable();
+  return rejected(other_text) &&
+         std::none_of(repairable.begin(), repairable.end(),
+                      [&](uint32_t i) { return i < drafts.size() && drafts[i] == other_text; });
 }
 
 bool is_same_model(const Vote& a, const Vote& b) {
@@ -149,7 +192,7 @@ ItemVotes::Added ItemVotes::add(Vote vote, const VotingRules& rules) {
   if (machines_.contains(vote.machine)) return Added::kRepeat;
   const bool gives_a_value = lacks_candidate() && rules.may_give(vote.numeric_class);
   if (votes_.size() >= kMostKept && !gives_a_value) return Added::kTooMany;
-  vote.arrival = static_cast<uint32_t>(machines_.size());
+  vote.arrival = arrivals_++;
   machines_.insert(vote.machine);
   const auto place = std::find_if(votes_.begin(), votes_.end(),
                                   [&](const Vote& v) { return v.digest > vote.digest; });
@@ -165,6 +208,11 @@ bool ItemVotes::distrust(const std::string& machine, const VotingRules& rules) {
   if (votes_.size() == before) return false;
   recount(rules);
   return true;
+}
+
+void ItemVotes::withdraw(const std::string& machine, const VotingRules& rules) {
+  distrust(machine, rules);
+  machines_.erase(machine);
 }
 
 void ItemVotes::recount(const VotingRules& rules) {

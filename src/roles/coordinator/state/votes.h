@@ -32,6 +32,8 @@ struct Vote {
   [[nodiscard]] bool took_draft() const;
   // It had that text as a draft and passed over it. An engine stops at the draft that it accepts.
   [[nodiscard]] bool rejected(uint64_t other_text) const;
+  // It rejected that text, and did not find it repairable.
+  [[nodiscard]] bool refuted(uint64_t other_text) const;
 };
 
 // A vote without a model digest, from a worker that cannot report one, matches any model.
@@ -44,7 +46,7 @@ bool is_approximate(const std::string& numeric_class);
 // bytes that differ none agree, though the numbers may be close. Within a class that is not
 // approximate: bit for bit. Else every log-likelihood within tolerance x (1 + tokens), and every
 // greedy flag equal unless it is nearer to a tie than that. Two generations must also have the same
-// tokens and text; their greedy flags are not compared.
+// tokens, text and ending, and close single log-probabilities; their greedy flags are not compared.
 bool agree(const Vote& a, const Vote& b, double tolerance = kMinTolerance);
 
 // Where the tokens of two generations part; none if they are equal.
@@ -98,6 +100,8 @@ class ItemVotes {
   void accept_near_ties(const VotingRules& rules);
   // The machine's vote does not count any more; it is not asked again either. Whether it had one.
   bool distrust(const std::string& machine, const VotingRules& rules);
+  // Removes the machine's vote, so that it can vote again.
+  void withdraw(const std::string& machine, const VotingRules& rules);
 
   // An answer that may give the value, and all that agree with it, itself first.
   using Candidate = std::vector<const Vote*>;
@@ -147,6 +151,7 @@ class ItemVotes {
 
   std::vector<Vote> votes_;
   std::set<std::string> machines_;
+  uint32_t arrivals_ = 0;
   size_t most_owners_ = 0;
   double tolerance_ = kMinTolerance;
   bool near_ties_accepted_ = false, choices_must_match_ = true;

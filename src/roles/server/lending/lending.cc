@@ -209,6 +209,8 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_trusted(is_trusted(pool, machine, node));
     loan->set_assumed_speed(assumed_speed(node.hello, job.model()));
     loan->set_reads_answers(storing.contains(loan->owner()));
+    loan->set_gives_logprobs(
+        supports(node.hello.capabilities(), needs_of(pb::FEATURE_LONG_GENERATION)));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {

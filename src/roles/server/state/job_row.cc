@@ -102,8 +102,8 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   if (wire::has_options(pin.options())) hasher.add_field(wire::options_digest(pin.options()));
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
     pb::Generation defaults = pin.generation();
-    // Greedy uploads had their ids before the pin had min_p. The commit determines it.
-    if (wire::is_upload(request)) defaults.clear_min_p();
+    // Greedy uploads had their ids before the pin had min_p. A Hub commit determines it.
+    if (wire::is_upload(request) && pin.path().empty()) defaults.clear_min_p();
     hasher.add_field(defaults.SerializeAsString());
   }
   if (pin.has_shared()) {

@@ -1,0 +1,62 @@
+"""A random Llama of one tiny layer with a long context. Token n is the byte n, so a test can decode its texts."""
+
+import json
+import math
+import random
+import struct
+from pathlib import Path
+
+END_TOKEN = 256
+_WIDTH = 16
+
+
+def _tokenizer() -> dict[str, object]:
+    hidden = [*range(33), *range(127, 161), 173]  # GPT-2's alphabet moves these bytes behind the others.
+    vocabulary = {chr(256 + hidden.index(byte) if byte in hidden else byte): byte for byte in range(256)}
+    byte_level = {"type": "ByteLevel", "add_prefix_space": False, "trim_offsets": True, "use_regex": True}
+    flags = dict.fromkeys(("single_word", "lstrip", "rstrip", "normalized"), False)
+    return {
+        "added_tokens": [{"id": END_TOKEN, "content": "<|endoftext|>", "special": True, **flags}],
+        "pre_tokenizer": byte_level,
+        "decoder": byte_level,
+        "model": {"type": "BPE", "vocab": vocabulary, "merges": []},
+    }
+
+
+def _weights() -> bytes:
+    shapes = {"embed_tokens": [END_TOKEN + 1, _WIDTH], "norm": [_WIDTH]}
+    shapes |= {f"layers.0.{name}_layernorm": [_WIDTH] for name in ("input", "post_attention")}
+    shapes |= {f"layers.0.self_attn.{name}_proj": [_WIDTH, _WIDTH] for name in "qkvo"}
+    shapes |= {f"layers.0.mlp.{name}_proj": [_WIDTH, _WIDTH] for name in ("gate", "up", "down")}
+    generator = random.Random(1)
+    header, data = {}, b""
+    for name, shape in shapes.items():
+        values = [generator.gauss(0, 0.3) if len(shape) > 1 else 1 for _ in range(math.prod(shape))]
+        begin = len(data)
+        data += struct.pack(f"<{len(values)}f", *values)
+        header[f"model.{name}.weight"] = {"dtype": "F32", "shape": shape, "data_offsets": [begin, len(data)]}
+    text = json.dumps(header).encode()
+    text += b" " * (-len(text) % 8)
+    return struct.pack("<Q", len(text)) + text + data
+
+
+def write_byte_model(folder: Path, context: int) -> str:
+    config = {
+        "architectures": ["LlamaForCausalLM"],
+        "model_type": "llama",
+        "hidden_size": _WIDTH,
+        "intermediate_size": _WIDTH,
+        "num_hidden_layers": 1,
+        "num_attention_heads": 1,
+        "vocab_size": END_TOKEN + 1,
+        "max_position_embeddings": context,
+        "tie_word_embeddings": True,
+        "eos_token_id": END_TOKEN,
+        "torch_dtype": "float32",
+    }
+    special = {"tokenizer_class": "PreTrainedTokenizerFast", "eos_token": "<|endoftext|>"}
+    folder.mkdir()
+    for name, content in (("config", config), ("tokenizer", _tokenizer()), ("tokenizer_config", special)):
+        (folder / f"{name}.json").write_text(json.dumps(content))
+    (folder / "model.safetensors").write_bytes(_weights())
+    return str(folder)
