@@ -183,7 +183,10 @@ Json conversation_of(const Document& document, const std::vector<Document>& exam
                                              : example.choices[static_cast<size_t>(example.gold)]));
   }
   const std::string whole = join_paragraphs(system, add_turns(document, inline_examples, turns));
-  if (!whole.empty()) turns.insert(turns.begin(), chat_message("system", whole));
+  // An empty system message of the document's own turns off a template's default one.
+  const bool has_own =
+      !document.messages.is_null() && document.messages.front()["role"] == "system";
+  if (has_own || !whole.empty()) turns.insert(turns.begin(), chat_message("system", whole));
   return turns;
 }
 

@@ -57,6 +57,10 @@ TEST(Conversations, HaveTheSystemPromptAndExamplesWhereLmEvalPutsThem) {
     return first_item("question,target\na?,1\nb?,2\n", {.num_fewshot = 1, .chat = chat});
   };
   EXPECT_EQ(prompt({true, true, "S"}), "system: S\n\nuser: b?\n\nassistant: 2\n\nuser: a? -> 1");
+  EXPECT_EQ(
+      first_item(
+          R"({"target": "4", "messages": [{"role": "system", "content": ""}, {"role": "user", "content": "q"}]})"),
+      "system: \n\nuser: q -> 4");
   EXPECT_EQ(prompt({true, false, ""}), "user: b? 2\n\na? -> 1");
   EXPECT_EQ(prompt({false, false, "S"}), "Sb? 2\n\na? -> 1");
   EXPECT_EQ(

@@ -129,6 +129,8 @@ Json::iterator wrapped_rows(Json& object, const HeaderScore& score, bool is_json
   };
   if (std::count_if(object.begin(), object.end(), has_rows) != 1) return object.end();
   const auto rows = std::find_if(object.begin(), object.end(), has_rows);
+  const bool has_turns = rows->front().contains("role") && rows->front().contains("content");
+  if (has_turns && fit_of_keys(object, score).is_complete) return object.end();
   const HeaderFit own = fit_of_keys(object, score, &*rows);
   const bool is_row =
       own.is_complete && (is_json_lines || own.score >= fit_of_keys(rows->front(), score).score);

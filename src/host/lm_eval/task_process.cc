@@ -116,7 +116,7 @@ Result<Json> TaskProcess::run(const LmEvalSettings& settings, const std::string&
                               const Json& request, std::chrono::seconds timeout) const {
   const std::string subject = "lm-eval's step '" + step + "' failed";
   MUSTER_TRY_STATUS(write_file_atomically(
-      file("request.json"), request.dump(-1, ' ', false, Json::error_handler_t::replace)));
+      file("request.json"), request.dump(-1, ' ', true, Json::error_handler_t::replace)));
   const Descriptor log(
       ::open(file("log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   ChildOptions options = task_child_options(settings, log.fd);
