@@ -15,7 +15,7 @@
 #include "wire/generation_limits.h"
 #include "wire/join.h"
 #include "wire/most_asked.h"
-#include "wire/results/score_limits.h"
+#include "wire/score_limits.h"
 
 namespace muster::wire {
 namespace {

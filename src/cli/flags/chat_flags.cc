@@ -1,7 +1,7 @@
 #include "cli/flags/chat_flags.h"
 
 #include "base/printable.h"
-#include "wire/results/score_limits.h"
+#include "wire/score_limits.h"
 
 namespace muster::cli {
 namespace {

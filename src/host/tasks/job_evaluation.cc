@@ -11,7 +11,7 @@
 #include "wire/bounds.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
-#include "wire/results/score_limits.h"
+#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "base/printable.h"
 #include "eval/generation_kwargs.h"
-#include "wire/results/score_limits.h"
+#include "wire/score_limits.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {

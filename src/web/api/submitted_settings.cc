@@ -6,7 +6,7 @@
 
 #include "eval/generation_kwargs.h"
 #include "web/live/pool_now.h"
-#include "wire/results/score_limits.h"
+#include "wire/score_limits.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
