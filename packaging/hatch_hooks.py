@@ -32,6 +32,7 @@ class Metadata(MetadataHookInterface):  # type: ignore[misc]
         metadata["optional-dependencies"] = {
             "lm-eval": project["dependencies"],
             "transformers": project["optional-dependencies"]["transformers"],
+            "vllm": project["optional-dependencies"]["vllm"],
         }
 
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# `./dev setup transformers` installs this file in build/deps/transformers/bin, under both names below.
+# `./dev setup` installs this file in build/deps/ENVIRONMENT/bin, under the names below.
 # It runs the code of the checkout through which it was called, so several checkouts can share build/deps.
 bin=$(dirname "$0")
 tree=$(CDPATH='' cd -L "$bin/../../../.." && pwd)
@@ -8,5 +8,6 @@ if [ -d "$tree/python/muster" ]; then
 fi
 case ${0##*/} in
   muster-lm-eval) exec "$bin/python" -P -m muster.tasks "$@" ;;
+  muster-engine-vllm) exec "$bin/python" -P -m muster.vllm_engine "$@" ;;
   *) exec "$bin/python" -P -m muster.engine "$@" ;; # muster-engine-transformers
 esac

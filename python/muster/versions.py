@@ -37,6 +37,8 @@ ENGINE = (
     Range("safetensors", "0.8"),
     Range("sentencepiece", "0.2"),
 )
+# muster attaches to vLLM's internals. vLLM pins the other packages, including an older transformers.
+VLLM = (Range("vllm", "0.33", "0.34"), Range("transformers", "5.20"), Range("accelerate", "1.3"))
 # The plugin uses transformers only for tokenizers, and the callback only for its Trainer.
 _CLIENT_TRANSFORMERS = Range("transformers", "4.50")
 PLUGIN = (Range("lm_eval", "0.4.13", "0.5"), _CLIENT_TRANSFORMERS)

@@ -27,6 +27,7 @@ def test_pip_gets_the_same_ranges_and_keeps_any_pytorch():
     assert [one.replace("[ifeval,math]", "") for one in project["dependencies"]] == list(map(str, versions.PLUGIN))
     engine = ["torch" if needed.package == "torch" else str(needed) for needed in versions.ENGINE]
     assert project["optional-dependencies"]["transformers"] == engine
+    assert project["optional-dependencies"]["vllm"] == list(map(str, versions.VLLM))
 
 
 @pytest.mark.parametrize(

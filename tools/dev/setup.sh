@@ -2,8 +2,10 @@
 #: setup               install missing Debian packages, benchmark data, test models
 #: setup ci            install everything that lint and test need, and make the release build meanwhile
 #: setup transformers  install the transformers engine, for any model and for GPUs (about 3 GB); 'setup cuda' does the same
+#: setup vllm          install the vLLM engine, for fast generation on GPUs
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
+source tools/dev/lib/vllm.sh
 
 # Downloads leave the processors idle, so they run beside the longest build.
 setup_ci() {
@@ -24,8 +26,9 @@ setup_ci() {
 }
 
 cmd_setup() {
-  [[ "${1:-}" =~ ^(transformers|cuda|ci)?$ ]] || usage_error
+  [[ "${1:-}" =~ ^(transformers|cuda|vllm|ci)?$ ]] || usage_error
   if [ "${1:-}" = ci ]; then setup_ci; return; fi
+  if [ "${1:-}" = vllm ]; then setup_vllm; return; fi
   if [ -n "${1:-}" ]; then setup_transformers; return; fi
   setup_build
   setup_tests

@@ -12,6 +12,7 @@
 #: test lm_eval        everything that is compared with lm-eval, including its plugin through a real pool
 #: test engine         the native engine: units, the program, bad files, fuzz corpora, and its values against transformers
 #: test gpu            workers with stand-in GPUs, and muster doctor --benchmark
+#: test vllm           the vLLM engine on a CPU, against the native engine and in a pool (installs 1.6 GB)
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
 #: test versions       the Python code with the oldest and the newest supported packages; needs micromamba
 #: test arm            the native engine gives the same bits on aarch64 (under qemu), with clang, and on each instruction set
@@ -22,6 +23,7 @@ source tools/dev/lib/conda.sh
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 source tools/dev/lib/versions.sh
+source tools/dev/lib/vllm.sh
 
 # Runs one preset's tests and adds to PASSED and FAILED.
 PASSED=0 FAILED=0
@@ -76,6 +78,14 @@ test_versions() {
   run_versions_tests
 }
 
+test_vllm() {  # [PYTEST ARGUMENT...]
+  setup_build
+  setup_tests
+  setup_vllm_tests
+  build release
+  PYTHONPATH=python:python/tests run $DEPS/transformers/bin/python -m pytest -p no:cacheprovider tests/vllm_engine "$@"
+}
+
 test_reference() {  # [statistics]
   tools numpy pandas scipy statsmodels
   run $DEPS/tools/bin/python tools/models/make_statistics.py tests/data/statistics.json
@@ -101,6 +111,7 @@ cmd_test() {
     install) test_install; return ;;
     versions) test_versions; return ;;
     arm) test_arm "${@:2}"; return ;;
+    vllm) test_vllm "${@:2}"; return ;;
     all) names=. ;;
     # These parts also have tests with other names.
     website) names='website|^web\.|^system\.(accounts|contract|items|journey)' ;;

@@ -20,7 +20,7 @@ from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
 from muster.engine.cores import set_process_name
 
 
-class _Parser(argparse.ArgumentParser):
+class Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         raise EngineError(Code.INVALID_ARGUMENT, f"{message}; see --help")
 
@@ -54,7 +54,7 @@ def _add_options(parser: argparse.ArgumentParser) -> None:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = _Parser(prog="muster-engine", description="Runs a language model with PyTorch and transformers")
+    parser = Parser(prog="muster-engine", description="Runs a language model with PyTorch and transformers")
     commands = parser.add_subparsers(dest="command", required=True)
     for name, summary, paths in (
         ("score", 'Score lines of {"context", "continuation"} or {"text"}', ("model", "requests", "output")),
@@ -77,10 +77,10 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def run(argv: list[str]) -> int:
+def run(argv: list[str], dispatch: Callable[[list[str]], None] | None = None) -> int:
     """Runs one command and returns its exit code. A failure is reported as one line on stderr."""
     try:
-        _dispatch(_parser().parse_args(argv))
+        (dispatch or _dispatch)(argv)
     except Exception as error:
         failure = as_engine_error(error)
         log(str(failure))
@@ -88,9 +88,14 @@ def run(argv: list[str]) -> int:
     return 0
 
 
-def _dispatch(arguments: argparse.Namespace) -> None:
+def print_installed(packages: list[str]) -> None:
+    print(json.dumps({name: any(importlib.metadata.distributions(name=name)) for name in packages}))
+
+
+def _dispatch(argv: list[str]) -> None:
+    arguments = _parser().parse_args(argv)
     if arguments.command == "installed":
-        print(json.dumps({name: any(importlib.metadata.distributions(name=name)) for name in arguments.packages}))
+        print_installed(arguments.packages)
         return
     is_check = arguments.command == "check"
     if problem := versions.unmet(versions.ENGINE, "transformers"):
@@ -133,11 +138,11 @@ def _dispatch(arguments: argparse.Namespace) -> None:
         commands.generate(options, arguments.requests, arguments.output)
 
 
-def main() -> NoReturn:
+def main(dispatch: Callable[[list[str]], None] = _dispatch) -> NoReturn:
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     set_process_name(at_work=False)
     environment.prepare()
-    code = run(sys.argv[1:])
+    code = run(sys.argv[1:], dispatch)
     with contextlib.suppress(OSError):
         sys.stdout.flush()
     os._exit(code)  # An orderly shutdown of the interpreter takes a second.

@@ -44,7 +44,7 @@ def check_arithmetic(device: torch.device, dtype: torch.dtype) -> None:
     expected = compute(inputs.double())
     error = float((compute(inputs.to(device)).cpu() - expected).norm() / expected.norm())
     if not error <= _MAX_RELATIVE_ERROR[dtype]:
-        raise _failure(f"matrix products on {device} have a relative error of {error:.2g}")
+        raise failure(f"matrix products on {device} have a relative error of {error:.2g}")
 
 
 def check(backend: Backend, plain_logits: PlainLogits, max_one_pass: int = sys.maxsize) -> None:
@@ -62,10 +62,10 @@ def check(backend: Backend, plain_logits: PlainLogits, max_one_pass: int = sys.m
         if min(length, max_one_pass) >= _MIN_LENGTH:
             _check_generation(backend, plain_logits, text, min(length, max_one_pass))
     except Exception as error:
-        raise _failure(str(as_engine_error(error))) from error
+        raise failure(str(as_engine_error(error))) from error
 
 
-def _failure(reason: str) -> EngineError:
+def failure(reason: str) -> EngineError:
     return EngineError(Code.FAILED, f"the self-check failed: {reason}")
 
 

@@ -11,7 +11,7 @@ from muster.engine.model.checkpoint import read_json_object
 NEEDS_CODE = "it needs code of its own (auto_map), which muster never runs; use a version that transformers supports"
 
 
-def load_tokenizer(options: Options) -> Any:
+def load_tokenizer(options: Options, loader: Any = AutoTokenizer) -> Any:
     directory = options.tokenizer_directory
     if not directory.is_dir():  # transformers would take the path for a name on the Hub.
         raise EngineError(Code.NOT_FOUND, f"{directory}: no such directory")
@@ -24,9 +24,7 @@ def load_tokenizer(options: Options) -> Any:
     if options.add_bos_token is not None:
         arguments["add_bos_token"] = options.add_bos_token
     try:
-        tokenizer = AutoTokenizer.from_pretrained(
-            directory, trust_remote_code=False, local_files_only=True, **arguments
-        )
+        tokenizer = loader.from_pretrained(directory, trust_remote_code=False, local_files_only=True, **arguments)
     except Exception as error:
         needs_code = "trust_remote_code" in str(error)
         failure = EngineError(Code.UNSUPPORTED, NEEDS_CODE) if needs_code else as_engine_error(error, Code.DATA_LOSS)

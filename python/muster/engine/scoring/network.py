@@ -68,7 +68,7 @@ class Network:
                     block, max(1, _MAX_SOFTMAX // block.shape[1]) if block.is_cpu else len(block)
                 ):
                     here = (inverse >= begin) & (inverse < begin + len(logits))
-                    scores[here] = _token_scores(logits.float(), inverse[here] - begin, targets[here])
+                    scores[here] = token_scores(logits.float(), inverse[here] - begin, targets[here])
                     begin += len(logits)
         return scores, output.get(self.cache_name)
 
@@ -148,7 +148,7 @@ def _replaying(module: torch.nn.Module, outputs: dict[torch.nn.Module, Any]) -> 
         module.forward = forward
 
 
-def _token_scores(logits: torch.Tensor, row_indices: Indices, target_ids: Indices) -> TokenScores:
+def token_scores(logits: torch.Tensor, row_indices: Indices, target_ids: Indices) -> TokenScores:
     rows, targets = (torch.from_numpy(array).to(logits.device) for array in (row_indices, target_ids))
     margin = logits.amax(-1)[rows] - logits[rows, targets]
     is_top = margin == 0

@@ -94,6 +94,12 @@ def probe_tokens(text: Tokens, vocabulary: int, count: int) -> Tokens:
     return tuple(itertools.islice(itertools.cycle(token % vocabulary for token in text or range(count)), count))
 
 
+def tolerance_for(noise: float, dtype: torch.dtype) -> float:
+    """`noise` is the `difference` that perturbed embeddings make."""
+    factor = _TOLERANCE_FACTOR_32_BITS if dtype == torch.float32 else _TOLERANCE_FACTOR_16_BITS
+    return max(_MIN_TOLERANCE, factor * noise)
+
+
 def _whole(text: Tokens) -> Sequence:
     return Sequence(text[:-1], text[1:])
 
@@ -126,8 +132,7 @@ class Probe:
         noise = self._short_noise
         if parameters <= _LARGE_MODEL_PARAMETERS:  # A longer text is more precise, but slows the load of a large model.
             noise = self._noise(self._alone([_whole(self._text[: self.limits.input + 1])]))
-        factor = _TOLERANCE_FACTOR_32_BITS if self.network.dtype == torch.float32 else _TOLERANCE_FACTOR_16_BITS
-        return max(_MIN_TOLERANCE, factor * noise)
+        return tolerance_for(noise, self.network.dtype)
 
     @functools.cached_property
     def allows_padding(self) -> bool:

@@ -1,0 +1,75 @@
+"""Decides whether vLLM can run a model as the other engines do, and with which engine arguments."""
+
+import copy
+from typing import Any
+
+import torch
+import vllm
+from vllm.platforms import current_platform
+
+from muster.engine.base.errors import Code, EngineError
+from muster.engine.base.options import Options
+from muster.engine.model.description import Description
+from muster.engine.scoring.limits import length_limits
+
+
+def device_for(options: Options) -> str:
+    device: str = current_platform.device_type
+    if device not in ("cpu", "cuda"):
+        raise _refusal("finds no GPU and was not built for CPUs; see nvidia-smi")
+    if options.device not in ("auto", device):
+        raise _refusal(f"was built for the device {device}, not {options.device}")
+    return device
+
+
+def check_options(options: Options) -> None:
+    for name in ("peft", "gguf_file"):
+        if getattr(options, name):
+            raise _refusal(f"is not used with {name}")
+
+
+def check_model(options: Options, model: Description) -> None:
+    architectures = model.config.architectures or [model.config.model_type]
+    if set(architectures).isdisjoint(vllm.ModelRegistry.get_supported_archs()):
+        raise _refusal(f"lacks the architecture {architectures[0]}")
+    # Unlike transformers, vLLM prefers an index to model.safetensors, and reads all files if there is no index.
+    single = options.model_directory / "model.safetensors"
+    if single.is_file() and (others := set(single.parent.glob("*.safetensors")) - {single}):
+        raise _refusal(f"would also read {min(others).name}, which is not part of the model")
+    if model.is_quantized and model.dtype == "float32":
+        raise _refusal("cannot compute with quantized weights in float32; use dtype=bfloat16 or dtype=float16")
+
+
+def longest_input(model: Description) -> int:
+    with torch.device("meta"):
+        skeleton = model.auto_class.from_config(copy.deepcopy(model.config), trust_remote_code=False)
+    limits = length_limits(skeleton, model.max_length)
+    if limits.stable <= limits.input:  # For LongRoPE, vLLM chooses the frequencies once for all inputs.
+        raise _refusal(f"is used for this model only with a max_length below {limits.stable}")
+    return limits.input
+
+
+def weight_bytes(model: Description) -> int:
+    return model.checkpoint.size_bytes if model.is_quantized else model.weight_bytes
+
+
+def for_model(options: Options, model: Description, max_input: int) -> dict[str, Any]:
+    return {
+        "model": str(options.model_directory.absolute()),
+        "dtype": model.dtype,
+        "max_model_len": max_input + 1,
+        "runner": "generate",
+        "config_format": "hf",
+        "load_format": "safetensors",
+        "generation_config": "vllm",  # Ignores the model's own.
+        "trust_remote_code": False,
+        "skip_tokenizer_init": True,
+        "language_model_only": True,
+        "use_tqdm_on_load": False,
+        # By default, a quantized checkpoint may lack tensors.
+        "model_loader_extra_config": {"enable_weights_track": True} if model.is_quantized else {},
+    }
+
+
+def _refusal(reason: str) -> EngineError:
+    return EngineError(Code.FAILED, f"vLLM {vllm.__version__} {reason}")

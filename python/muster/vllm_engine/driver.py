@@ -1,0 +1,110 @@
+"""Runs vLLM one step at a time."""
+
+import contextlib
+import itertools
+from collections.abc import Iterator
+from typing import Any, ClassVar
+
+from vllm import EngineArgs, LLMEngine, SamplingParams
+from vllm.inputs import tokens_input
+from vllm.sampling_params import RequestOutputKind
+from vllm.v1.executor import Executor
+
+from muster.engine.scoring.sequences import Tokens
+from muster.vllm_engine.hooks.readers import Pass
+from muster.vllm_engine.hooks.scheduler import PrefixScheduler
+from muster.vllm_engine.hooks.worker import Extension, Processor, Work
+
+
+def configure(arguments: dict[str, Any]) -> Any:
+    """Adds muster's hooks to vLLM's engine arguments. Loads no weights."""
+    config = EngineArgs(
+        logits_processors=[Processor],
+        scheduler_cls=PrefixScheduler,
+        worker_extension_cls=f"{Extension.__module__}.{Extension.__name__}",
+        async_scheduling=False,  # The stop rules need each token before the next step.
+        **arguments,
+    ).create_engine_config()
+    config.model_config.original_max_model_len = -1  # Shortens the context if the KV cache cannot hold it.
+    return config
+
+
+class Driver:
+    """Submits the passes that the workers' readers ask for. After an exception it must not be used again."""
+
+    _running: ClassVar[list[Any]] = []
+
+    @classmethod
+    def shut_down(cls) -> None:
+        """Frees the previous model. vLLM hides its objects from the garbage collector."""
+        while cls._running:
+            cls._running.pop().engine_core.shutdown()
+
+    def __init__(self, config: Any, tokenizer: Any, vocabulary: int) -> None:
+        self._vllm = LLMEngine(config, Executor.get_class(config), log_stats=False)
+        self._running.append(self._vllm)
+        self._vllm.collective_rpc("muster_attach", args=(tokenizer, vocabulary))
+        self.max_input: int = config.model_config.max_model_len - 1
+        self.tolerance = 0.0
+        self._numbers = itertools.count()
+        self._salt: str | None = None  # Requests with different salts share no cached prefixes.
+        self._added: dict[int, Work] = {}
+        self._dropped: list[int] = []
+        self._requests: dict[int, str] = {}  # The id of each task's current pass.
+
+    def add(self, work: Work) -> int:
+        """Returns the key under which `step` reports the result."""
+        key = next(self._numbers)
+        self._added[key] = work
+        return key
+
+    def drop(self, key: int) -> None:
+        self._dropped.append(key)
+
+    def step(self) -> dict[int, Any]:
+        for key in self._dropped:
+            self._abort(key)
+        finished = {output.request_id for output in self._vllm.step()} if self._requests else set()
+        events = self._vllm.collective_rpc("muster_exchange", args=(self._added, self._dropped, self.tolerance))[-1]
+        self._added, self._dropped = {}, []
+        results = {}
+        for key, event in events.items():
+            self._abort(key)
+            if isinstance(event, Pass):
+                self._submit(key, event)
+            else:
+                results[key] = event
+        if finished and not finished.isdisjoint(self._requests.values()):
+            raise RuntimeError("a request ended before it had a result")
+        return results
+
+    def run(self, work: Work) -> Any:
+        """Computes one task while there are no others."""
+        key = self.add(work)
+        while key not in (results := self.step()):
+            pass
+        return results[key]
+
+    @contextlib.contextmanager
+    def perturbed_embeddings(self, tokens: Tokens) -> Iterator[None]:
+        self._vllm.collective_rpc("muster_perturb", args=(tokens,))
+        self._salt = "perturbed"
+        yield
+        self._salt = None
+        self._vllm.collective_rpc("muster_restore")
+
+    def _submit(self, key: int, request: Pass) -> None:
+        settings = SamplingParams(
+            temperature=0,
+            max_tokens=request.new_tokens,
+            ignore_eos=True,
+            detokenize=False,
+            output_kind=RequestOutputKind.FINAL_ONLY,
+            extra_args={"first_read": request.first_read},
+        )
+        self._requests[key] = f"{key}-{next(self._numbers)}"
+        self._vllm.add_request(self._requests[key], tokens_input(list(request.tokens), cache_salt=self._salt), settings)
+
+    def _abort(self, key: int) -> None:
+        if key in self._requests:
+            self._vllm.abort_request([self._requests.pop(key)])

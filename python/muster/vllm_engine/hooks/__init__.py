@@ -1,0 +1,1 @@
+"""The classes that vLLM loads into its scheduler and its workers."""

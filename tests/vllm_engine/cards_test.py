@@ -1,0 +1,69 @@
+"""Several cards, for which processes on a CPU stand in."""
+
+import ipaddress
+from pathlib import Path
+from types import SimpleNamespace
+
+import psutil
+import pytest
+
+from muster.engine.base.errors import EngineError
+from muster.engine.model.cards import Card, Cards
+from muster.vllm_engine.placement import for_cards
+from tests.support.descendants import processes_with
+from tests.support.waiting import eventually
+from tests.vllm_engine.engines import STORY, Engine, Vllm, assert_same, generation, varied_generations
+
+GB = 10**9
+
+
+def cards(*free_gb: int, problem: str = "") -> Cards:
+    found = [Card(name="A100", total_bytes=80 * GB, free_bytes=free * GB, problem=problem) for free in free_gb]
+    return Cards(runtime="", problem="", cards=found)
+
+
+@pytest.mark.parametrize(
+    ("heads", "kv_heads", "count", "split"),
+    [(64, 8, 1, (1, 1)), (64, 8, 3, (1, 3)), (64, 4, 8, (8, 1)), (28, 4, 8, (4, 2)), (40, 10, 4, (2, 2))],
+)
+def test_all_cards_are_used(heads: int, kv_heads: int, count: int, split: tuple[int, int]) -> None:
+    found = for_cards(
+        SimpleNamespace(num_attention_heads=heads, num_key_value_heads=kv_heads), GB, cards(*[80] * count)
+    )
+    assert (found["tensor_parallel_size"], found["pipeline_parallel_size"]) == split
+
+
+def test_only_free_memory_counts() -> None:
+    assert for_cards(None, 16 * GB, cards(20))["gpu_memory_utilization"] == 18.5 / 80
+    with pytest.raises(EngineError, match=r"needs 40.0 GB .* room for 33.6 GB"):
+        for_cards(None, 40 * GB, cards(80, 20))
+    with pytest.raises(EngineError, match="A100: its memory is full"):
+        for_cards(None, GB, cards(0, problem="its memory is full"))
+
+
+def assert_private(vllm: Vllm) -> None:
+    engine = psutil.Process(vllm.process.pid)
+    sockets = [one for process in (engine, *engine.children(recursive=True)) for one in process.net_connections()]
+    assert sockets  # PyTorch's process groups always listen.
+    assert [one for one in sockets if not ipaddress.ip_address(one.laddr.ip).is_loopback] == []
+    assert vllm.take_records("other_hosts") == []
+    assert set(vllm.take_records("usage_statistics")) == {"False"}
+
+
+def test_one_card_stays_on_loopback(vllm: Vllm, llama: Path) -> None:
+    vllm.start(llama)
+    assert_private(vllm)
+
+
+@pytest.mark.parametrize("split", ["tensor_parallel_size", "pipeline_parallel_size"])
+def test_two_cards(native: Engine, llama: Path, tmp_path: Path, split: str) -> None:
+    native.start(llama)
+    draft = native.results([generation()])[0]["token_ids"]
+    with Vllm(tmp_path) as vllm:
+        vllm.configure(runner="V2", distributed_executor_backend="mp", **{split: 2})
+        vllm.start(llama)
+        drafts = generation(drafts=[draft[::-1], draft])
+        assert_same(vllm, native, [[STORY * 2, STORY], drafts, *varied_generations(4, 8)])
+        assert_private(vllm)
+        assert len(processes_with(f"MUSTER_TEST_CONTROLS={tmp_path}")) >= 3
+    eventually(lambda: not processes_with(f"MUSTER_TEST_CONTROLS={tmp_path}"), "vLLM's workers end with the engine")
