@@ -98,7 +98,7 @@ def test_a_sound_device_passes_the_self_check(model_type, options, as_gpu, tmp_p
     ("owner", "name", "fault", "message"),
     [
         (torch.nn.functional, "linear", lambda f, x, *rest: f(x if x.itemsize == 8 else x * 1.001, *rest), "products"),
-        (network, "_token_scores", lambda f, logits, *rest: f(logits * 1.01, *rest), "scores differ"),
+        (network, "token_scores", lambda f, logits, *rest: f(logits * 1.01, *rest), "scores differ"),
         (sampling, "_gumbel_noise", lambda f, steps, tokens: f(steps, tokens + 1), "sampling chooses"),
         (batch, "advance", lambda f, rows, logits: f(rows, logits.flip(0)), "of generated tokens differ"),
         (continuation, "choose", lambda f, steps, logits: f(steps[::-1], logits), r"\d generated tokens differ"),
