@@ -26,9 +26,10 @@ def random_decoding(source: random.Random) -> Decoding:
     )
 
 
-@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
-def test_rows_with_different_settings(dtype: torch.dtype, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(("dtype", "group"), [(torch.float32, 64), (torch.float32, 7), (torch.bfloat16, 2)])
+def test_rows_with_different_settings(dtype: torch.dtype, group: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sampling, "_CPU_BLOCK", 4 * 60)
+    monkeypatch.setattr(sampling, "_GROUP", group)
     source = random.Random(1)
     settings = [random_decoding(source) for _ in range(150)] * 6
     logits = (2 * torch.randn(len(settings), 60, generator=torch.manual_seed(1))).round(decimals=1).to(dtype)

@@ -29,11 +29,11 @@ class LineParser:
         self._defaults: dict[str, object] = {}
 
     def __call__(self, line: object) -> Generate:
-        request = parse_generate_request(line)
+        request = replace(parse_generate_request(line), has_byte_limit=False)
         if not isinstance(line, dict) or _SETTINGS.isdisjoint(line):
             return request
         self._defaults = self._defaults or _model_defaults(self._options)
-        return replace(request, decoding=parse_decoding(self._defaults | line), has_byte_limit=False)
+        return replace(request, decoding=parse_decoding(self._defaults | line))
 
 
 def to_line(request: Request, result: Result) -> Result:

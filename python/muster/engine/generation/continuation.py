@@ -49,7 +49,7 @@ class Continuation:
 
         Returns False once this draft is decided, which can be before its end.
         """
-        for block in logits.split(block_rows(logits)):
+        for block in torch.split(logits, block_rows(logits)):
             self._check_block(block)
             if self._verdict.is_decided:
                 self._finish_draft()
@@ -142,6 +142,6 @@ def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
 
 
 def _logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> list[float]:
-    normalizers = torch.cat([block.float().logsumexp(1) for block in logits.split(block_rows(logits))])
+    normalizers = torch.cat([block.float().logsumexp(1) for block in torch.split(logits, block_rows(logits))])
     values: list[float] = (logits.gather(1, tokens[:, None])[:, 0].double() - normalizers).tolist()
     return values

@@ -4,8 +4,9 @@ Nothing is sorted, and noise is computed only for tokens that can still win.
 """
 
 import collections
+import functools
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
@@ -16,6 +17,7 @@ from muster.engine.base.requests import Decoding
 from muster.engine.generation.choice import GOLDEN_GAMMA, MIXING_ROUNDS, Choice, noise_states
 
 _NOISE_RANGE = 41.0  # The noise lies between -3.7 and 36.8.
+_GROUP = 64  # Adjacent tokens that are dropped together, by their highest score.
 # Logits that are processed at once. On a CPU they should stay in the cache.
 _CPU_BLOCK, _GPU_BLOCK = 1 << 18, 1 << 24
 
@@ -82,7 +84,7 @@ def choose(steps: Sequence[Step], logits: torch.Tensor) -> torch.Tensor:
             block = [steps[row] for row in rows]
             index = torch.tensor(rows, device=logits.device)
             scores = _penalize(decoding, block, logits.index_select(0, index))
-            tokens[index] = _sample(decoding, block, scores) if decoding.temperature else scores.max(1).indices
+            tokens[index] = _best(decoding, block, scores)
     return tokens
 
 
@@ -122,30 +124,49 @@ def _penalize(decoding: Decoding, steps: list[Step], logits: torch.Tensor) -> to
     return scores
 
 
-def _sample(decoding: Decoding, steps: list[Step], scores: torch.Tensor) -> torch.Tensor:
-    temperature, top_p, vocabulary = decoding.temperature, decoding.top_p, scores.shape[1]
-    has_top_k = 0 < decoding.top_k < vocabulary
-    leaders = scores.topk(decoding.top_k).values if has_top_k else scores
-    top = leaders.amax(1, keepdim=True).double()
+def _candidates(scores: torch.Tensor, depth: float, top_k: int) -> torch.Tensor:
+    """Ascending token ids that include each row's top-k, as far as they are within `depth` of its highest score.
+
+    It reads all scores only for maxima, which on a CPU are many times as fast as `topk`, `argmax` and `nonzero`.
+    """
+    groups = (scores.shape[1] - 1) // _GROUP
+    rest = torch.arange(groups * _GROUP, scores.shape[1], device=scores.device)
+    if not groups:
+        return rest
+    maxima = scores[:, : groups * _GROUP].reshape(-1, groups, _GROUP).amax(2).double()
+    floor = maxima.amax(1, keepdim=True) - depth
+    if 0 < top_k < groups:
+        floor = floor.maximum(maxima.topk(top_k).values[:, -1:])
+    firsts = (maxima >= floor).any(0).nonzero() * _GROUP
+    return torch.cat([(firsts + torch.arange(_GROUP, device=scores.device)).flatten(), rest])
+
+
+def _best(decoding: Decoding, steps: list[Step], every: torch.Tensor) -> torch.Tensor:
+    temperature, top_p, vocabulary = decoding.temperature, decoding.top_p, every.shape[1]
+    top_k = decoding.top_k if temperature and decoding.top_k < vocabulary else 0
     # Tokens below (1 - top_p) / vocabulary have less than 1 - top_p together, so top-p excludes them all.
-    ratio = max(decoding.min_p, (1 - top_p) / vocabulary, math.exp(-_NOISE_RANGE))
-    floor = top + temperature * math.log(ratio)
-    if has_top_k:
-        floor = floor.maximum(leaders[:, -1:])
-    is_candidate = (scores >= floor.to(scores.dtype)).view(torch.uint8).amax(0)
-    is_candidate[0] = 1  # Rows of NaN have no candidate.
-    tokens = is_candidate.nonzero()[:, 0]
-    scores = scores.gather(1, tokens.expand(len(steps), -1)).double()
+    depth = -temperature * math.log(max(decoding.min_p, (1 - top_p) / vocabulary, math.exp(-_NOISE_RANGE)))
+    tokens = _candidates(every, math.inf if top_k else depth, top_k)
+    scores = (every if len(tokens) == vocabulary else every.gather(1, tokens.expand(len(steps), -1))).double()
+    if not temperature:
+        return tokens[scores.argmax(1)]
+    top = scores.amax(1, keepdim=True)
+    leaders = scores.topk(min(top_k, len(tokens))).values if top_k else every
+    floor = leaders[:, -1:].maximum(top - depth) if top_k else top - depth
     noisy = _gumbel_noise(steps, tokens).mul_(temperature).add_(scores).masked_fill_(scores < floor, -math.inf)
     if top_p == 1:
         return tokens[noisy.max(1).indices]
-    odds = top_p / (1 - top_p)  # Rounds as `Choice` does.
-    needed = (leaders - top).div_(temperature).exp_().sum(1, keepdim=True) * (1 - 1 / (1 + odds))
+
+    @functools.cache
+    def needed() -> torch.Tensor:
+        odds = top_p / (1 - top_p)  # Rounds as `Choice` does.
+        return (leaders - top).div_(temperature).exp_().sum(1, keepdim=True) * (1 - 1 / (1 + odds))
+
     return tokens[_best_in_nucleus(noisy, scores, (scores - top).div_(temperature).exp_(), needed)]
 
 
 def _best_in_nucleus(
-    noisy: torch.Tensor, scores: torch.Tensor, masses: torch.Tensor, needed: torch.Tensor
+    noisy: torch.Tensor, scores: torch.Tensor, masses: torch.Tensor, needed: Callable[[], torch.Tensor]
 ) -> torch.Tensor:
     """Discards each winner whose betters already have the needed mass, together with all tokens that are no better.
 
@@ -155,7 +176,9 @@ def _best_in_nucleus(
         best, winners = noisy.max(1, keepdim=True)
         is_better = scores > scores.gather(1, winners)
         above = (masses * is_better).sum(1, keepdim=True)
-        is_outside = (above >= needed) & (above > 0) & (best > -math.inf)
+        is_outside = (above > 0) & (best > -math.inf)
+        if is_outside.any():
+            is_outside &= above >= needed()
         if not is_outside.any():
             return winners[:, 0]
         noisy.masked_fill_(is_outside & ~is_better, -math.inf)

@@ -89,4 +89,4 @@ def _whole_characters(text: bytes) -> bytes:
 
 
 def _shared_bytes(text: bytes, start: bytes) -> int:
-    return len(start if text.startswith(start) else _whole_characters(os.path.commonprefix([text, start])))
+    return len(start if text.startswith(start) else _whole_characters(os.path.commonprefix([text, start]) or b""))
