@@ -1,7 +1,8 @@
 """Runs a job on honest workers that compute differently, and on one that swaps the two best choices.
 
 Reports the measured tolerance, the largest difference between honest answers, and who was charged. Exits with 1
-if an honest worker was charged, or if the swapper was not charged where the gap exceeds the tolerance."""
+if an honest worker was charged, or if the swapper was not charged where the gap exceeds the tolerance.
+Then does the same for long generated texts (text_agreement.py)."""
 import argparse
 import json
 import os
@@ -10,6 +11,7 @@ import sys
 import time
 import urllib.error
 import urllib.request
+from pathlib import Path
 from typing import Any
 
 from tests.support.processes import Pool, free_port
@@ -68,22 +70,17 @@ def votes_of(pool: Any, job: str, tasks: str, items: int) -> list[dict[str, Any]
             for vote in get(f"http://{address}/api/v1/jobs/{job}/runs/1/items/{task}/{item}")["votes"]]
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--model", default="pythia-14m", help="a folder in build/models")
-    parser.add_argument("--dtype", default="float32")
-    parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag", help="multiple-choice tasks, run with 0 shots")
-    parser.add_argument("--items", type=int, default=100, help="of each task")
-    options = parser.parse_args()
+def run_choices(options: argparse.Namespace) -> bool:
+    model, dtype = options.model or "pythia-14m", options.dtype or "float32"
     pool = Pool(purpose="agreement")
     try:
         names = start_workers(pool)
-        done = pool.muster("run", "--model_args", f"pretrained={MODELS}/{options.model},dtype={options.dtype}",
+        done = pool.muster("run", "--model_args", f"pretrained={MODELS}/{model},dtype={dtype}",
                            "--tasks", options.tasks, "--num_fewshot", "0", "--limit", str(options.items),
                            "--quorum_wait", "120", seconds=3600)
         print(done.stdout if done.returncode == 0 else done.stderr)
         if done.returncode != 0:
-            return 1
+            return False
         job = json.loads(pool.muster("jobs", "--json").stdout.splitlines()[0])["job"]
         votes = votes_of(pool, job, options.tasks, options.items)
     finally:
@@ -99,7 +96,31 @@ def main() -> int:
               f"the largest difference is {share:.2f} of the tolerance")
         failed |= charged > 0 if name != SWAPPER else any(
             vote["difference"] > 2 * vote["allowed"] and not vote["charged"] for vote in compared)
-    return int(failed)
+    return not failed
+
+
+def run_texts(options: argparse.Namespace) -> bool:
+    from bench import text_agreement  # It changes the environment, which the pool must not inherit.
+
+    model = Path(MODELS, options.model or "SmolLM2-135M-Instruct")
+    return text_agreement.run(model, options.dtype or "bfloat16", options.texts, options.tokens)
+
+
+def main() -> int:
+    parts = {"choices": run_choices, "texts": run_texts}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("part", nargs="?", choices=parts, help="default: both")
+    parser.add_argument("--model", help="a folder in build/models; default: pythia-14m, and SmolLM2 for texts")
+    parser.add_argument("--dtype", help="default: float32, and bfloat16 for texts")
+    parser.add_argument("--tasks", default="tinyMMLU,tinyHellaswag", help="multiple-choice tasks, run with 0 shots")
+    parser.add_argument("--items", type=int, default=100, help="of each task")
+    parser.add_argument("--texts", type=int, default=20, help="honest texts to generate")
+    parser.add_argument("--tokens", type=int, default=1024, help="of each text")
+    options = parser.parse_args()
+    if min(options.items, options.texts, options.tokens) < 1:
+        parser.error("--items, --texts and --tokens must be at least 1")
+    passed = [run(options) for name, run in parts.items() if options.part in (None, name)]
+    return int(not all(passed))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 #: bench parity        muster-engine against transformers on the reference items of two tiny tasks; --device cuda
 #: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
-#: bench agreement     workers that compute differently, and one that swaps choices, in one pool: --model NAME --dtype D --tasks A,B --items N
+#: bench agreement     honest engines that compute differently, and cheats: [choices | texts] --model NAME --dtype D --items N --texts N
 #: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
 #: bench memory        a worker's peak memory with a random bfloat16 model of 3 B parameters; needs 6 GB of disk
 #: bench memory native the native engine's peak memory with 7 B parameters (needs 14 GB of disk), and against the context
@@ -39,7 +39,7 @@ cmd_bench() {
   if [ "$name ${1:-}" = "memory native" ]; then name=native_memory; shift; fi
   setup_build
   case "$name" in
-    agreement | memory) setup_models; setup_transformers; measure $transformers "$name" "$@" ;;
+    agreement | memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
     engine) setup_tests; setup_transformers transformers,test; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
