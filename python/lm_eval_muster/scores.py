@@ -10,11 +10,12 @@ import lm_eval
 import numpy as np
 
 from lm_eval_muster.items import pool_task_name
-#The limits of src / wire / score_limits.h.
+
+# The limits of src/wire/score_limits.h.
 _MAX_METRICS, _MAX_FILTERS, _MAX_ANSWER_BYTES = 64, 4, 256
 _NOT_COMPUTED = "bypass"  # The placeholder of --predict_only.
 _NOT_EXTRACTED = ("[invalid]", "")
-#The main metric is the first of these, or else the task's first. Built-in tasks keep theirs.
+# The main metric is the first of these, or else the task's first. Built-in tasks keep theirs.
 _PREFERRED = ("acc_norm,none", "acc,none", "exact_match,flexible-extract", "math_verify,none")
 _BUILT_IN_MAIN = {"gsm8k": "exact_match,strict-match", "tinyGSM8k": "exact_match,strict-match", "tinyMMLU": "acc,none"}
 
@@ -54,12 +55,11 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
         metrics.append(entry)
     _choose_main(name, metrics)
     filters = [one for one in samples[0] if _extracts(samples, one)][:_MAX_FILTERS]
-#With lm - eval's --samples, the records have other numbers than the requests, which the pool knows.
+    # With lm-eval's --samples, the records have other numbers than the requests, which the pool knows.
     doc_ids = sorted({instance.doc_id for instance in task.instances})
     return {
         **describe_task(task),
-        **({
-    "note" : f "no value for {', '.join(omitted)}"[:200]} if omitted else {}),
+        **({"note": f"no value for {', '.join(omitted)}"[:200]} if omitted else {}),
         "metrics": metrics,
         "filters": filters,
         "samples": [
@@ -70,7 +70,8 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
             }
             for index, sample in enumerate(samples)
         ],
-}
+    }
+
 
 def build_report(tasks: list[Entry], groups: Iterable[Any]) -> Entry:
     """`tasks` come from `task_scores`. The report has those of lm-eval's `groups` whose tasks are all among them."""
@@ -85,7 +86,8 @@ def build_report(tasks: list[Entry], groups: Iterable[Any]) -> Entry:
         "source": f"lm-eval {lm_eval.__version__}",
         "tasks": tasks,
         "groups": [_group_scores(group, by_name) for group in complete],
-}
+    }
+
 
 def _leaves(group: Any) -> list[str]:
     return [task.config.task for task in group.get_all_tasks()]
@@ -115,7 +117,8 @@ def _group_scores(group: Any, tasks: dict[str, Entry]) -> Entry:
         "children": [pool_task_name(name) for name in group.child_names],
         "weight_by_size": all(metric.weight_by_size for metric in group.aggregate_metric_list or ()),
         "metrics": metrics,
-}
+    }
+
 
 def _samples(records: list[Entry]) -> list[_Sample]:
     documents: dict[int, _Sample] = {}
@@ -142,15 +145,15 @@ def _metric(key: str, totals: list[Entry], higher_is_better: object) -> Entry | 
         return None
     metric, _, filter_name = key.rpartition(",")
     return {
-  "metric" : metric,
-             "filter" : filter_name,
-                        "value"
-      : value,
-        "stderr" : _finite(totals[0].get(_stderr_key(key))) if len (totals) == 1 else None,
-        "higher_is_better" : higher_is_better is not False,
-                             "is_mean" : False,
-                                         "is_main" : False,
-}
+        "metric": metric,
+        "filter": filter_name,
+        "value": value,
+        "stderr": _finite(totals[0].get(_stderr_key(key))) if len(totals) == 1 else None,
+        "higher_is_better": higher_is_better is not False,
+        "is_mean": False,
+        "is_main": False,
+    }
+
 
 def _document_values(raw: list[Any], metric: Entry, aggregation: Any, rounds: int) -> list[float | None]:
     """One number per sample. Sets the metric's `is_mean`, and for several rounds its standard error over documents."""
@@ -158,10 +161,10 @@ def _document_values(raw: list[Any], metric: Entry, aggregation: Any, rounds: in
     if aggregated_by in ("weighted_perplexity", "bits_per_byte"):  # Pairs of a log-likelihood and a length.
         return [value and _finite(value[0]) for value in raw]
     if all(isinstance(value, list) for value in raw):
-#A list holds either partial scores, or the input of a metric such as F1.
+        # A list holds either partial scores, or the input of a metric such as F1.
         is_partial = _is_close(_mean([part for value in raw for part in value]), metric["value"])
         return [_mean(value) if is_partial else None for value in raw]
-#A median can equal the mean by chance.
+    # A median can equal the mean by chance.
     metric["is_mean"] = aggregated_by != "median" and _is_close(_mean(raw), metric["value"])
     if metric["is_mean"] and len(raw) > rounds > 1:
         means = [statistics.fmean(raw[start : start + rounds]) for start in range(0, len(raw), rounds)]
