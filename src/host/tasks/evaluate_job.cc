@@ -62,7 +62,10 @@ SampleScore score_sample(const eval::Scoring& scoring, const std::vector<eval::F
   const std::string text = eval::answer_text(item.requests.front().generation, responses.front());
   for (const eval::Filter& filter : filters) {
     const std::string answer = eval::filtered(filter, text);
-    sample.answers.push_back(answer == eval::kNoFilterMatch ? "" : answer);
+    sample.answers.push_back(
+        answer == eval::kNoFilterMatch
+            ? ""
+            : eval::normalized_answer(scoring.exact_match, answer).value_or(answer));
   }
   return sample;
 }

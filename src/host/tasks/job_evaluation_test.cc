@@ -5,7 +5,10 @@
 
 #include <map>
 
+#include "eval/tasks/task.h"
+#include "host/tasks/evaluate_job.h"
 #include "host/tasks/sampled_tasks.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::host {
 namespace {
@@ -67,6 +70,23 @@ TEST(JobEvaluation, RepeatsHaveStandardErrorsOverDocuments) {
       job.items[0].items(5).ShortDebugString(),
       R"(values: 1 values: 1 values: 1 values: 1 answers: "r" is_right: true continues_document: true)");
   EXPECT_FALSE(job.items[0].items(4).continues_document() || job.items[0].items(4).is_right());
+}
+
+TEST(JobEvaluation, ABuiltInTaskVotesOnNormalizedAnswers) {
+  eval::TaskData task{.task = "gsm8k", .scoring = eval::find_task("gsm8k").value()->scoring};
+  const auto responses = std::make_shared<roles::SettledResponses>(1);
+  for (const char* text : {"20", "20", "18", "It is 18.", "$18"}) {
+    task.items.push_back({.requests = {{.kind = eval::Kind::kGenerate}}, .target = "#### 18"});
+    responses->front().emplace_back(1).front().set_text(text);
+  }
+  roles::Evaluate command{.tasks = std::make_shared<roles::FrozenTasks>(1, task),
+                          .responses = responses};
+  command.row.mutable_request()->set_repeats(5);
+  const auto metrics = evaluate_job(command).value().result.tasks(0).metrics();
+  EXPECT_DOUBLE_EQ(wire::find_metric(metrics, "exact_match_avg@5,flexible-extract")->value(), 0.6);
+  EXPECT_DOUBLE_EQ(wire::find_metric(metrics, "exact_match_pass@2,flexible-extract")->value(), 0.9);
+  EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,flexible-extract")->value(), 1);
+  EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,strict-match")->value(), 0);
 }
 
 TEST(JobEvaluation, ScoresThatDoNotFitAreRefused) {
