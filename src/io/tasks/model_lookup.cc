@@ -29,44 +29,19 @@ Status check_job_data(const DataSets& data, pb::JobRequest request) {
 
 ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data,
                          host::LmEvalSettings lm_eval)
-    : inbox_(inbox), data_(data), lm_eval_(std::move(lm_eval)), hub_(settings) {
-  for (int i = 0; i < kThreads; ++i) threads_.emplace_back([this] { run(); });
-}
+    : inbox_(inbox), data_(data), lm_eval_(std::move(lm_eval)), hub_(settings) {}
 
-ModelLookup::~ModelLookup() {
-  {
-    std::lock_guard lock(mutex_);
-    stopped_ = true;
-  }
-  wake_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
-}
+ModelLookup::~ModelLookup() { stopped_ = true; }
 
 void ModelLookup::pin(pb::Role owner, const roles::PinModel& pin) {
-  {
-    std::lock_guard lock(mutex_);
-    if (work_.size() < kMostWaiting) {
-      work_.push_back({owner, pin, std::chrono::steady_clock::now()});
-      return wake_.notify_one();
-    }
-  }
-  inbox_.post(owner, roles::ModelPinned{pin.call, fail(Code::kTryLater, kBusy)});
-}
-
-void ModelLookup::run() {
-  while (true) {
-    Work work;
-    {
-      std::unique_lock lock(mutex_);
-      wake_.wait(lock, [this] { return stopped_ || !work_.empty(); });
-      if (stopped_) return;
-      work = std::move(work_.front());
-      work_.pop_front();
-    }
-    roles::ModelPinned pinned{.call = work.pin.call};
-    pinned.model = look_up(work, pinned.tasks);
-    inbox_.post(work.owner, std::move(pinned));
-  }
+  WorkPool& pool = wire::needs_lm_eval(pin.request) ? with_lm_eval_ : plain_;
+  const bool is_queued =
+      pool.put([this, work = Work{owner, pin, std::chrono::steady_clock::now()}] {
+        roles::ModelPinned pinned{.call = work.pin.call};
+        pinned.model = look_up(work, pinned.tasks);
+        inbox_.post(work.owner, std::move(pinned));
+      });
+  if (!is_queued) inbox_.post(owner, roles::ModelPinned{pin.call, fail(Code::kTryLater, kBusy)});
 }
 
 Result<pb::ModelPin> ModelLookup::look_up(const Work& work,

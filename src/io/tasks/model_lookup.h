@@ -2,16 +2,12 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
-#include <deque>
-#include <mutex>
-#include <thread>
-#include <vector>
 
 #include "host/lm_eval/task_process.h"
 #include "host/ports.h"
 #include "io/hub/hub.h"
 #include "io/tasks/data_sets.h"
+#include "io/work_pool.h"
 
 namespace muster::io {
 
@@ -37,18 +33,15 @@ class ModelLookup final : public host::Hub {
     roles::PinModel pin;
     std::chrono::steady_clock::time_point asked;
   };
-  void run();
   Result<pb::ModelPin> look_up(const Work& work, std::optional<pb::ResolvedTasks>& tasks);
 
   host::Inbox& inbox_;
   const DataSets& data_;
   const host::LmEvalSettings lm_eval_;
   io::Hub hub_;
-  std::mutex mutex_;
-  std::condition_variable wake_;
-  std::deque<Work> work_;  // kMostWaiting; see pin().
   std::atomic<bool> stopped_ = false;
-  std::vector<std::thread> threads_;  // Last: they use all of the above.
+  // Last, because they use all of the above. A slow lm-eval must not hold up other jobs.
+  WorkPool plain_{kThreads, kMostWaiting}, with_lm_eval_{kThreads, kMostWaiting};
 };
 
 }  // namespace muster::io
