@@ -113,9 +113,6 @@ void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
   if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
   wire::hide_paths(run);
-  if (wire::is_upload(run.request()) && !run.request().lm_eval().system_instruction().empty()) {
-    run.mutable_request()->mutable_lm_eval()->set_system_instruction("(private)");
-  }
   if (run.model().shared().owners().empty()) return;
   // The names of lenders are not public either.
   run.mutable_model()->mutable_shared()->clear_owners();

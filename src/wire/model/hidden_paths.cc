@@ -7,6 +7,7 @@
 #include "base/name_key.h"
 #include "eval/text.h"
 #include "wire/model/model_label.h"
+#include "wire/task_options.h"
 
 namespace muster::wire {
 namespace {
@@ -52,6 +53,10 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
 }
 
 void hide_paths(pb::JobRow& job) {
+  // The system prompt of an upload is as private as its other prompts.
+  if (is_upload(job.request()) && !job.request().lm_eval().system_instruction().empty()) {
+    job.mutable_request()->mutable_lm_eval()->set_system_instruction("(private)");
+  }
   if (!has_paths(job.model())) return;
   job.set_reason(without_paths(job.reason(), job.model()));
   if (job.has_result()) {
@@ -73,7 +78,7 @@ void hide_paths(pb::JobRow& job) {
 }
 
 pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
-  if (!has_paths(job.model()) || may_see_paths(viewer, job)) return job;
+  if (may_see_paths(viewer, job)) return job;
   const pb::ModelPin whole = job.model();
   hide_paths(job);
   if (whole.path().empty()) return job;
