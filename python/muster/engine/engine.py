@@ -77,7 +77,9 @@ class Engine(Backend):
     def step(self) -> Outcomes:
         """Scoring and generation each get a step, so neither starves the other."""
         self._take_cores()
-        return self._step(self._scores) | self._step(self._texts)
+        # Some quantizers' tensor types do not support inference mode.
+        with torch.no_grad() if self.description.is_quantized else torch.inference_mode():
+            return self._step(self._scores) | self._step(self._texts)
 
     def _step(self, work: ScoreQueue | Scheduler) -> Outcomes:
         try:

@@ -20,7 +20,7 @@ from muster.engine.scoring.rows import EMPTY, Footprint, Rows, State
 from muster.engine.scoring.sequences import Tokens, common_length
 
 _MIN_SHARED = 16  # A shorter prefix is not worth a fork.
-_TOKENS_PER_SLACK = 64
+_TOKENS_PER_SLACK = 128
 _LONG_CONTEXT = 8192  # Beyond it, passes get shorter, because attention may need memory for tokens times keys.
 
 

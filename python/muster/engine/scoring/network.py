@@ -63,7 +63,7 @@ class Network:
         with self.computing():
             output, blocks = self._forward(ids, torch.from_numpy(needed), {"use_cache": False} | arguments)
             begin = 0
-            for block in blocks:
+            for block in blocks if len(rows) else ():
                 for logits in torch.split(
                     block, max(1, _MAX_SOFTMAX // block.shape[1]) if block.is_cpu else len(block)
                 ):
@@ -96,8 +96,10 @@ class Network:
         """Returns the model's output, and the logits of `rows` in blocks of shape (rows, vocabulary)."""
 
         def pick(states: torch.Tensor) -> torch.Tensor:
+            if not len(rows):  # Not every GPU kernel accepts an empty input.
+                return states[0, : 0 if states.is_cpu and type(self._head) is torch.nn.Linear else 1]
             # An adapter may put virtual tokens before the input.
-            return states[:, -ids.shape[1] :].flatten(0, 1)[rows if len(rows) else [0]]
+            return states[:, -ids.shape[1] :].flatten(0, 1)[rows]
 
         if not self.selects_rows:
             output = self.model(input_ids=ids, return_dict=True, **arguments)
