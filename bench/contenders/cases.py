@@ -56,7 +56,8 @@ STEP_CASES = {
     "texts-16": StepCase(16, 32, 0.5, 2),
     "context-8192": StepCase(1, 8192, 0.6),
 }
-DEFAULT_CASES = [name for name in (*STEP_CASES, *CASES) if name != "smol-mmlu-100"]
+GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
+DEFAULT_CASES = [name for name in (*STEP_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]
 
 
 @dataclass(frozen=True)
