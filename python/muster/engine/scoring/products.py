@@ -42,7 +42,8 @@ def _few_rows_linear(module: torch.nn.Linear, inputs: torch.Tensor) -> torch.Ten
         output = product(rows, module.weight, None, "none", [], "")
     else:  # Passing the larger matrix first saves more than transposing the result costs.
         output = product(module.weight, rows, None, "none", [], "").T.contiguous()
-    output = output if module.bias is None else output + module.bias
+    if module.bias is not None:
+        output.add_(module.bias)
     return output.view(*inputs.shape[:-1], -1)
 
 
