@@ -1,5 +1,6 @@
 """Supplies the tasks' data sets from the bundle, from --data_dir or from the Hub."""
 
+import copy
 import functools
 import os
 import re
@@ -8,6 +9,7 @@ from typing import Any
 
 import datasets
 import huggingface_hub
+import yaml
 
 from muster.tasks import tiny
 from muster.tasks.errors import Code, TaskError
@@ -30,6 +32,9 @@ class DataSets:
     def install(self) -> None:
         """Makes all tasks load their data through this object."""
         datasets.load_dataset = self.load
+        # Each of MMLU's 57 tasks would parse the same long README, which takes longer than reading its rows.
+        parse, parse_once = yaml.safe_load, functools.cache(yaml.safe_load)
+        yaml.safe_load = lambda stream: copy.deepcopy(parse_once(stream)) if isinstance(stream, str) else parse(stream)
         # Tasks such as GPQA shuffle inside `map` and rely on its cache to see the same order again. A cache of an
         # earlier run would make the order depend on the machine, so each step starts with an empty one.
         datasets.Dataset._get_cache_file_path = lambda _, fingerprint: str(self._scratch / f"{fingerprint}.arrow")
