@@ -14,6 +14,7 @@ os.environ.setdefault("MUSTER_MODELS", str(tiny.MODELS))
 
 from tests.support.fake_hub import COMMIT, FakeHub
 from tests.support.processes import Pool
+from tests.support.programs import WITH_LM_EVAL
 
 NAME = "lab/chat"
 TOLERANCE = 1e-4  # Per token, and each byte is one.
@@ -58,7 +59,7 @@ def run(hub, task_data):
         "TRANSFORMERS_OFFLINE": "0",
         "MUSTER_DATA_DIR": str(task_data),
         "NLTK_DATA": str(task_data),
-        "MUSTER_LM_EVAL": str(tiny.ROOT / "build/deps/transformers/bin/muster-lm-eval"),
+        **WITH_LM_EVAL,
         "XDG_CACHE_HOME": str(tiny.ROOT / "build/cache"),
     }
     try:
@@ -79,10 +80,10 @@ def test_equals_the_hf_backend(scorer, settings, run, model, task_data, tmp_path
         flags += ["--confirm_run_unsafe_code", f"--include_path={stock_tasks.OWN_FOLDER}"]
     done = run("--tasks", ",".join(names), *flags, "--output_path", str(tmp_path / "out"), "--log_samples")
     assert done.returncode == 0, done.stderr
-    assert ("reported" in done.stdout.lower()) == (scorer == "researcher"), done.stdout
     expected = stock_tasks.reference(HFLM(str(model), device="cpu"), names, task_data, tmp_path / "cache", **settings)
 
     (results,) = (json.loads(path.read_text()) for path in tmp_path.glob("out/**/results_*.json"))
+    assert set(results["muster"]["reported"].values()) == {scorer == "researcher"}
     assert results["results"].keys() == expected["results"].keys()
     for name, values in expected["results"].items():
         ours, theirs = ({key: one[key] for key in one if "," in key} for one in (results["results"][name], values))
