@@ -42,7 +42,7 @@ class LongTextTest(PoolTest):
         return run
 
     def answer_of(self, run: Run) -> Any:
-        code, printed, complaints = run.end()
+        code, printed, complaints = run.end(seconds=800)
         self.assertEqual(code, 0, complaints)
         answer, done = map(json.loads, printed.splitlines()[-2:])
         self.assertEqual(answer["votes"], 2)
