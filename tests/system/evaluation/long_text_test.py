@@ -94,7 +94,7 @@ class LongTextTest(PoolTest):
         answer = self.answer_of(self.begin(32_768, think_end_token="e"))
         self.assertEqual((answer["tokens"], answer["ending"]), (5000 - len("Once"), "limit"))
         self.assertEqual(answer["answer_offset"], answer["text"].encode().rindex(b"e") + 1)
-        self.assertIn("filled the model's context", answer["note"])
+        self.assertIn("the limit was the model's context", answer["note"])
 
         code, _, complaints = self.begin(32_768, context="x" * 5000).end()
         self.assertEqual(code, 1, complaints)

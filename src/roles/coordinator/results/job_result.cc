@@ -106,9 +106,8 @@ std::string note_on_full_contexts(std::span<const Item> items) {
     return is_ended_by_limit(item) && item.value.responses.front().filled_context();
   });
   if (count == 0) return "";
-  return std::to_string(count) + " of " + std::to_string(items.size()) +
-         " generated texts filled the model's context, so a higher max_gen_toks would not lengthen "
-         "them";
+  return "in " + std::to_string(count) + " of " + std::to_string(items.size()) +
+         " generated texts the limit was the model's context, which max_gen_toks cannot raise";
 }
 
 void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskResult& out) {
