@@ -44,7 +44,7 @@ def _few_rows_linear(module: torch.nn.Linear, inputs: torch.Tensor) -> torch.Ten
         output = product(module.weight, rows, None, "none", [], "").T.contiguous()
     if module.bias is not None:
         output.add_(module.bias)
-    return output.view(*inputs.shape[:-1], -1)
+    return torch.reshape(output, (*inputs.shape[:-1], -1))
 
 
 def fast_products(device: torch.device, dtype: torch.dtype) -> contextlib.AbstractContextManager[object]:
