@@ -25,6 +25,7 @@ class Card(TypedDict, total=False):
     free_bytes: int
     problem: str
     failing_engines: list[str]  # Their self-check fails.
+    waits_for: int  # It computes only once this many copies of its engine have received items.
     fault: str  # At an item: "lost" also fails later loads, "memory" does not, and "memory once" does not recur.
 
 
@@ -60,13 +61,13 @@ class StandInCards:
         return work
 
 
-def items_text(count: int, generates: bool = False, per_prompt: int = 1) -> str:
+def items_text(count: int, generates: bool = False, per_prompt: int = 1, max_tokens: int = 32) -> str:
     """Input for `muster ask`."""
     lines = []
     for number in range(count):
         request: Message = {"context": f"{number // per_prompt:05} is a number. " * 20}
         if generates:
-            request |= {"kind": "generate_until", "max_tokens": 32}
+            request |= {"kind": "generate_until", "max_tokens": max_tokens}
         else:
             request |= {"kind": "loglikelihood", "continuation": str(number)}
         lines.append(json.dumps({"task": "cards", "doc_id": number, "requests": [request]}) + "\n")
@@ -79,10 +80,13 @@ def _steps(item: Message) -> int:
 
 
 def _result(item: Message) -> Any:
-    if isinstance(item["requests"][0], list):
+    request = item["requests"][0]
+    if isinstance(request, list):
         return [-1.0, False, 1, 1.0]
-    count = _steps(item)
-    text = {"text": "a" * count, "token_ids": [7] * count, "ending": "end_token"}
+    earlier = len(request.get("prefix", []))
+    pauses = request["max_gen_toks"] - earlier > request.get("segment_tokens", sys.maxsize)
+    count, ending = (request["segment_tokens"], "segment") if pauses else (_steps(item), "end_token")
+    text = {"text": "a" * count, "text_offset": earlier, "token_ids": [7] * count, "ending": ending}
     return text | {"logprobs": [-1.0] * count, "loglikelihood": -1.0 * count}
 
 
@@ -113,6 +117,10 @@ class _Engine:
             child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (self.folder / "grandchild").write_text(str(child.pid))
         send(worker, {"type": "ready", "id": 0, "numeric_class": f"approximate-{self.name}-{device}"})
+        select.select([worker], [], [])
+        (self.folder / f"busy-{self.name}-{self.visible}").touch()
+        while len(list(self.folder.glob(f"busy-{self.name}-*"))) < self.cards[0].get("waits_for", 0):
+            time.sleep(0.02)
         if self.fault and not (self.fault == "memory once" and self.fault_marker.exists()):
             item = receive(worker)["items"][0]
             self.fault_marker.touch()
@@ -138,7 +146,8 @@ class _Engine:
                 if item["left"] > 0:
                     continue
                 queue.remove(item)
-                prompt = item["requests"][0][0 if scores else "context"]
+                request = item["requests"][0]
+                prompt = request[0] if isinstance(request, list) else request["context"]
                 with (self.folder / "work").open("a") as log:
                     log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
                 results = [_result(item)] * len(item["requests"])

@@ -18,6 +18,7 @@ namespace {
 constexpr std::chrono::milliseconds kWatchInterval{1000};
 constexpr std::chrono::minutes kLongestLoad{30};
 constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
+constexpr size_t kMaxPausedTexts = 4096;
 constexpr int kMaxCardFaults = 3, kMaxItemFaultsOnGpus = 2;
 
 // The native engine omits generation for a tokenizer that it can encode with but not decode.
@@ -108,6 +109,7 @@ EngineGroup::Events EngineGroup::step(int wake_fd) {
 void EngineGroup::assign_leases() {
   if (has_failed()) return;
   for (auto& [lease, items] : std::exchange(unassigned_, {})) {
+    assign_paused_texts(items);
     if (items.empty()) continue;
     const std::string prompt = first_prompt(items.begin()->second.item);
     Copy& best = *std::ranges::min_element(copies_, {}, [&](const Copy& copy) {
@@ -118,6 +120,18 @@ void EngineGroup::assign_leases() {
     if (best.items.empty()) best.progress_at = Clock::now();
     best.last_prompt = first_prompt(items.rbegin()->second.item);
     best.items.merge(items);
+  }
+}
+
+// The next segment of a long text leaves its lease for the copy that has the earlier ones.
+void EngineGroup::assign_paused_texts(Items& lease) {
+  for (Copy& copy : copies_) {
+    for (auto next = lease.begin(); next != lease.end();) {
+      const auto current = next++;
+      if (copy.paused_texts.erase(current->second.item.requests.digest()) == 0) continue;
+      if (copy.items.empty()) copy.progress_at = Clock::now();
+      copy.items.insert(lease.extract(current));
+    }
   }
 }
 
@@ -239,6 +253,11 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   }
   auto scores = read_scores(message, found->second.item.requests);
   if (scores) scores->tolerance = copy.tolerance;
+  if (scores && std::ranges::any_of(scores->responses, &pb::Response::continues)) {
+    // Texts that continue on other machines would accumulate.
+    if (copy.paused_texts.size() == kMaxPausedTexts) copy.paused_texts.clear();
+    copy.paused_texts.insert(found->second.item.requests.digest());
+  }
   copy.faults = 0;
   answer(copy, id, std::move(scores));
 }
@@ -306,6 +325,7 @@ void EngineGroup::end_child(Copy& copy) {
   copy.is_ready = copy.is_hung = false;
   copy.computed_tokens = 0;
   copy.withdrawn.clear();
+  copy.paused_texts.clear();
   for (auto& [id, pending] : copy.items) pending.is_sent = false;
 }
 

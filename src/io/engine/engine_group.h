@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -97,9 +98,11 @@ class EngineGroup {
     Items items;
     std::vector<uint64_t> withdrawn;  // The child has them and has not been notified.
     std::string last_prompt;
+    std::set<std::string> paused_texts;  // By item digest. The child has their earlier segments.
   };
 
   void assign_leases();
+  void assign_paused_texts(Items& lease);
   Status start(Copy& copy);
   static void send_changes(Copy& copy);
   void wait(int wake_fd) const;

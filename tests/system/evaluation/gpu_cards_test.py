@@ -32,9 +32,9 @@ class Cards(PoolTest):
         self.cards = StandInCards(self.path("cards"), cards, step_seconds=0.002)
         self.start_pool([["--role", "storage"], flags], env=self.cards.env)
 
-    def ask(self, count: int, generates: bool = False, per_prompt: int = 1) -> str:
+    def ask(self, count: int, **shape: Any) -> str:
         """Returns the job's note."""
-        done = self.muster("ask", "--json", *JOB, typed=items_text(count, generates, per_prompt))
+        done = self.muster("ask", "--json", *JOB, typed=items_text(count, **shape))
         self.assertEqual(done.returncode, 0, done.stderr)
         return str(json.loads(done.stdout.splitlines()[-1])["note"])
 
@@ -43,7 +43,8 @@ class Cards(PoolTest):
         return next(machine for machine in machines if machine["role"] == "auto")
 
     def test_every_usable_card_works_and_vllm_generates(self) -> None:
-        self.lend([{}, {"problem": "it is too old"}, {}, {"free_bytes": 1000}, {}])
+        good: Card = {"waits_for": 3}
+        self.lend([good, {"problem": "it is too old"}, good, {"free_bytes": 1000}, good])
         self.workers[1].wait_for(f"computing on 3 x {NAME} .24.0 GB free.")
         status = self.muster("status").stdout
         for words in ("GPU 24.0 GB", "cannot use GPU 1: it is too old", "GPU 3: less than 1.5 GB is free"):
@@ -56,8 +57,14 @@ class Cards(PoolTest):
         grandchild = (self.cards.folder / "grandchild").read_text()
         eventually(lambda: not is_running(grandchild), "a child of the ended engine still runs")
 
+    def test_long_texts_use_every_card_and_each_stays_on_one(self) -> None:
+        self.lend([{"waits_for": 3}] * 3)
+        self.ask(9, generates=True, max_tokens=9000)
+        segments = [sorted(map(prompts.count, set(prompts))) for prompts in self.cards.take_work().values()]
+        self.assertEqual(segments, [[3, 3, 3]] * 3)
+
     def test_a_larger_model_is_spread(self) -> None:
-        self.lend([{"free_bytes": WORKING_BYTES + self.weight_bytes() * 3 // 4}] * 5)
+        self.lend([{"free_bytes": WORKING_BYTES + self.weight_bytes() * 3 // 4, "waits_for": 2}] * 5)
         self.ask(8)
         self.assertCountEqual(self.cards.take_work(), ["transformers 0,1", "transformers 2,3"])
 
@@ -90,7 +97,7 @@ class Cards(PoolTest):
         eventually(lambda: self.machine()["notice"].endswith(fallback), "the status shows no fallback")
 
     def test_the_items_of_a_lost_card_go_to_the_others(self) -> None:
-        self.lend([{}, {"fault": "lost"}])
+        self.lend([{"waits_for": 2}, {"fault": "lost"}])
         self.assertIn("transformers on GPU 1 failed (the card is lost)", self.ask(20))
         self.assertCountEqual(self.cards.take_work(), ["transformers 0"])
 
