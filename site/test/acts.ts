@@ -644,6 +644,14 @@ await test('chat: thinking is rendered on request, as text', '', async (page) =>
   await page.locator('summary', { hasText: 'Thinking' }).click();
   assert.match((await page.locator('.thinking').textContent())!, /<script>alert\(1\)<\/script>.*<\/think>$/s);
 });
+await test('chat: a score with a standard error of 0 is drawn', '', async (page) => {
+  await page.route(/\/runs\/\d+$/, async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, body: (await response.text()).replace(/"(low|high)(_50)?":[\d.]+/g, '"$1$2":0') });
+  });
+  await shown(page, run(5));
+  await page.getByText('between 0.0000 and 0.0000').first().waitFor({ state: 'attached' });
+});
 await test('chat: the form submits any task with its settings', 'user=lender', async (page) => {
   await shown(page, '/submit?model=gpt2&tasks=gsm8k');
   await page.getByLabel('Other lm-eval tasks').pressSequentially('gsm8k_cot, aime25');

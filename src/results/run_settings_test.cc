@@ -7,6 +7,7 @@
 
 #include "results/main_scores.h"
 #include "results/summary.h"
+#include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 
 namespace muster::results {
@@ -66,6 +67,14 @@ TEST(RunSettings, ModelsWithDifferentTemplatesShareAColumn) {
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 1);
   rows[1].run.mutable_result()->mutable_tasks(0)->set_documents_digest("other");
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 2);
+}
+
+TEST(RunSettings, TablesOrderPassRatesByTheirNumber) {
+  pb::JobResult result;
+  pb::TaskResult& task = *result.add_tasks();
+  for (const char* name : {"em_pass@16,boxed", "em_pass@2,boxed"})
+    task.add_metrics()->set_name(name);
+  EXPECT_THAT(wire::result_table(result).rows.at(1), Contains("em_pass@2"));
 }
 
 TEST(RunSettings, TablesCountDocumentsAndLabelReportedScores) {

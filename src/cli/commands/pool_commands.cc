@@ -18,6 +18,7 @@
 #include "wire/model/model_label.h"
 #include "wire/results/task_notes.h"
 #include "wire/role_flag.h"
+#include "wire/task_selection.h"
 
 namespace muster::cli {
 namespace {
@@ -31,9 +32,10 @@ struct QuestionOptions {
   std::vector<std::string> jobs;
 };
 
-std::string tasks_of(const pb::JobRow& row) {
+template <typename Names>
+std::string joined_tasks(const Names& tasks) {
   std::string text;
-  for (const std::string& task : row.request().tasks()) text += (text.empty() ? "" : ",") + task;
+  for (const std::string& task : tasks) text += (text.empty() ? "" : ",") + task;
   return text;
 }
 
@@ -49,7 +51,7 @@ Json job_json(const pb::JobRow& row) {
             {"model", row.model().name()},
             {"typed_name", wire::public_model_name(row.model())},
             {"revision", row.model().path().empty() ? results::typed_names(row).revision : ""},
-            {"tasks", tasks_of(row)},
+            {"tasks", joined_tasks(row.request().tasks())},
             {"settled", row.settled_items()},
             {"total", row.total_items()},
             {"reason", row.reason()}};
@@ -63,7 +65,8 @@ std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& row
   for (const auto& row : rows) {
     const char* mark = row.request().is_private() ? " (private)" : "";
     table.add_row({row.job(), std::string(wire::to_word(row.state())).append(mark),
-                   wire::model_label(row.model()), tasks_of(row), items_of(row), row.reason()});
+                   wire::model_label(row.model()), joined_tasks(wire::selection_of(row.request())),
+                   items_of(row), row.reason()});
   }
   return table.text();
 }

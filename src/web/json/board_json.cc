@@ -30,7 +30,7 @@ Json axis_of(const Json& chance, const std::vector<BoardRow>& shown, size_t inde
   }
   if (low > high) return nullptr;
   if (chance.is_number()) take(chance.get<double>(), chance.get<double>());
-  const double margin = std::max(high - low, 1e-9) * kMargin;
+  const double margin = (high > low ? std::max(high - low, 1e-9) : 1) * kMargin;
   return {{"low", low - margin}, {"high", high + margin}};
 }
 

@@ -51,10 +51,20 @@ std::string class_cell(const pb::TaskResult& task) {
   return printable(cell, 100);
 }
 
+// Pads the number after "@", so that pass@2 precedes pass@16.
+std::string metric_sort_key(std::string name) {
+  constexpr size_t kDigits = 4;
+  const size_t at = name.find('@');
+  if (at == std::string::npos) return name;
+  const size_t end = std::min(name.find_first_not_of("0123456789", at + 1), name.size());
+  name.insert(at + 1, kDigits - std::min(kDigits, end - at - 1), ' ');
+  return name;
+}
+
 // In lm-eval's order: by name, then by filter.
 std::map<std::string, const pb::Metric*> sorted_metrics(const pb::TaskResult& task) {
   std::map<std::string, const pb::Metric*> sorted;
-  for (const pb::Metric& metric : task.metrics()) sorted[metric.name()] = &metric;
+  for (const pb::Metric& metric : task.metrics()) sorted[metric_sort_key(metric.name())] = &metric;
   return sorted;
 }
 
@@ -66,7 +76,7 @@ TableRows entry_rows(const OutlineEntry& entry) {
   const std::string classes = class_cell(task);
   TableRows rows;
   for (const auto& [key, metric] : sorted_metrics(task)) {
-    const MetricName name = split_metric_name(key);
+    const MetricName name = split_metric_name(metric->name());
     rows.push_back({"", "", name.filter, shots, metric_label(name.metric),
                     metric->traits().lower_is_better() ? "↓" : "↑", fixed4(metric->value()), "±",
                     metric->has_stderr() ? fixed4(metric->stderr()) : "N/A", votes, classes});

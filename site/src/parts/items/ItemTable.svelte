@@ -14,7 +14,7 @@
   const kHeads: Record<Schemas['ItemKind'], string> = { multiple_choice: 'Chosen', generate: 'Answer', loglikelihood: 'Log-likelihood', rolling: 'Log-likelihood' };
   const expected = (item: Schemas['ItemRow']) => item.gold ?? item.target ?? kNone;
   // An item with several requests, or with private text, has no single answer to show.
-  const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => (item.answer ?? item.loglikelihood ?? null) !== null));
+  const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => ((kind === 'generate' ? item.answer : item.loglikelihood) ?? null) !== null));
   const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
   const remarks = (item: Schemas['ItemRow']) => [
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),

@@ -23,7 +23,7 @@
     {#if interval.low_50 != null && interval.high_50 != null}
       <line class="thick" x1={x(interval.low_50)} x2={x(interval.high_50)} y1={middle} y2={middle} />
     {/if}
-    {#each [interval.low, interval.high] as end (end)}<line class="thin" x1={x(end)} x2={x(end)} y1={middle - 3.5} y2={middle + 3.5} />{/each}
+    {#each [interval.low, interval.high] as end, side (side)}<line class="thin" x1={x(end)} x2={x(end)} y1={middle - 3.5} y2={middle + 3.5} />{/each}
   {/if}
   {#if value !== null}
     {#if interval || hollow}<circle class={hollow ? 'hollow' : 'dot'} cx={x(value)} cy={middle} r={hollow ? 3.5 : 4} />
