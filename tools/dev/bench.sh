@@ -20,10 +20,11 @@ source tools/dev/lib/transformers.sh
 
 # The benchmark runs without llama.cpp, so a failed installation is not an error.
 setup_llama_cpp() {
-  if [ -x $DEPS/llama.cpp/bin/llama-perplexity ] || ! command -v micromamba > /dev/null; then return; fi
-  say "installing llama.cpp from conda-forge"
-  run micromamba create -y -q -p "$PWD/$DEPS/llama.cpp" --override-channels -c conda-forge 'llama.cpp=*=cpu*' ||
-    say "llama.cpp could not be installed"
+  if [ -f $DEPS/llama.cpp/has_native_kernels ] || ! command -v micromamba > /dev/null; then return; fi
+  say "installing llama.cpp from conda-forge, with kernels for this CPU"
+  run bench/contenders/install_llama_cpp.sh $DEPS/llama.cpp $DEPS/transformers/bin/python && return
+  say "llama.cpp could not be installed"
+  run rm -rf $DEPS/llama.cpp
 }
 
 # measure PYTHON NAME [FLAG...]: builds the programs and runs bench/NAME.py.
