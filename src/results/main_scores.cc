@@ -19,9 +19,8 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
   hasher.add_field(std::to_string(task.items()));
   hasher.add_field(std::to_string(task.num_fewshot()));
   hasher.add_field(task.num_fewshot() > 0 ? std::to_string(options.fewshot_seed) : "");
-  // What lm-eval builds depends on the model, through its chat template and its end token.
-  const bool is_from_lm_eval = request.has_lm_eval() || task.reported();
-  hasher.add_field(is_from_lm_eval ? (task.uploaded() ? "uploaded" : "") : request.manifest());
+  // Only its manifest shows whether an upload's prompts or filters were edited.
+  hasher.add_field(request.manifest());
   Json settings = score_settings(request, task);
   settings.erase("gen_kwargs");
   if (!settings.empty()) hasher.add_field(settings_id(settings));

@@ -53,6 +53,7 @@ std::vector<double> values_of(const std::string& marks, size_t count) {
 
 // "exact_match_avg@8,strict-match" becomes "exact_match,strict-match".
 std::string without_average(std::string name) {
+  if (name.starts_with("avg@")) name.insert(0, "pass@1_");  // Code tasks drop that base name.
   const size_t at = name.find("_avg@");
   if (at != std::string::npos) name.erase(at, name.find(',', at) - at);
   return name;
@@ -205,6 +206,23 @@ class RunComparer {
   std::map<std::string, std::pair<TaskComparison, PairedValues>> compared_;
 };
 
+// Whether the run's score of a group weights its tasks otherwise than by their documents. A test
+// over all documents would then be about another number.
+bool has_other_weights(const pb::JobResult& result, const TaskComparison& group) {
+  const auto total_of = [&](const pb::TaskResult& task) {
+    const pb::Metric* metric = counterpart_in(task, group.metric);
+    return metric == nullptr ? 0.0
+                             : metric->value() * static_cast<double>(wire::document_count(task));
+  };
+  for (const wire::OutlineEntry& entry : wire::result_outline(result)) {
+    if (entry.group == nullptr || entry.group->group() != group.task) continue;
+    double total = 0;
+    for (const pb::TaskResult* task : entry.tasks) total += total_of(*task);
+    return std::abs(total - total_of(wire::entry_as_task(entry))) > 1e-6;
+  }
+  return false;
+}
+
 void adjust(std::vector<TaskComparison>& all) {
   std::vector<double> p;
   for (const TaskComparison& one : all) {
@@ -276,7 +294,11 @@ std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
   if (!sources.with_groups) return all;
   for (const wire::OutlineEntry& entry : wire::result_outline(a.row.result())) {
     if (entry.group == nullptr) continue;
-    if (auto group = comparer.compare_group(entry)) groups.push_back(*std::move(group));
+    auto group = comparer.compare_group(entry);
+    if (!group || has_other_weights(a.row.result(), *group) ||
+        has_other_weights(b.row.result(), *group))
+      continue;
+    groups.push_back(*std::move(group));
   }
   adjust(groups);
   all.insert(all.end(), groups.begin(), groups.end());

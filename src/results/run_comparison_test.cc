@@ -192,6 +192,17 @@ TEST(RunComparison, AnUnscoredTaskIsNotTested) {
   EXPECT_EQ(comparison.obstacle, "the pool computed no metrics");
 }
 
+TEST(RunComparison, TheAverageOfACodeTaskIsComparedWithItsPassRate) {
+  RunItems a = run_of({{"t", "00"}}), b = run_of({{"t", "1111"}});
+  add_metric(task_of(a, 0), "pass@1,test").set_is_proportion(true);
+  pb::TaskResult& sampled = task_of(b, 0);
+  add_metric(sampled, "avg@2,test").set_is_mean(true);
+  sampled.mutable_metrics(0)->set_value(1);
+  sampled.set_items(4);
+  sampled.set_evaluated_documents(2);
+  EXPECT_EQ(compare_runs(a, b, nothing_is_ours).at(0).result.value().difference, 1);
+}
+
 TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
   RunItems a = run_of({{"t", "000"}, {"u", "000"}}), b = run_of({{"t", "111"}, {"u", "111"}});
   for (RunItems* run : {&a, &b}) {
@@ -205,6 +216,10 @@ TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
   const TaskComparison whole = compare_runs(a, b, nothing_is_ours, {.with_groups = true}).at(2);
   EXPECT_EQ(whole.common, 6);
   EXPECT_DOUBLE_EQ(whole.p_adjusted, 0.03125);
+  RunItems unweighted = a;
+  task_of(unweighted, 0).set_items(3);
+  unweighted.row.mutable_result()->mutable_groups(0)->mutable_metrics(0)->set_value(0.5);
+  EXPECT_EQ(compare_runs(unweighted, b, nothing_is_ours, {.with_groups = true}).size(), 2u);
   b.tasks.pop_back();
   EXPECT_EQ(compare_runs(a, b, nothing_is_ours, {.with_groups = true}).size(), 1u);
 }

@@ -60,11 +60,13 @@ TEST(RunSettings, ModelsWithDifferentTemplatesShareAColumn) {
   std::vector<SummaryRow> rows;
   for (const char* model : {"a", "b"}) {
     pb::JobRow run = chat_run("multiple_choice");
-    run.mutable_request()->set_manifest(model);
     run.mutable_result()->mutable_tasks(0)->set_task_digest(model);
     rows.push_back({.model = model, .run = run});
   }
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 1);
+  std::vector<SummaryRow> uploads = rows;
+  for (SummaryRow& row : uploads) row.run.mutable_request()->set_manifest(row.model);
+  EXPECT_EQ(Summary(uploads).json()["columns"].size(), 2) << "their prompts may have been edited";
   rows[1].run.mutable_result()->mutable_tasks(0)->set_documents_digest("other");
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 2);
 }
