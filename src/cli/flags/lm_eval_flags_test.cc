@@ -184,7 +184,7 @@ TEST(LmEvalFlags, FlagsThatCouldChangeAScoreAreRefused) {
         "-a enable_thinking=maybe", "--samples {}", "-E {}", "-a chat_template_args=[]",
         "--config x.yaml", "-C x.yaml", "--seed 4294967296 -f 5", "--seed 0,1,2,None -f 5",
         "-t gsm8k --gen_kwargs num_beams=4", "-t gsm8k --gen_kwargs do_sample=True",
-        "-t gsm8k --gen_kwargs max_gen_toks=5000"}) {
+        "-t gsm8k --gen_kwargs max_gen_toks=1e6"}) {
     const Parsed parsed = parse_with_model(flags);
     ASSERT_FALSE(parsed.notes) << flags;
     EXPECT_EQ(parsed.notes.error().code, Code::kUnsupported) << flags;

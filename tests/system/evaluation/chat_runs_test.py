@@ -59,7 +59,8 @@ class ChatRuns(PoolTest):
         for step in ("resolve", "build", "score"):
             self.assert_fails(self.attempt("--tasks", f"{step}_crashes"), 1, f"step '{step}' failed", "MemoryError")
         self.assert_fails(self.attempt("--tasks", "score_hangs"), 1, "did not finish within 5 s")
-        self.assert_fails(self.attempt("--tasks", "score_crashes", "--score_locally", env=CHILD), 1, "keeps its answers")
+        local = self.attempt("--tasks", "score_crashes", "--score_locally", env=CHILD)
+        self.assert_fails(local, 1, "keeps its answers")
         self.assertEqual(self.done("--tasks", "quiz")["state"], "done")
 
     def test_more_repeats_compute_only_the_new_samples(self):
