@@ -108,4 +108,4 @@ def check_document(ours, theirs):
         assert float(response[0]) == pytest.approx(reference[0], abs=TOLERANCE * (1 + len(continuation.encode())))
     for metric in theirs["metrics"]:
         if not isinstance(theirs[metric], list | tuple):
-            assert ours[metric] == pytest.approx(theirs[metric], abs=1e-9)
+            assert ours[metric] == pytest.approx(float(theirs[metric]), abs=1e-9)
