@@ -238,8 +238,8 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
   const auto found = copy.items.find(id);
   copy.has_worked = true;
+  copy.progress_at = Clock::now();  // A running batch may still name a withdrawn item.
   if (found == copy.items.end() || !found->second.is_sent) return;
-  copy.progress_at = Clock::now();
   if (type == "progress") return;
   if (type == "failed") {
     const Error error = read_failure(message, model_.folders);
