@@ -35,6 +35,11 @@ USAGE_WITHOUT_ARGUMENTS = re.compile(r"^Usage: [a-z -]+ \[OPTIONS\]\n", re.MULTI
 COMMAND_ROWS = re.compile(r"(?:^ {2,4}[a-z].*\n(?: {9,}.*\n)*)+", re.MULTILINE)
 # The flags that an earlier command describes: "  As for 'muster run': --ip, --port".
 CROSS_REFERENCE = re.compile(r"^  As for '[^']+':(.*(?:\n {9,}.*)*)", re.MULTILINE)
+# Stands for every flag of an earlier command: "  All flags of 'muster status'".
+ALL_FLAGS = re.compile(r"^  All flags of '([^']+)'$", re.MULTILINE)
+ARGUMENT_ROW = re.compile(r"^  [A-Z_]+ {2,}.*\n(?: {9,}.*\n)*", re.MULTILINE)
+# The only part of the description of --config that differs between commands.
+CONFIG_SECTION = re.compile(r"such as \[\w+\]")
 HELP_WIDTH = 100
 DESCRIPTION_INDENT = " " * 30
 SECTION = re.compile(r"^### ([^\n]+)\n\n```text\n(.*?)^```$", re.MULTILINE | re.DOTALL)
@@ -81,15 +86,36 @@ def wrap(line: str, indent: str) -> str:
     return textwrap.fill(line, HELP_WIDTH, subsequent_indent=indent, break_on_hyphens=False) + "\n"
 
 
-def refer_to_earlier_rows(text: str, command: Command, first_use: dict[str, Command]) -> str:
-    """Replaces option rows that an earlier command has verbatim by their names. Adds the others to `first_use`."""
-    names: dict[Command, list[str]] = {}
-    for row in OPTION_ROW.findall(text):
-        if (source := first_use.setdefault(row, command)) != command:
-            names.setdefault(source, []).extend(OPTION_NAMES.findall(row))
-            text = text.replace(row, "")
-    lines = [f"  As for '{' '.join(source)}': {', '.join(flags)}" for source, flags in names.items()]
-    return text + "\n" + "".join(wrap(line, DESCRIPTION_INDENT) for line in lines)
+def row_key(row: str) -> str:
+    """Returns a text that is equal for rows with the same meaning."""
+    return CONFIG_SECTION.sub("", " ".join(row.split()))
+
+
+class SharedRows:
+    """Remembers the rows of earlier commands, so that each is printed once."""
+
+    def __init__(self) -> None:
+        self._first_use: dict[str, Command] = {}
+        self._options: dict[Command, set[str]] = {}
+
+    def replace(self, text: str, command: Command) -> str:
+        """Drops the arguments that an earlier command describes, and replaces such options by references."""
+        for row in ARGUMENT_ROW.findall(text):
+            if self._first_use.setdefault(row_key(row), command) != command:
+                text = text.replace(row, "")
+        rows = {row_key(row): row for row in OPTION_ROW.findall(text)}
+        included = [other for other, keys in self._options.items() if len(keys) > 1 and keys.issubset(rows)]
+        base = max(included, key=lambda other: len(self._options[other]), default=None)
+        self._options[command] = set(rows)
+        names: dict[Command, list[str]] = {}
+        for key, row in rows.items():
+            if (source := self._first_use.setdefault(key, command)) != command:
+                text = text.replace(row, "")
+                if base is None or key not in self._options[base]:
+                    names.setdefault(source, []).extend(OPTION_NAMES.findall(row))
+        lines = [f"  All flags of '{' '.join(base)}'"] if base else []
+        lines += [f"  As for '{' '.join(source)}': {', '.join(flags)}" for source, flags in names.items()]
+        return text + "\n" + "".join(wrap(line, DESCRIPTION_INDENT) for line in lines)
 
 
 def names_only(rows: re.Match[str]) -> str:
@@ -98,21 +124,21 @@ def names_only(rows: re.Match[str]) -> str:
     return wrap("  " + ", ".join(names), "  ")
 
 
-def shorten(text: str, command: Command, first_use: dict[str, Command]) -> str:
+def shorten(text: str, command: Command, shared: SharedRows) -> str:
     """Returns a help text without --help, its examples, and what the reference has elsewhere."""
     for needless in (HELP_ROW, EXAMPLES, USAGE_WITHOUT_ARGUMENTS):
         text = needless.sub("", text)
     if subcommands(text):
         text = COMMAND_ROWS.sub(names_only, text)
-    text = EMPTY_GROUP.sub("", refer_to_earlier_rows(text, command, first_use))
+    text = EMPTY_GROUP.sub("", shared.replace(text, command))
     return re.sub(r"\n{3,}", "\n\n", text).rstrip() + "\n"
 
 
 def generate(bin_dir: Path) -> str:
     """Returns the Markdown that belongs between the markers."""
-    first_use: dict[str, Command] = {}
+    shared = SharedRows()
     sections = [
-        f"### {' '.join(command)}\n\n```text\n{shorten(text, command, first_use)}```\n"
+        f"### {' '.join(command)}\n\n```text\n{shorten(text, command, shared)}```\n"
         for program in PROGRAMS
         for command, text in walk(bin_dir, (program,))
     ]
@@ -130,9 +156,11 @@ def split_page(page: str) -> tuple[str, str, str]:
 
 def read_flags(page: str) -> dict[Command, set[str]]:
     """Returns the flags of every command in the page's generated reference."""
-    flags = {}
+    flags: dict[Command, set[str]] = {}
     for title, text in SECTION.findall(split_page(page)[1]):
         rows = ["-h, --help", *OPTION_NAMES.findall(text), *CROSS_REFERENCE.findall(text)]
+        for base in ALL_FLAGS.findall(text):
+            rows.extend(flags[tuple(base.split())])
         flags[tuple(title.split())] = {name.strip() for row in rows for name in row.split(",")}
     return flags
 
