@@ -42,7 +42,7 @@ void add_share_flags(CLI::App& command, bool& share_weights, client::ShareOption
                               "machines of this job. Their owners can copy it")
                     ->group(kGroup);
   command.add_option("--share_with", options.owners, "Use only the machines of these owners")
-      ->type_name("OWNER,...")
+      ->type_name("OWNER")
       ->delimiter(',')
       ->check(line_of_text(kMostNameBytes))
       ->needs(share)

@@ -53,7 +53,7 @@ CLI::Option* add_slurm_flags(CLI::App& command, SlurmFlags& flags, const std::st
       .add_option("--slurm_address", flags.address,
                   "Where compute nodes reach the server (default: the server's address, or this "
                   "machine's host name if the server is local)")
-      ->type_name("HOST[:PORT]")
+      ->type_name("ADDRESS")
       ->check(host_with_port())
       ->needs(slurm)
       ->group(kGroup);

@@ -151,7 +151,7 @@ class OwnBenchmark(PoolTest):
         self.assertEqual(len(self.requests(path, "--gold_format", "index1")), 3)
         self.assert_fails(run(f"{path},tinyMMLU"), 78, "quiz.csv: line 2")
         self.assert_fails(run("tinyMMLU", "--gold_format", "text"), 2, "only to a benchmark file")
-        self.assert_fails(run(path, "--apply_chat_template"), 78, "lm-eval is not installed here")
+        self.assert_fails(run(path, "--samples", "x"), 78, "lm-eval cannot read a benchmark file")
         self.assert_fails(run(self.path("absent.csv")), 78, "absent.csv")
         self.assert_fails(run(self.write("quiz.xlsx", "PK\3\4")), 78, "CSV UTF-8")
         self.write("quiz.task.json", '{"gold_fromat": "index0"}')

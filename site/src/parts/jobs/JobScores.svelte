@@ -23,7 +23,7 @@
 {/if}
 {#if reused > 0}<p class="second small-text">{counted(reused, 'item')} reused the answers of earlier jobs.</p>{/if}
 {#if detail.reported}
-  <p class="second small-text"><strong>Reported scores.</strong> The pool computed the model’s answers, and the submitter scored them{#if detail.report?.source}{' with '}<bdi>{detail.report.source}</bdi>{/if}. Such scores are not checked and never ranked.</p>
+  <p class="second small-text"><strong>Reported scores.</strong> The pool computed the model’s answers, and the submitter scored {#if detail.report?.source}them with <bdi>{detail.report.source}</bdi>{:else}them{/if}. Such scores are not checked and never ranked.</p>
 {:else if detail.uploaded}
   <p class="second small-text">{scores.length > 0 ? 'These scores use the submitter’s own questions and expected answers.' : 'The pool computes no scores for this job.'} Uploaded jobs are never ranked, whatever their tasks are called.</p>
 {:else}
