@@ -45,6 +45,7 @@ def test_options_and_models_that_vllm_lacks(vllm: Vllm, llama: Path, tmp_path: P
     assert_failed(vllm.load(llama, gguf_file="model.gguf"), "is not used with gguf_file")
     assert_failed(vllm.load(llama, device="cuda"), "was built for the device cpu")
     assert_failed(vllm.load(tiny.save(tiny.model("rwkv"), tmp_path / "rwkv")), "lacks the architecture RwkvForCausalLM")
+    assert_failed(vllm.load(llama, max_length=513), "max_length up to 512")
     rope = {"rope_type": "longrope", "short_factor": [1.0] * 16, "long_factor": [2.0] * 16, "factor": 4.0}
     tiny.edit_json(llama / "config.json", rope_parameters=rope | {"original_max_position_embeddings": 128})
     assert_failed(vllm.load(llama), "max_length below 128")
@@ -72,6 +73,13 @@ def test_a_fault_at_load(vllm: Vllm, llama: Path, fault: str, words: str) -> Non
     assert_failed(vllm.load(llama), words)
 
 
+def test_a_fault_beyond_a_long_window(vllm: Vllm, tmp_path: Path) -> None:
+    tiny.save(tiny.model("mistral", head_dim=32, sliding_window=400), tmp_path)
+    vllm.start(tmp_path)
+    (vllm.controls / "no_window").touch()
+    assert_failed(vllm.load(tmp_path), "vLLM's scores differ from transformers'")
+
+
 def test_running_out_of_memory(vllm: Vllm, llama: Path) -> None:
     vllm.configure(kv_cache_memory_bytes=256 << 10)
     assert_failed(vllm.load(llama), "out of memory: vLLM has room for 223 of the model's 512 positions")
@@ -79,7 +87,7 @@ def test_running_out_of_memory(vllm: Vllm, llama: Path) -> None:
     vllm.start(llama)
     too_long, short = vllm.answers([generation(STORY * 4), generation()])
     assert_failed(too_long, "vLLM has room for")
-    assert (too_long["cause"], short["type"]) == ("gpu fault", "scores")
+    assert not too_long.get("cause") and short["type"] == "scores"
     (vllm.controls / "out_of_memory").touch()
     for _ in range(2):
         for answer in vllm.answers([generation(), ["a", "b"]]):

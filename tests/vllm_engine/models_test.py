@@ -117,6 +117,21 @@ def test_quantized_checkpoints(vllm: Vllm, native: Engine, trained: Any, tmp_pat
     assert found == pytest.approx(expected, abs=2 * vllm.ready["tolerance"])  # It applies per 1 + tokens.
 
 
+@pytest.mark.parametrize(("method", "words"), [("fp8", "differ from transformers'"), ("awq", "rounding noise")])
+def test_a_noisy_kernel_is_refused(vllm: Vllm, trained: Any, tmp_path: Path, method: str, words: str) -> None:
+    packed, _ = save_quantized(trained, method, tmp_path)
+    (vllm.controls / "noise").touch()
+    assert words in vllm.load(packed, dtype="bfloat16")["message"]
+
+
+def test_a_checkpoint_cannot_choose_an_fp8_cache(vllm: Vllm, trained: Any, tmp_path: Path) -> None:
+    packed, _ = save_quantized(trained, "fp8", tmp_path)
+    settings = FORMATS["fp8"] | {"quant_method": "fp8", "kv_cache_scheme": {"type": "float", "num_bits": 8}}
+    tiny.edit_json(packed / "config.json", quantization_config=settings)
+    vllm.start(packed, dtype="bfloat16")
+    assert vllm.take_records("cache_dtypes")[-1] == "bfloat16"
+
+
 def test_damaged_quantized_checkpoints(vllm: Vllm, trained: Any, tmp_path: Path) -> None:
     packed, _ = save_quantized(trained, "awq", tmp_path)
     tensors = safetensors.torch.load((packed / "model.safetensors").read_bytes())

@@ -72,8 +72,12 @@ def _install() -> None:
         is_decoding = len(batch["query"]) == len(batch["seq_lens"])
         if _control("wrong_decoding" if is_decoding else "wrong_prefill").exists():
             batch["scale"] *= 1.05
+        if _control("no_window").exists():
+            batch["sliding_window"] = -1
         _record("attention_rows", len(batch["query"]))
         attention(**batch)
+        if _control("noise").exists():
+            batch["output"] *= 1 + torch.randn_like(batch["output"])
 
     def record_preemption(*arguments: Any, **keywords: Any) -> Any:
         _record("preemptions", 1)
@@ -82,7 +86,9 @@ def _install() -> None:
     def configure(arguments: dict[str, Any]) -> Any:
         more = json.loads(_control("arguments.json").read_text())
         os.environ["VLLM_USE_V2_MODEL_RUNNER"] = str(int(more.pop("runner", "V1") == "V2"))
-        return driver.configure(arguments | _ARGUMENTS | more)
+        config = driver.configure(arguments | _ARGUMENTS | more)
+        _record("cache_dtypes", config.cache_config.cache_dtype)
+        return config
 
     _custom_ops.cpu_attention_with_kv_cache = faulty_attention
     PrefixScheduler._preempt_request = record_preemption

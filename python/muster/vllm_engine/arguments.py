@@ -1,11 +1,13 @@
 """Decides whether vLLM can run a model as the other engines do, and with which engine arguments."""
 
 import copy
+import math
 from typing import Any
 
 import torch
 import vllm
 from vllm.platforms import current_platform
+from vllm.utils.torch_utils import get_kv_cache_quant_algo_string
 
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.options import Options
@@ -49,6 +51,13 @@ def longest_input(model: Description) -> int:
     return limits.input
 
 
+def check_positions(model_config: Any, max_input: int) -> None:
+    """Replaces vLLM's check, which environment.py turns off. Its kernels would read past their RoPE table."""
+    declared, _ = model_config.model_arch_config.derived_max_model_len_and_key
+    if math.isfinite(declared) and max_input > (positions := model_config.get_and_verify_max_len(-1)):
+        raise _refusal(f"is used for this model only with a max_length up to {positions}")
+
+
 def weight_bytes(model: Description) -> int:
     return model.checkpoint.size_bytes if model.is_quantized else model.weight_bytes
 
@@ -57,6 +66,7 @@ def for_model(options: Options, model: Description, max_input: int) -> dict[str,
     return {
         "model": str(options.model_directory.absolute()),
         "dtype": model.dtype,
+        "kv_cache_dtype": _cache_dtype(model),
         "max_model_len": max_input + 1,
         "runner": "generate",
         "config_format": "hf",
@@ -69,6 +79,15 @@ def for_model(options: Options, model: Description, max_input: int) -> dict[str,
         # By default, a quantized checkpoint may lack tensors.
         "model_loader_extra_config": {"enable_weights_track": True} if model.is_quantized else {},
     }
+
+
+def _cache_dtype(model: Description) -> str:
+    """Overrides a checkpoint that asks for a quantized cache. Others keep "auto", which some kernels require."""
+    for config in (model.config, model.config.get_text_config()):
+        quantization = getattr(config, "quantization_config", None) or {}
+        if quantization.get("kv_cache_scheme") or get_kv_cache_quant_algo_string(quantization):
+            return model.dtype
+    return "auto"
 
 
 def _refusal(reason: str) -> EngineError:

@@ -64,7 +64,7 @@ class VllmEngine(Backend):
             length = len(task.tokens) + (task.max_new_tokens - 1 if isinstance(task, Prompt) else 0)
             if length > self._driver.max_input:
                 message = f"out of memory: a request has {length} tokens, vLLM has room for {self._driver.max_input}"
-                self._refused[task] = GpuFault(message)
+                self._refused[task] = EngineError(Code.FAILED, message)  # A GpuFault would restart the engine.
         fitting = [task for task in tasks if task not in self._refused]
         work: list[Prompt | Branch] = [*to_branches([task for task in fitting if isinstance(task, Sequence)])]
         work += [task for task in fitting if isinstance(task, Prompt)]
@@ -101,6 +101,7 @@ class VllmEngine(Backend):
         expected = reference.plain_pass(options, model, self.device, text)
         devices.release_memory()
         config = configure(arguments.for_model(options, model, self.max_input) | self._placement())
+        arguments.check_positions(config.model_config, self.max_input)
         self._driver: Driver = Driver(config, model.tokenizer, self.vocabulary)
         room = f"vLLM has room for {self._driver.max_input} of the model's {self.max_input} positions"
         if self._driver.max_input < len(text.tokens):

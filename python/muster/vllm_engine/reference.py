@@ -6,24 +6,27 @@ from dataclasses import dataclass, replace
 import numpy as np
 import torch
 
-from muster.engine.base.errors import NOT_FINITE, Code, as_engine_error
+from muster.engine.base.errors import NOT_FINITE, Code, as_engine_error, is_out_of_memory
 from muster.engine.base.options import Options
 from muster.engine.model.description import Description
 from muster.engine.model.weights import load_model
-from muster.engine.scoring.limits import length_limits
+from muster.engine.scoring.limits import LengthLimits, length_limits
 from muster.engine.scoring.network import Network
-from muster.engine.scoring.probe import Probe, tolerance_for
+from muster.engine.scoring.probe import Probe, probe_tokens, tolerance_for
 from muster.engine.scoring.sequences import LOG_PROBABILITY, Branch, Sequence, TokenScores
 from muster.engine.self_check import failure
 from muster.vllm_engine.driver import Driver
 
 _MAX_SHARE_OF_TOLERANCE = 0.5  # Of the root mean square difference. Single tokens differ by more.
 _MAX_SHARE_OF_GUESSING = 0.75  # Of the loss of a uniform guess. Trained models have less than half.
+# A noisy kernel must not widen its own tolerance without bound.
+_MAX_MULTIPLE_OF_REFERENCE, _MAX_TOLERANCE_WITHOUT_REFERENCE = 3.0, 1.0
+_MAX_CHECKED_WINDOW = 8192
 
 
 @dataclass(frozen=True)
 class Reference:
-    scores: TokenScores
+    scores: dict[Sequence, TokenScores]
     tolerance: float
     notes: list[str]
 
@@ -41,9 +44,29 @@ def plain_pass(options: Options, model: Description, device: str, text: Sequence
 def _plain_pass(options: Options, model: Description, text: Sequence) -> Reference:
     loaded = load_model(options, model)
     network = Network(loaded.model, lambda: None)
-    probe = Probe(network, text.tokens + text.targets[-1:], length_limits(loaded.model, model.max_length))
-    scores, _ = network.score([text.tokens], np.arange(len(text.tokens)), np.array(text.targets))
-    return Reference(scores, probe.tolerance(model.parameters), loaded.notes)
+    limits = length_limits(loaded.model, model.max_length)
+    tolerance = Probe(network, text.tokens + text.targets[-1:], limits).tolerance(model.parameters)
+    scores = {text: _score(network, text)}
+    if longer := _beyond_window(text, limits, network.vocabulary):
+        try:
+            scores[longer] = _score(network, longer)
+        except Exception as error:
+            if not is_out_of_memory(error):
+                raise
+    return Reference(scores, tolerance, loaded.notes)
+
+
+def _beyond_window(text: Sequence, limits: LengthLimits, vocabulary: int) -> Sequence | None:
+    """Puts `text` after a filler. The filler is reversed, because even a faulty model would predict a repetition."""
+    if not len(text.tokens) // 2 < limits.window <= min(_MAX_CHECKED_WINDOW, limits.input - 1):
+        return None
+    filler = probe_tokens(text.tokens[::-1], vocabulary, min(limits.window, limits.input - len(text.tokens)))
+    return Sequence(filler + text.tokens, text.targets)
+
+
+def _score(network: Network, text: Sequence) -> TokenScores:
+    rows = np.arange(len(text.tokens))[-len(text.targets) :]
+    return network.score([text.tokens], rows, np.array(text.targets))[0]
 
 
 def checked_tolerance(driver: Driver, model: Description, text: Sequence, reference: Reference | None) -> float:
@@ -59,13 +82,18 @@ def checked_tolerance(driver: Driver, model: Description, text: Sequence, refere
         guessing = math.log(model.config.get_text_config().vocab_size)
         if -scores[:, LOG_PROBABILITY].mean() > _MAX_SHARE_OF_GUESSING * guessing:
             raise failure("in vLLM, the quantized model predicts plain English hardly better than chance")
+        if tolerance > (limit := _MAX_TOLERANCE_WITHOUT_REFERENCE):
+            raise failure(f"vLLM's rounding noise needs a tolerance of {tolerance:.2g}; the limit is {limit:.2g}")
         return tolerance
-    tolerance = max(tolerance, reference.tolerance)
-    # A noisy kernel must not widen its own limit. Quantized kernels may also round the activations.
-    limit = _MAX_SHARE_OF_TOLERANCE * (tolerance if model.is_quantized else reference.tolerance)
-    if not (error := _difference(scores, reference.scores)) <= limit:
-        raise failure(f"vLLM's scores differ from transformers' by {error:.2g} per token; the limit is {limit:.2g}")
-    return tolerance
+    # The pool may use transformers' tolerance, so this also applies to kernels that quantize the activations.
+    limit = _MAX_SHARE_OF_TOLERANCE * reference.tolerance
+    for one, expected in reference.scores.items():
+        if len(one.tokens) > driver.max_input:
+            continue
+        found = scores if one is text else driver.run(Branch(one.tokens, [one]))
+        if not (error := _difference(found, expected)) <= limit:
+            raise failure(f"vLLM's scores differ from transformers' by {error:.2g} per token; the limit is {limit:.2g}")
+    return min(max(tolerance, reference.tolerance), _MAX_MULTIPLE_OF_REFERENCE * reference.tolerance)
 
 
 def _difference(first: TokenScores, second: TokenScores) -> float:
