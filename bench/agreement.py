@@ -103,7 +103,7 @@ def run_texts(options: argparse.Namespace) -> bool:
     from bench import text_agreement  # It changes the environment, which the pool must not inherit.
 
     model = Path(MODELS, options.model or "SmolLM2-135M-Instruct")
-    return text_agreement.run(model, options.dtype or "bfloat16", options.texts, options.tokens)
+    return text_agreement.run(model, options.dtype or "bfloat16", options.texts, options.tokens, options.generators)
 
 
 def main() -> int:
@@ -116,6 +116,7 @@ def main() -> int:
     parser.add_argument("--items", type=int, default=100, help="of each task")
     parser.add_argument("--texts", type=int, default=20, help="honest texts to generate")
     parser.add_argument("--tokens", type=int, default=1024, help="of each text")
+    parser.add_argument("--generators", nargs="+", choices=HONEST, default=[*HONEST], help="run only their texts")
     options = parser.parse_args()
     if min(options.items, options.texts, options.tokens) < 1:
         parser.error("--items, --texts and --tokens must be at least 1")

@@ -169,22 +169,25 @@ class Tally:
         charged = self.refuted + sum(share > 1 for share in self.honest)
         print(f"honest: {self.tokens} tokens, {len(self.honest) + self.refuted} checks, {self.repairs} repairs, "
               f"{charged} would be charged; the largest difference is {max(self.honest, default=0):.2f} of the limit")
-        print(f"swapping {statistics.fmean(self.swaps):.1%} of the tokens: refuted in {sum(self.caught_swapper)} of "
-              f"{len(self.caught_swapper)} checks")
+        if self.swaps:
+            print(f"swapping {statistics.fmean(self.swaps):.1%} of the tokens: refuted in {sum(self.caught_swapper)} "
+                  f"of {len(self.caught_swapper)} checks")
         for name, shares in ((GUESS, self.guessed), ("the text's true median", self.guessed_median)):
             print(f"guessing {name}: caught in {sum(share > 1 for share in shares)} of {len(shares)} texts; "
-                  f"the smallest difference is {min(shares):.2f} of the limit")
+                  f"the smallest difference is {min(shares):.2f} of the limit", flush=True)
         return not charged and all(self.caught_swapper) and min(self.guessed) > 1
 
 
-def run(model: Path, dtype: str, texts: int, tokens: int) -> bool:
+def run(model: Path, dtype: str, texts: int, tokens: int, generators: list[str]) -> bool:
     """Whether no honest machine would be charged, and both cheats were caught in every text."""
     options, tally = Options(model, "cpu", dtype, threads=1), Tally()
     every = list(requests(options, texts, tokens))
+    passed = False
     with native_machine(options) as native:
         machines = {name: transformers_machine(options, name, tally.swaps) for name in ("sdpa", "eager")}
         machines["native"] = native
-        for name, author in machines.items():
+        for name in generators:
+            author = machines[name]
             own = [request for index, request in enumerate(every) if GENERATORS[index % len(GENERATORS)] == name]
             print(f"{name}: tolerance {author.tolerance:.2g}, generating {len(own)} texts", flush=True)
             answers = author.answer([request | {"swap": True} for request in own if name == SWAPPER] + own)
@@ -195,6 +198,6 @@ def run(model: Path, dtype: str, texts: int, tokens: int) -> bool:
                 for checker in machines.values():
                     if checker is not author:
                         tally.check(request, versions, author, checker)
-                print(f"  text {request['noise_seed']}: {tally.repairs} repairs, {tally.refuted} refuted and "
-                      f"{tally.caught_swapper.count(False)} missed so far", flush=True)
-    return tally.report()
+                print(f"totals after text {request['noise_seed']}:")
+                passed = tally.report()
+    return passed
