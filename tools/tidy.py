@@ -137,12 +137,29 @@ class Tidy:
                 with open(key, "w"):
                     pass
             return True
+        if len(group) > 1 and (suspects := self.suspects(group, done.stdout)):
+            for _, key in set(group) - suspects:
+                with open(key, "w"):
+                    pass
+            return all([self.look([one]) for one in sorted(suspects)])
         half = len(group) // 2
         clean = half > 0 and all([self.look(group[:half]), self.look(group[half:])])
         if clean:
             errors = [line for line in done.stdout.splitlines() if "error:" in line]
             print(f"clang-tidy: {group[0][0]} to {group[-1][0]} pass only in smaller groups, which is slower:", *errors[:5], sep="\n  ", flush=True)
         return clean
+
+    @staticmethod
+    def suspects(group: list[tuple[str, str]], output: str) -> set[tuple[str, str]]:
+        """The files with the findings of a joined run. Empty if it did not compile or has a finding in a header."""
+        errors = re.findall(r"^(\S+):(\d+):\d+: error:", output, re.MULTILINE)
+        if "clang-diagnostic-error" in output or any(not path.endswith("/whole.cc") for path, _ in errors):
+            return set()
+        by_line = []
+        for one in group:
+            with open(one[0]) as file:
+                by_line += [one] * file.read().count("\n")
+        return {by_line[int(line) - 1] for _, line in errors}
 
     def look_at_once(self, paths):
         """Here, so that the checks are those of the tree."""
