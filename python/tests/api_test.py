@@ -88,7 +88,7 @@ def test_wait_times_out_and_cancel_ends_only_its_run(loopback):
     ("arguments", "kind", "text"),
     [
         ({}, muster.UnavailableError, "server"),
-        ({"tasks": "tinyMMLV"}, muster.UnsupportedError, "tinyMMLV"),
+        ({"tasks": "mmlu", "num_fewshot": 9}, muster.UnsupportedError, "5 few-shot examples"),
         ({"tasks": []}, muster.UsageError, "tasks is empty"),
         ({"model": "run/checkpoint-*"}, muster.UsageError, "one model"),
         ({"limt": 3}, muster.UsageError, "limt"),

@@ -90,11 +90,12 @@ void add_worker_flags(CLI::App& command, WorkerOptions& options) {
   command
       .add_option(
           "--device", options.device,
-          "Where to compute: auto, cpu, cuda or cuda:N; auto uses all usable GPUs, or else the CPU")
+          "Where to compute; auto uses all usable GPUs or else the CPU, and cuda:N one card")
       ->check([](const std::string& text) {
         const auto device = parse_device(text);
         return device ? std::string() : device.error().message;
       })
+      ->type_name("auto|cpu|cuda")
       ->capture_default_str();
   command
       .add_option("--engine", options.engine,
