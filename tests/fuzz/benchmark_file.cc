@@ -76,8 +76,8 @@ std::vector<std::string> seeds() {
           "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
           "question\tanswer\n\"a\" b\t12\n",
           utf16,
-          R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
-          R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})",
+          (R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
+           R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})"),
           "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
           R"({"context": "a", "target": [1.10, "b"]})",
           with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",
