@@ -292,6 +292,18 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
   return fail(refused.code == Code::kUnavailable ? line_->nobody(refused.message) : refused);
 }
 
+// The server refuses to change a record while it writes an earlier change to it.
+template <typename Reply, typename Call>
+Result<Reply> PoolClient::call_to_change(const Call& send) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  for (std::chrono::milliseconds pause(20);; pause *= 2) {
+    auto reply = call<Reply>(send, kTries);
+    const bool is_busy = !reply && reply.error().code == Code::kTryLater;
+    if (!is_busy || std::chrono::steady_clock::now() >= deadline) return reply;
+    std::this_thread::sleep_for(pause);
+  }
+}
+
 Status PoolClient::check_capabilities(const pb::JobRequest& request) {
   wire::Needs needs = wire::needs_of(request);
   needs.features[pb::FEATURE_PRIVATE_RUNS] = request.is_private();
@@ -403,15 +415,14 @@ Status PoolClient::require_feature(pb::Feature feature, const std::string& actio
 Result<pb::RemoveMachineReply> PoolClient::remove_machine(const pb::RemoveMachine& asked) {
   if (asked.pause())
     MUSTER_TRY_STATUS(require_feature(pb::FEATURE_PAUSE, "pause or resume machines"));
-  return call<pb::RemoveMachineReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.RemoveMachine(context, asked, out); },
-      kTries);
+  return call_to_change<pb::RemoveMachineReply>([&](auto& stub, auto* context, auto* out) {
+    return stub.RemoveMachine(context, asked, out);
+  });
 }
 
 Result<pb::CancelReply> PoolClient::cancel(const pb::CancelJob& asked) {
-  return call<pb::CancelReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.Cancel(context, asked, out); },
-      kTries);
+  return call_to_change<pb::CancelReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Cancel(context, asked, out); });
 }
 
 Result<pb::WhyReply> PoolClient::why(const std::string& what) {
@@ -459,9 +470,8 @@ Result<pb::PardonReply> PoolClient::pardon(const std::string& machine) {
 Result<pb::PardonReply> PoolClient::pardon(const pb::Pardon& request) {
   if (request.resume())
     MUSTER_TRY_STATUS(require_feature(pb::FEATURE_PAUSE, "pause or resume machines"));
-  return call<pb::PardonReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); },
-      kTries);
+  return call_to_change<pb::PardonReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Pardon(context, request, out); });
 }
 
 Result<pb::BeginUploadReply> PoolClient::begin_upload(const pb::BeginUpload& asked) {
@@ -551,24 +561,22 @@ Result<pb::TokenList> PoolClient::tokens(bool all) {
 
 Result<pb::RevokeTokenReply> PoolClient::trust_token(const pb::TrustToken& asked) {
   MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
-  return call<pb::RevokeTokenReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.TrustToken(context, asked, out); },
-      kTries);
+  return call_to_change<pb::RevokeTokenReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.TrustToken(context, asked, out); });
 }
 
 Result<pb::RemoveMachineReply> PoolClient::trust_machine(const pb::TrustMachine& asked) {
   MUSTER_TRY_STATUS(require_feature(pb::FEATURE_TRUST, "trust machines"));
-  return call<pb::RemoveMachineReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.TrustMachine(context, asked, out); },
-      kTries);
+  return call_to_change<pb::RemoveMachineReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.TrustMachine(context, asked, out); });
 }
 
 Result<pb::RevokeTokenReply> PoolClient::revoke_token(const std::string& id) {
   pb::RevokeToken request;
   request.set_id(id);
-  return call<pb::RevokeTokenReply>(
-      [&](auto& stub, auto* context, auto* out) { return stub.RevokeToken(context, request, out); },
-      kTries);
+  return call_to_change<pb::RevokeTokenReply>([&](auto& stub, auto* context, auto* out) {
+    return stub.RevokeToken(context, request, out);
+  });
 }
 
 Status PoolClient::watch(const std::string& job,

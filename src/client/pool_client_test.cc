@@ -10,6 +10,7 @@
 
 #include "dial/listener_for_test.h"
 #include "muster/v1/pool.grpc.pb.h"
+#include "wire/failure.h"
 #include "wire/model/capabilities.h"
 
 namespace muster::client {
@@ -94,6 +95,27 @@ TEST(PoolClientTest, ARequestWithNewOptionsNeverReachesAnOldServer) {
   service.release = 2;
   EXPECT_TRUE(pool.submit(request));
   EXPECT_EQ(service.submissions, 2);
+}
+
+class BusyTwice final : public pb::Pool::Service {
+ public:
+  grpc::Status Cancel(grpc::ServerContext*, const pb::CancelJob*, pb::CancelReply* reply) override {
+    if (++calls <= 2) *reply->mutable_failure() = wire::to_failure({Code::kTryLater, "busy"});
+    return grpc::Status::OK;
+  }
+  std::atomic<int> calls = 0;
+};
+
+TEST(PoolClientTest, CancelWaitsWhileTheJobIsBeingUpdated) {
+  BusyTwice service;
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.RegisterService(&service);
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  const auto server = builder.BuildAndStart();
+  PoolClient pool({.address = "127.0.0.1:" + std::to_string(port), .insecure = true});
+  EXPECT_TRUE(pool.cancel({}));
+  EXPECT_EQ(service.calls, 3);
 }
 
 }  // namespace

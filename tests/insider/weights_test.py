@@ -50,7 +50,8 @@ class SharedWeights(PoolTest):
         self.assertEqual((reply.data, reply.failure.code), (b"", "not permitted"))
         self.assertIn("is not lent to a job that shares this file", reply.failure.message)
         self.assertEqual(self.download(self.bob).failure.code, "not permitted")
-        self.muster("cancel", self.row.job)
+        cancelled = self.muster("cancel", self.row.job)
+        self.assertEqual(cancelled.returncode, 0, cancelled.stderr)
         self.assertEqual(self.download(lent_certificate).failure.code, "not permitted")
         self.assertTrue(lent.alive() and other.alive())
 
