@@ -142,6 +142,7 @@ const std::vector<Bound> kListedBounds = {
     name("TaskResult.output_type"),
     text("TaskResult.alias"),
     binary("TaskResult.documents_digest"),
+    binary("TaskResult.definition_digest"),
     name("GroupResult.group"),
     text("GroupResult.alias"),
     name("GroupResult.version"),
