@@ -8,14 +8,17 @@ import pytest
 import safetensors.torch
 import tiny
 import torch
+import transformers
+from transformers.integrations import accelerate
 
-from muster.engine import cli
+from muster.engine import cli, self_check
 from muster.engine import engine as engine_module
 from muster.engine.base.cgroups import free_memory
 from muster.engine.base.errors import Code, EngineError
+from muster.engine.base.options import Options
 from muster.engine.base.requests import Decoding, Generate, Loglikelihood
 from muster.engine.generation import batch, continuation, sampling
-from muster.engine.model import cards, devices
+from muster.engine.model import cards, description, devices, weights
 from muster.engine.scoring import network
 
 GB = 10**9
@@ -53,6 +56,40 @@ def test_old_and_full_cards_are_named_and_skipped(four_cards, capsys):
     assert problems == ["CUDA error: no kernel image (compute capability 6.1)", "its memory is full", "", ""]
     assert devices.gpu_placement(10 * GB, devices.free_gpu_bytes()) == {"device_map": {"": 3}}
     assert list(devices.gpu_placement(30 * GB, devices.free_gpu_bytes())["max_memory"]) == [2, 3]
+
+
+@pytest.mark.parametrize("free_gb", [(60, 30), (30, 60), (48, 48), (24, 24, 24, 24), (73, 3), (11,) * 8])
+@pytest.mark.parametrize("method", [None, "compressed-tensors"])
+def test_a_model_is_spread_in_proportion_to_the_room(free_gb, method, llama, monkeypatch):
+    sizes = {"hidden_size": 5120, "intermediate_size": 25600, "num_hidden_layers": 64, "num_attention_heads": 64}
+    config = transformers.Qwen3Config(num_key_value_heads=8, **sizes)  # Qwen3-32B
+    with torch.device("meta"):
+        model = transformers.AutoModelForCausalLM.from_config(config, dtype=torch.bfloat16)
+    config.quantization_config = method and {"quant_method": method}
+    counts = {"parameters": model.num_parameters(), "block_parameters": description.largest_block(model)}
+    described = replace(description.describe(Options(model=llama, dtype="bfloat16")), config=config, **counts)
+    monkeypatch.setattr(accelerate, "get_max_memory", dict)
+    placement = weights.placement_for(described, [free * GB for free in free_gb])
+    assert isinstance(placement["device_map"], dict) == bool(method)
+    places = accelerate._get_device_map(model, placement["device_map"], placement.get("max_memory"), None)
+    assert set(places.values()) <= set(range(len(free_gb)))
+    part_bytes, _ = accelerate.compute_module_sizes(model)
+    for card, free in enumerate(free_gb):
+        used = sum(part_bytes[name] for name, place in places.items() if place == card) / GB
+        assert used < min(free - 0.75, 65.5 * free / sum(free_gb) + 3)
+
+
+def test_copies_between_cards_are_checked_in_both_directions(monkeypatch):
+    def copy(tensor, target):
+        moved = tensor * ((getattr(tensor, "card", None), target.index) != (2, 1))
+        moved.card = target.index
+        return moved
+
+    monkeypatch.setattr(torch.Tensor, "to", copy)
+    gpus = [torch.device("cuda", index) for index in range(3)]
+    self_check.check_copies(gpus[:2])
+    with pytest.raises(EngineError, match="copies from cuda:2 to cuda:1 are corrupt"):
+        self_check.check_copies(gpus)
 
 
 def test_falling_back_to_the_cpu_gives_a_note(llama, monkeypatch):
@@ -98,13 +135,14 @@ def test_a_sound_device_passes_the_self_check(model_type, options, as_gpu, tmp_p
     ("owner", "name", "fault", "message"),
     [
         (torch.nn.functional, "linear", lambda f, x, *rest: f(x if x.itemsize == 8 else x * 1.001, *rest), "products"),
+        (torch.nn.functional, "silu", lambda f, x: f(x) + torch.randn_like(x), "identical passes"),
         (network, "token_scores", lambda f, logits, *rest: f(logits * 1.01, *rest), "scores differ"),
         (sampling, "_gumbel_noise", lambda f, steps, tokens: f(steps, tokens + 1), "sampling chooses"),
         (batch, "advance", lambda f, rows, logits: f(rows, logits.flip(0)), "of generated tokens differ"),
         (continuation, "choose", lambda f, steps, logits: f(steps[::-1], logits), r"\d generated tokens differ"),
         (continuation.Continuation, "check", lambda f, row, logits: f(row, logits.flip(0)), "rejects its own"),
     ],
-    ids=["products", "scores", "noise", "rows", "settings", "drafts"],
+    ids=["products", "noisy kernel", "scores", "noise", "rows", "settings", "drafts"],
 )
 def test_a_faulty_device_fails_the_load(owner, name, fault, message, as_gpu, llama, monkeypatch):
     sound = getattr(owner, name)

@@ -64,7 +64,7 @@ def test_no_network_and_no_token(monkeypatch):
 def test_placement():
     assert devices.gpu_placement(10 * GB, [16 * GB, 24 * GB]) == {"device_map": {"": 1}}
     spread = devices.gpu_placement(30 * GB, [16 * GB, 24 * GB])
-    assert (spread["device_map"], list(spread["max_memory"])) == ("auto", [0, 1])
+    assert (spread["device_map"], list(spread["max_memory"])) == ("sequential", [0, 1])
     with pytest.raises(EngineError, match=r"need 40\.0 GB, the GPUs have room for 33\.6 GB"):
         devices.gpu_placement(40 * GB, [16 * GB, 24 * GB])
 

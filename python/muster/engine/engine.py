@@ -16,7 +16,7 @@ from muster.engine.model.weights import load_model
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.limits import length_limits
 from muster.engine.scoring.network import Network
-from muster.engine.scoring.probe import PROBE_TEXT, Probe
+from muster.engine.scoring.probe import PROBE_TEXT, Probe, probe_tokens
 from muster.engine.scoring.queue import ScoreQueue
 from muster.engine.scoring.scorer import Scorer
 from muster.engine.scoring.sequences import Sequence
@@ -39,6 +39,7 @@ class Engine(Backend):
         loaded = load_model(options, self.description)
         self._network = Network(loaded.model, tick)
         self._devices = {parameter.device for parameter in loaded.model.parameters()}
+        self_check.check_copies(self._devices)
         self.device = loaded.device
         self.numeric_class = devices.numeric_class(self.description.dtype, self.device)
         self.memory_bytes = self.description.memory_bytes
@@ -58,6 +59,8 @@ class Engine(Backend):
         if self.device == "cuda":
             for device in self._devices:
                 self_check.check_arithmetic(device, self._network.dtype)
+            text = probe_tokens(self.encoder.encode(PROBE_TEXT), self.vocabulary, min(self.max_input, 64) + 1)
+            self_check.check_repeatability(self._network.plain_logits, text, self._network.dtype)
             self_check.check(self, self._network.plain_logits, limits.stable if self._probe.is_causal else 0)
         self.note = "; ".join(loaded.notes + ([] if self._probe.is_causal else [_NOT_CAUSAL]))
         for line in loaded.log_lines + ([f"note: {self.note}"] if self.note else []):

@@ -1,8 +1,9 @@
 """Compares an engine with a plain computation at load, so that untested hardware cannot give a wrong number."""
 
+import itertools
 import math
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 
 import numpy as np
@@ -31,6 +32,7 @@ _SETTINGS = (
 )
 _MAX_OUTLIERS = 1  # In 16 bits, an honest choice is occasionally beyond the tolerance.
 _MAX_RELATIVE_ERROR = {torch.float32: 2e-5, torch.float16: 4e-3, torch.bfloat16: 3e-2}
+_MAX_REPEAT_ERROR = {torch.float32: 0.01, torch.float16: 0.25, torch.bfloat16: 0.25}  # In nats per token.
 
 
 def check_arithmetic(device: torch.device, dtype: torch.dtype) -> None:
@@ -45,6 +47,24 @@ def check_arithmetic(device: torch.device, dtype: torch.dtype) -> None:
     error = float((compute(inputs.to(device)).cpu() - expected).norm() / expected.norm())
     if not error <= _MAX_RELATIVE_ERROR[dtype]:
         raise failure(f"matrix products on {device} have a relative error of {error:.2g}")
+
+
+def check_copies(devices: Collection[torch.device]) -> None:
+    """With broken peer-to-peer copies, a model that is spread over cards would agree with its own plain pass."""
+    random = torch.Generator().manual_seed(0)
+    for source, target in itertools.permutations(devices, 2):
+        for size in (1 << 6, 1 << 20):
+            values = torch.rand(size, generator=random)  # The target's memory may still hold the previous ones.
+            if not torch.equal(values.to(source).to(target).cpu(), values):
+                raise failure(f"copies from {source} to {target} are corrupt; check the IOMMU and PCIe ACS settings")
+
+
+def check_repeatability(plain_logits: PlainLogits, text: Tokens, dtype: torch.dtype) -> None:
+    """A noisy kernel widens the measured tolerance. A model that is merely sensitive repeats its scores."""
+    first, second = (_logprobs(plain_logits(text[:-1]).cpu().double(), text[1:]) for _ in range(2))
+    error, limit = math.dist(first, second) / math.sqrt(len(first)), _MAX_REPEAT_ERROR[dtype]
+    if error > limit:
+        raise failure(f"two identical passes differ by {error:.2g} per token; the limit is {limit:.2g}")
 
 
 def check(backend: Backend, plain_logits: PlainLogits, max_one_pass: int = sys.maxsize) -> None:

@@ -14,7 +14,7 @@ from muster.engine.scoring.limits import LengthLimits, length_limits
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.probe import Probe, probe_tokens, tolerance_for
 from muster.engine.scoring.sequences import LOG_PROBABILITY, Branch, Sequence, TokenScores
-from muster.engine.self_check import failure
+from muster.engine.self_check import check_repeatability, failure
 from muster.vllm_engine.driver import Driver
 
 _MAX_SHARE_OF_TOLERANCE = 0.5  # Of the root mean square difference. Single tokens differ by more.
@@ -46,6 +46,7 @@ def _plain_pass(options: Options, model: Description, text: Sequence) -> Referen
     network = Network(loaded.model, lambda: None)
     limits = length_limits(loaded.model, model.max_length)
     tolerance = Probe(network, text.tokens + text.targets[-1:], limits).tolerance(model.parameters)
+    check_repeatability(network.plain_logits, text.tokens[:1] + text.targets[:64], network.dtype)
     scores = {text: _score(network, text)}
     if longer := _beyond_window(text, limits, network.vocabulary):
         try:

@@ -90,10 +90,11 @@ uint64_t card_room(uint64_t free_bytes) {
 }
 
 uint64_t weight_memory(const pb::ModelPin& model, const pb::Engine& engine) {
-  // A quantization package keeps the weights packed. The KV cache comes on top, and only the worker
-  // knows that size.
+  // A quantization package keeps the weights packed, except for one that unpacks them in the first
+  // forward pass. The KV cache comes on top, and only the worker knows that size.
+  const bool stays_packed = !model.packages().empty() && model.packages(0) != "compressed-tensors";
   const uint64_t weights =
-      engine.maps_files() || !model.packages().empty() || packs_weights(engine, model)
+      engine.maps_files() || stays_packed || packs_weights(engine, model)
           ? std::min(model.bytes(), kMaxCountedSize)
           : (model.dtype() == "float32" ? 4 : 2) * std::min(model.parameters(), kMaxCountedSize);
   return weights + weights / 10;

@@ -141,6 +141,10 @@ TEST(ModelNeeds, QuantizedWeightsNeedTheirPackageAndTheirPackedSize) {
   EXPECT_TRUE(can_run(worker, pin).error().message.starts_with("lacks bitsandbytes"));
   worker.mutable_offers(0)->add_packages("bitsandbytes");
   EXPECT_TRUE(can_run(worker, pin));
+  pin.set_packages(0, "compressed-tensors");
+  pin.set_quantization("compressed-tensors");
+  EXPECT_EQ(weight_memory(pin, worker.offers(0)), 154 * kGigabyte);
+  EXPECT_EQ(weight_memory(pin, offer_of(*find_engine("vllm"))), 44 * kGigabyte);
 }
 
 TEST(ModelNeeds, AnOlderWorkerGetsOnlyWhatItCanApply) {

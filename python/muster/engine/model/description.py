@@ -37,6 +37,7 @@ class Description:
     checkpoint: Checkpoint
     adapter: Checkpoint | None
     parameters: int
+    block_parameters: int  # Of the largest part that must stay on one device.
     dtype: str
     max_length: int
     notes: list[str]
@@ -51,10 +52,19 @@ class Description:
         return self.is_quantized and quantization_of(self.config).get("quant_method") in _DEQUANTIZED_METHODS
 
     @property
+    def is_unpacked_late(self) -> bool:
+        """Whether the first forward pass unpacks them. Doing so at load would drop the activations' quantization."""
+        return self.is_quantized and quantization_of(self.config).get("quant_method") == "compressed-tensors"
+
+    @property
     def weight_bytes(self) -> int:
-        if self.is_quantized and not self.is_dequantized:
+        if self.is_quantized and not self.is_dequantized and not self.is_unpacked_late:
             return self.checkpoint.size_bytes
         return self.parameters * (4 if self.dtype == "float32" else 2)
+
+    @property
+    def block_bytes(self) -> int:
+        return self.block_parameters * (4 if self.dtype == "float32" else 2)
 
     @property
     def memory_bytes(self) -> int:
@@ -99,10 +109,17 @@ def describe(options: Options) -> Description:
         checkpoint=checkpoint,
         adapter=adapter,
         parameters=parameters,
+        block_parameters=largest_block(skeleton),
         dtype=_automatic_dtype(config, checkpoint, parameters) if options.dtype == "auto" else options.dtype,
         max_length=options.max_length or _max_length(config, tokenizer),
         notes=notes,
     )
+
+
+def largest_block(skeleton: Any) -> int:
+    whole = skeleton._no_split_modules or ()
+    parts = (module.parameters(recurse=type(module).__name__ in whole) for module in skeleton.modules())
+    return max(sum(int(parameter.numel()) for parameter in part) for part in parts)
 
 
 def head_note(head: str, embedding: str) -> str:

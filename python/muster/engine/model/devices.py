@@ -29,15 +29,20 @@ def free_gpu_bytes() -> list[int]:
     return [card["free_bytes"] for card in found["cards"]]
 
 
-def gpu_placement(weight_bytes: int, free_bytes: list[int]) -> dict[str, Any]:
+def gpu_placement(weight_bytes: int, free_bytes: list[int], block_bytes: int = 0) -> dict[str, Any]:
     """Arguments for from_pretrained: the emptiest GPU if the weights fit there, else all GPUs that have room."""
     usable = [cards.room(free) for free in free_bytes]
     if weight_bytes <= max(usable):
         return {"device_map": {"": usable.index(max(usable))}}
     if weight_bytes <= sum(usable):
-        # Layers cannot be divided, so a card may exceed its room by half of its reserve.
-        limits = {index: (room + free_bytes[index]) // 2 for index, room in enumerate(usable) if room}
-        return {"device_map": "auto", "max_memory": limits}
+        limits: dict[int, int] = {}
+        for index, room in enumerate(usable):
+            if room:
+                # Blocks cannot be divided, and transformers leaves room for one more on the first card.
+                share = weight_bytes * room // sum(usable) + (1 if limits else 2) * block_bytes
+                ceiling = (room + free_bytes[index]) // 2
+                limits[index] = min(share, ceiling) if any(usable[index + 1 :]) else ceiling
+        return {"device_map": "sequential", "max_memory": limits}  # "auto" gives unequal cards equal shares.
     raise EngineError(
         Code.FAILED, f"the weights need {weight_bytes / 1e9:.1f} GB, the GPUs have room for {sum(usable) / 1e9:.1f} GB"
     )

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import torch
+from transformers.integrations.accelerate import infer_auto_device_map
 
 from muster.engine.base.errors import Code, EngineError, as_engine_error
 from muster.engine.base.options import Options
@@ -33,7 +34,7 @@ def load_model(options: Options, description: Description) -> LoadedModel:
     if options.device == "cpu":
         return _load(options, description, {})
     try:
-        loaded = _load(options, description, devices.gpu_placement(description.weight_bytes, devices.free_gpu_bytes()))
+        loaded = _load(options, description, placement_for(description, devices.free_gpu_bytes()))
         used = sorted({parameter.device.index for parameter in loaded.model.parameters()})
         loaded.log_lines.append("computing on " + ", ".join(map(torch.cuda.get_device_name, used)))
         return loaded
@@ -47,6 +48,17 @@ def load_model(options: Options, description: Description) -> LoadedModel:
     loaded = _load(options, description, {})
     (loaded.notes if devices.has_gpu() else loaded.log_lines).append(f"computing on the CPU: {reason}")
     return loaded
+
+
+def placement_for(description: Description, free_bytes: list[int]) -> dict[str, Any]:
+    placement = devices.gpu_placement(description.weight_bytes, free_bytes, description.block_bytes)
+    if not description.is_unpacked_late or "max_memory" not in placement:
+        return placement
+    # transformers would fill the cards by the packed sizes.
+    config, dtype = copy.deepcopy(description.config), getattr(torch, description.dtype)
+    with torch.device("meta"):
+        skeleton = description.auto_class.from_config(config, dtype=dtype, trust_remote_code=False)
+    return {"device_map": infer_auto_device_map(skeleton, placement["max_memory"], skeleton._no_split_modules)}
 
 
 def _check_size(options: Options, description: Description) -> None:
