@@ -41,6 +41,13 @@ def test_only_free_memory_counts() -> None:
         for_cards(None, GB, cards(0, problem="its memory is full"))
 
 
+def test_the_cache_holds_no_more_than_a_full_batch(vllm: Vllm, llama: Path) -> None:
+    vllm.configure(max_num_seqs=4)
+    vllm.start(llama)
+    assert vllm.ready["room_tokens"] == 0
+    assert vllm.take_records("cache_blocks")[-1] == str((4 + 1) * 17)  # 513 tokens take 17 blocks.
+
+
 def assert_private(vllm: Vllm) -> None:
     engine = psutil.Process(vllm.process.pid)
     sockets = [one for process in (engine, *engine.children(recursive=True)) for one in process.net_connections()]

@@ -86,8 +86,8 @@ def test_running_out_of_memory(vllm: Vllm, llama: Path) -> None:
     vllm.configure(kv_cache_memory_bytes=384 << 10)
     vllm.start(llama)
     too_long, short = vllm.answers([generation(STORY * 4), generation()])
-    assert_failed(too_long, "vLLM has room for")
-    assert not too_long.get("cause") and short["type"] == "scores"
+    assert_failed(too_long, f"max_length={vllm.ready['room_tokens']}")
+    assert too_long["cause"] == "cache too small" and short["type"] == "scores"
     (vllm.controls / "out_of_memory").touch()
     for _ in range(2):
         for answer in vllm.answers([generation(), ["a", "b"]]):

@@ -83,6 +83,10 @@ def _install() -> None:
         _record("preemptions", 1)
         return preempt(*arguments, **keywords)
 
+    def record_blocks(scheduler: Any, **arguments: Any) -> None:
+        _record("cache_blocks", arguments["kv_cache_config"].num_blocks)
+        super(PrefixScheduler, scheduler).__init__(**arguments)
+
     def configure(arguments: dict[str, Any]) -> Any:
         more = json.loads(_control("arguments.json").read_text())
         os.environ["VLLM_USE_V2_MODEL_RUNNER"] = str(int(more.pop("runner", "V1") == "V2"))
@@ -92,6 +96,7 @@ def _install() -> None:
 
     _custom_ops.cpu_attention_with_kv_cache = faulty_attention
     PrefixScheduler._preempt_request = record_preemption
+    PrefixScheduler.__init__ = record_blocks
     vars(engine)["configure"] = configure
     _record("usage_statistics", is_usage_stats_enabled())
 

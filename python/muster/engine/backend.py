@@ -29,6 +29,7 @@ class Backend(abc.ABC):
     numeric_class: str
     memory_bytes: int
     note: str
+    room_tokens = 0  # The longest input that fits into the KV cache, if that is below `max_input`.
 
     def __init__(self, options: Options, tick: Callable[[], None]) -> None:
         self._options = options

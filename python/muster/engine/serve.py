@@ -133,6 +133,7 @@ class _Session:
                 "kinds": KINDS,
                 "parameters": engine.description.parameters,
                 "memory_bytes": engine.memory_bytes,
+                "room_tokens": engine.room_tokens,
                 "tolerance": tolerance,
                 "note": printable(engine.note),
             }

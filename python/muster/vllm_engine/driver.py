@@ -29,6 +29,18 @@ def configure(arguments: dict[str, Any]) -> Any:
     return config
 
 
+def _executor_class(config: Any) -> type:
+    class BoundedExecutor(Executor.get_class(config)):  # type: ignore[misc]
+        def determine_available_memory(self) -> list[int]:
+            """Limits the KV cache to a full batch of the longest texts. One more covers vLLM's reserved block."""
+            workers = self.get_kv_cache_specs()
+            text_bytes = max(sum(one.max_memory_usage_bytes(config) for one in layers.values()) for layers in workers)
+            limit = (config.scheduler_config.max_num_seqs + 1) * text_bytes
+            return [min(available, limit) for available in super().determine_available_memory()]
+
+    return BoundedExecutor
+
+
 class Driver:
     """Submits the passes that the workers' readers ask for. After an exception it must not be used again."""
 
@@ -41,7 +53,7 @@ class Driver:
             cls._running.pop().engine_core.shutdown()
 
     def __init__(self, config: Any, tokenizer: Any, vocabulary: int) -> None:
-        self._vllm = LLMEngine(config, Executor.get_class(config), log_stats=False)
+        self._vllm = LLMEngine(config, _executor_class(config), log_stats=False)
         self._running.append(self._vllm)
         self._vllm.collective_rpc("muster_attach", args=(tokenizer, vocabulary))
         self.max_input: int = config.model_config.max_model_len - 1

@@ -9,7 +9,7 @@ import vllm
 
 from muster.engine import self_check
 from muster.engine.backend import Backend, Outcomes, Task
-from muster.engine.base.errors import Code, EngineError, GpuFault, as_engine_error, log
+from muster.engine.base.errors import CacheTooSmall, Code, EngineError, GpuFault, as_engine_error, log
 from muster.engine.base.options import Options
 from muster.engine.model import cards, devices
 from muster.engine.scoring.encoding import Encoder, Prompt
@@ -62,9 +62,9 @@ class VllmEngine(Backend):
         self._wanted.update(tasks)
         for task in tasks:
             length = len(task.tokens) + (task.max_new_tokens - 1 if isinstance(task, Prompt) else 0)
-            if length > self._driver.max_input:
-                message = f"out of memory: a request has {length} tokens, vLLM has room for {self._driver.max_input}"
-                self._refused[task] = EngineError(Code.FAILED, message)  # A GpuFault would restart the engine.
+            if length > (room := self._driver.max_input):
+                message = f"a request has {length} tokens, vLLM has room for {room}"
+                self._refused[task] = CacheTooSmall(f"{message}; use more GPUs or max_length={room}")
         fitting = [task for task in tasks if task not in self._refused]
         work: list[Prompt | Branch] = [*to_branches([task for task in fitting if isinstance(task, Sequence)])]
         work += [task for task in fitting if isinstance(task, Prompt)]
@@ -93,9 +93,11 @@ class VllmEngine(Backend):
     def _start(self) -> None:
         options, model = self._options, self.description
         self._placement()  # Refuses a model that is too large before any weights are read.
-        for index in range(torch.cuda.device_count() if self.device == "cuda" else 0):
+        gpus = [torch.device("cuda", index) for index in range(torch.cuda.device_count()) if self.device == "cuda"]
+        for gpu in gpus:
             devices.use_full_precision()
-            self_check.check_arithmetic(torch.device("cuda", index), getattr(torch, model.dtype))
+            self_check.check_arithmetic(gpu, getattr(torch, model.dtype))
+        self_check.check_copies(gpus)
         tokens = probe_tokens(self.encoder.encode(PROBE_TEXT), self.vocabulary, min(_PROBE_TOKENS, self.max_input) + 1)
         text = Sequence(tokens[:-1], tokens[1:])
         expected = reference.plain_pass(options, model, self.device, text)
@@ -107,6 +109,7 @@ class VllmEngine(Backend):
         if self._driver.max_input < len(text.tokens):
             raise GpuFault(f"out of memory: {room}")
         if self._driver.max_input < self.max_input:
+            self.room_tokens = self._driver.max_input
             log(room)
         self._driver.tolerance = reference.checked_tolerance(self._driver, model, text, expected)
         self.note = "; ".join(expected.notes if expected else [*model.notes, _NO_REFERENCE])

@@ -47,6 +47,15 @@ class GpuFault(EngineError):
         super().__init__(Code.FAILED, message)
 
 
+class CacheTooSmall(EngineError):
+    """A request exceeds the KV cache. The worker spreads the model over more cards if it can."""
+
+    cause = "cache too small"
+
+    def __init__(self, message: str) -> None:
+        super().__init__(Code.FAILED, message)
+
+
 def is_out_of_memory(error: BaseException) -> bool:
     """Recognizes failed allocations. PyTorch reports those of the CPU as a plain RuntimeError."""
     phrases = ("out of memory", "can't allocate memory", "cannot allocate memory", "bad_alloc", "alloc_failed")
