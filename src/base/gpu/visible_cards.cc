@@ -62,6 +62,8 @@ Result<DeviceChoice> parse_device(const std::string& device) {
 Result<std::string> select_device(const std::string& device) {
   MUSTER_TRY(const DeviceChoice choice, parse_device(device));
   for (const auto& [name, value] : choice.variables) ::setenv(name.c_str(), value.c_str(), 1);
+  // vLLM assumes nvidia-smi's order. A user's own numbers keep CUDA's default, fastest first.
+  if (std::getenv(kCudaCards) == nullptr) ::setenv("CUDA_DEVICE_ORDER", "PCI_BUS_ID", 0);
   return choice.kind;
 }
 

@@ -25,8 +25,8 @@ struct DeviceChoice {
 // Reads --device: auto, cpu, cuda or cuda:N. kInvalidArgument for anything else.
 Result<DeviceChoice> parse_device(const std::string& device);
 
-// Also hides the other cards from this process, and returns the kind. Call it before any thread
-// starts.
+// Also hides the other cards from this process, and returns the kind. If the user has chosen no
+// cards, they are numbered as in nvidia-smi. Call it before any thread starts.
 Result<std::string> select_device(const std::string& device);
 
 }  // namespace muster
