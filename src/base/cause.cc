@@ -42,6 +42,8 @@ std::string to_string(Cause cause) {
       return "unreadable config";
     case Cause::kNeedsClient:
       return "needs client";
+    case Cause::kCacheTooSmall:
+      return "cache too small";
   }
   return "";
 }

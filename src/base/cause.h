@@ -30,6 +30,7 @@ enum class Cause : uint8_t {
   kBadSigningRequest,
   kUnreadableConfig,  // The native engine cannot read a model's config.json.
   kNeedsClient,       // lm-eval must build and score the tasks on the researcher's machine.
+  kCacheTooSmall,     // A request exceeds the KV cache of sound cards.
 };
 
 // The cause's name on the wire, which never changes and is never empty.

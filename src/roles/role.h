@@ -74,6 +74,7 @@ struct ScoreItems {
 // Withdraw these items. An answer that is in flight may still arrive.
 struct StopScoring {
   std::vector<uint64_t> ids;
+  bool ends_loan = false;  // The machine is no longer lent, so no further items are expected.
 };
 using Command = std::variant<PinModel, FreezeRequests, Evaluate, LoadModel, UnloadModel,
                              PrefetchModel, ScoreItems, StopScoring, ReadRecords, ReadDigests,

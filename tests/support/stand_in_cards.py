@@ -25,6 +25,8 @@ class Card(TypedDict, total=False):
     free_bytes: int
     problem: str
     failing_engines: list[str]  # Their self-check fails.
+    hangs: bool  # Its load never ends.
+    room_tokens: int  # Its part of the KV cache.
     waits_for: int  # It computes only once this many copies of its engine have received items.
     fault: str  # At an item: "lost" also fails later loads, "memory" does not, and "memory once" does not recur.
 
@@ -93,9 +95,10 @@ def _result(item: Message) -> Any:
 class _Engine:
     def __init__(self, folder: Path, name: str, step_seconds: float) -> None:
         self.folder, self.name, self.step_seconds = folder, name, step_seconds
-        self.visible = os.environ["CUDA_VISIBLE_DEVICES"]
+        self.visible = os.environ.get("CUDA_VISIBLE_DEVICES", "0")
         cards: list[Card] = json.loads((folder / "cards").read_text())
         self.cards = [cards[int(number)] for number in self.visible.split(",")]
+        self.room = sum(card.get("room_tokens", 0) for card in self.cards)
         self.fault = self.cards[0].get("fault")
         self.fault_marker = folder / f"fault-{self.visible}"
 
@@ -113,10 +116,15 @@ class _Engine:
         elif self.fault == "lost" and self.fault_marker.exists():
             send(worker, failed | {"message": "no such device"})
             return
+        elif self.cards[0].get("hangs"):
+            self.fault_marker.touch()
+            receive(worker)
         if self.name == "vllm":  # The real one has children too.
             child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (self.folder / "grandchild").write_text(str(child.pid))
-        send(worker, {"type": "ready", "id": 0, "numeric_class": f"approximate-{self.name}-{device}"})
+        numeric_class = f"approximate-{self.name}-{device}"
+        send(worker, {"type": "ready", "id": 0, "numeric_class": numeric_class, "room_tokens": self.room})
+        (self.folder / f"ready-{self.visible}").touch()
         select.select([worker], [], [])
         (self.folder / f"busy-{self.name}-{self.visible}").touch()
         while len(list(self.folder.glob(f"busy-{self.name}-*"))) < self.cards[0].get("waits_for", 0):
@@ -147,6 +155,10 @@ class _Engine:
                     continue
                 queue.remove(item)
                 request = item["requests"][0]
+                if self.room and len(request.get("prefix", [])) > self.room:
+                    refusal = {"type": "failed", "code": "failed", "cause": "cache too small", "message": "no room"}
+                    send(worker, refusal | {"id": item["id"]})
+                    continue
                 prompt = request[0] if isinstance(request, list) else request["context"]
                 with (self.folder / "work").open("a") as log:
                     log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
@@ -160,7 +172,8 @@ def main() -> None:
     if command == "serve":
         engine.serve(socket.socket(fileno=int(flags[flags.index("--fd") + 1])))
     else:
-        print(json.dumps(engine.list_cards() if command == "cards" else {"visible": engine.visible, "flags": flags}))
+        seen = {"visible": engine.visible, "order": os.environ.get("CUDA_DEVICE_ORDER"), "flags": flags}
+        print(json.dumps(engine.list_cards() if command == "cards" else seen))
 
 
 if __name__ == "__main__":

@@ -103,6 +103,8 @@ Result<io::EngineProcess::Options> engine_options(const WorkerOptions& options) 
                                                  .limits = {low_priority, options.memory_bytes}},
                                     .probe = logging_probe(probe),
                                     .unload_after = options.idle_time(low_priority)};
+  engine.keeps_slow_model = options.unload_after.empty();
+  engine.warn = [](const std::string& text) { spdlog::warn("{}", text); };
   MUSTER_TRY(engine.probe_interval, probe_interval());
   engine.abilities = engine.probe({});
   if (!probe.may_change()) engine.probe = nullptr;

@@ -43,7 +43,7 @@ void add_lender_limits(CLI::App& command, WorkerOptions& options) {
   command
       .add_option("--unload_after", options.unload_after,
                   "How long an idle engine keeps its model in memory (default: 1m, or 15m with "
-                  "--priority normal)")
+                  "--priority normal; during a job, no limit if the load took over 10s)")
       ->type_name("DURATION")
       ->check(cli::duration());
   command

@@ -45,6 +45,15 @@ pb::ItemRequests sampling_item(uint64_t seed) {
   return trial_item(request);
 }
 
+// Appends each copy's fault to `text`.
+std::string trial_faults(const io::EngineGroup& group, std::string text = "") {
+  for (const io::EngineGroup::Fault& fault : group.faults()) {
+    text.append(text.empty() ? "" : "; ")
+        .append(group.on_gpu() ? fault.error.in(fault.place()).message : fault.error.message);
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<std::vector<roles::Scores>> EngineTrial::ask(const Requests& items) {
@@ -56,18 +65,25 @@ Result<std::vector<roles::Scores>> EngineTrial::ask(const Requests& items) {
   }
   std::vector<roles::Scores> answers(next_id_ - first_id);
   const auto deadline = TrialClock::now() + std::chrono::minutes(5);
-  for (size_t missing = answers.size(); missing > 0 || !group_.is_loaded();) {
+  for (size_t missing = answers.size(); missing > 0 || group_.has_loading_copy();) {
     if (is_stopped_()) return fail(Code::kInterrupted, "interrupted");
-    if (TrialClock::now() > deadline) return fail(Code::kFailed, "no answer within 5 minutes");
+    if (TrialClock::now() > deadline) {
+      const std::string late =
+          group_.on_gpu() ? "GPU " + card_ids(group_.busy_cards()) : "the engine";
+      return fail(Code::kFailed,
+                  trial_faults(
+                      group_, late + (missing > 0 ? " did not answer" : " did not load the model") +
+                                  " within 5 minutes"));
+    }
     for (roles::ItemScored& answer : group_.step(-1).answers) {
       if (answer.id < first_id) continue;  // Of an earlier call that failed.
       MUSTER_TRY(answers.at(answer.id - first_id), std::move(answer.scores));
       --missing;
     }
-    if (const auto& fault = group_.fault()) {
-      return fail(group_.on_gpu() ? fault->error.in(fault->place) : fault->error);
-    }
+    // During the load, the other copies may have faults of their own.
+    if (!group_.faults().empty() && !items.empty()) break;
   }
+  if (!group_.faults().empty()) return fail(Code::kFailed, trial_faults(group_));
   return answers;
 }
 

@@ -53,6 +53,25 @@ std::string EngineGroup::describe() const {
   return engine_ + " on " + std::to_string(cards) + (cards == 1 ? " GPU" : " GPUs");
 }
 
+std::string EngineGroup::Fault::place() const {
+  return engine + (cards.empty() ? " on the CPU" : " on GPU " + card_ids(cards));
+}
+
+bool EngineGroup::has_loading_copy() const {
+  return std::ranges::any_of(copies_, &Copy::is_loading);
+}
+
+bool EngineGroup::has_ready_copy() const { return std::ranges::any_of(copies_, &Copy::is_ready); }
+
+std::vector<int> EngineGroup::busy_cards() const {
+  std::vector<int> cards;
+  for (const Copy& copy : copies_) {
+    if (copy.is_loading() || !copy.items.empty())
+      cards.insert(cards.end(), copy.cards.begin(), copy.cards.end());
+  }
+  return cards;
+}
+
 void EngineGroup::add(roles::ScoreItems lease) {
   const uint64_t number = next_lease_++;
   for (roles::ScoreItem& item : lease.items) {
@@ -114,8 +133,7 @@ void EngineGroup::assign_leases() {
     const std::string prompt = first_prompt(items.begin()->second.item);
     Copy& best = *std::ranges::min_element(copies_, {}, [&](const Copy& copy) {
       const auto uncached = prompt.end() - std::ranges::mismatch(prompt, copy.last_prompt).in1;
-      const bool is_loading = !copy.is_ready && (copy.child || copy.must_start);
-      return std::tuple(is_loading, copy.items.size(), uncached);
+      return std::tuple(copy.is_loading(), copy.items.size(), uncached);
     });
     if (best.items.empty()) best.progress_at = Clock::now();
     best.last_prompt = first_prompt(items.rbegin()->second.item);
@@ -157,8 +175,12 @@ void EngineGroup::send_changes(Copy& copy) {
   }
   std::map<uint64_t, Json> by_lease;
   for (auto& [id, pending] : copy.items) {
-    if (!std::exchange(pending.is_sent, true))
-      by_lease[pending.lease].push_back(item_message(pending.item));
+    if (std::exchange(pending.is_sent, true)) continue;
+    by_lease[pending.lease].push_back(item_message(pending.item));
+    for (const pb::Request& request : pending.item.requests.requests()) {
+      if (tight_room_ == 0 && request.generation().max_tokens() >= copy.room_tokens)
+        tight_room_ = copy.room_tokens;
+    }
   }
   for (auto& [lease, items] : by_lease)
     copy.child->send({{"type", "score"}, {"items", std::move(items)}});
@@ -222,6 +244,7 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
   }
   numeric_class_ = reported;
   copy.tolerance = get_number(reply, "tolerance").value_or(0);
+  copy.room_tokens = static_cast<uint64_t>(get_int(reply, "room_tokens").value_or(0));
   copy.is_ready = true;
   copy.progress_at = Clock::now();
   return {};
@@ -244,6 +267,10 @@ void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional
   if (type == "failed") {
     const Error error = read_failure(message, model_.folders);
     const Cause cause = to_cause(get_string(message, "cause").value_or(""));
+    if (cause == Cause::kCacheTooSmall && on_gpu_ && model_.can_spread(copy.cards)) {
+      faults_.push_back({engine_, copy.cards, {error.code, error.message, cause}});
+      return drop_all_copies();
+    }
     return cause == Cause::kGpuFault ? on_failure(copy, error, id) : answer(copy, id, fail(error));
   }
   if (!files) files = model_.check_files();
@@ -300,15 +327,33 @@ void EngineGroup::on_failure(Copy& copy, const Error& error, std::optional<uint6
   // A child that dies while idle is replaced when it is needed.
   copy.must_start = was_ready && (was_hung || !copy.items.empty());
   copy.is_dropped = !is_loaded_ || (on_gpu_ && (!was_ready || ++copy.faults >= kMaxCardFaults));
-  if (!fault_ && (on_gpu_ || copy.is_dropped)) {
-    fault_ = Fault{on_gpu_ ? engine_ + " on GPU " + card_ids(copy.cards) : describe(), error};
-  }
+  if (on_gpu_ || copy.is_dropped) record_fault(copy, error);
   if (!copy.is_dropped && !was_hung && !copy.items.empty()) {
     const uint64_t id = item.value_or(copy.items.begin()->first);
     if (!on_gpu_ || ++copy.items.at(id).faults >= kMaxItemFaultsOnGpus) {
       answer(copy, id, fail(Code::kFailed, error.message));
     }
   }
+  unassign_items(copy);
+}
+
+void EngineGroup::record_fault(const Copy& copy, const Error& error) {
+  const Fault fault{engine_, copy.cards, error, copy.is_dropped};
+  if (on_gpu_) events_.gpu_faults.push_back(fault);
+  const auto earlier = std::ranges::find(faults_, copy.cards, &Fault::cards);
+  if (earlier == faults_.end()) return faults_.push_back(fault);
+  earlier->is_dropped = copy.is_dropped;
+}
+
+void EngineGroup::drop_all_copies() {
+  for (Copy& copy : copies_) {
+    end_child(copy);
+    unassign_items(copy);
+    copy.is_dropped = true;
+  }
+}
+
+void EngineGroup::unassign_items(Copy& copy) {
   for (auto& [id, pending] : std::exchange(copy.items, {})) {
     Items& lease = unassigned_[pending.lease];
     lease.emplace(id, std::move(pending));

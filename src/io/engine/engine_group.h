@@ -39,8 +39,21 @@ class EngineGroup {
     bool must_generate = false;  // A load fails if the engine cannot generate with this model.
     // Called before a load, and before answers are accepted.
     std::function<Status()> check_files = [] { return Status(); };
+    // Whether a copy can get more room than these cards have. If so, a request that exceeds their
+    // KV cache fails the group instead of its item.
+    std::function<bool(const std::vector<int>&)> can_spread = [](const auto&) { return false; };
+  };
+  struct Fault {
+    std::string engine;
+    std::vector<int> cards;
+    Error error;
+    bool is_dropped = false;
+
+    // "vllm on GPU 3" or "native on the CPU".
+    [[nodiscard]] std::string place() const;
   };
   struct Events {
+    std::vector<Fault> gpu_faults;
     std::vector<uint64_t> progress;  // Items that are being computed, or wait for a busy child.
     std::vector<roles::ItemScored> answers;
     uint64_t computed_tokens = 0;
@@ -59,6 +72,13 @@ class EngineGroup {
   std::vector<roles::ScoreItems> take_leases();
 
   [[nodiscard]] bool is_loaded() const { return is_loaded_; }
+  // is_loaded() waits only a minute for slow copies, and stays true while copies restart.
+  [[nodiscard]] bool has_loading_copy() const;
+  [[nodiscard]] bool has_ready_copy() const;
+  // The cards of the copies that are loading or have items.
+  [[nodiscard]] std::vector<int> busy_cards() const;
+  // The tokens that a copy has room for, once it got a text that may grow longer. Otherwise 0.
+  [[nodiscard]] uint64_t tight_room() const { return tight_room_; }
   [[nodiscard]] bool has_failed() const { return copies_.empty(); }
   // Whether other programs keep a child that has work from running.
   [[nodiscard]] bool is_starved() const { return is_starved_; }
@@ -69,12 +89,9 @@ class EngineGroup {
   // "vllm on 8 GPUs" or "native on the CPU".
   [[nodiscard]] std::string describe() const;
 
-  struct Fault {
-    std::string place;  // "vllm on GPU 3"
-    Error error;
-  };
-  // The first failed load or GPU fault.
-  [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
+  // The first failed load or GPU fault of each copy. If the group failed in order to be spread, the
+  // last one has the cause kCacheTooSmall.
+  [[nodiscard]] const std::vector<Fault>& faults() const { return faults_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -94,17 +111,20 @@ class EngineGroup {
     int faults = 0;  // Since its last answer.
     Clock::time_point load_deadline, progress_at;
     double tolerance = 0;
+    uint64_t room_tokens = 0;      // 0: the model's whole context.
     uint64_t computed_tokens = 0;  // The child's total.
     Items items;
     std::vector<uint64_t> withdrawn;  // The child has them and has not been notified.
     std::string last_prompt;
     std::set<std::string> paused_texts;  // By item digest. The child has their earlier segments.
+
+    [[nodiscard]] bool is_loading() const { return !is_ready && (child || must_start); }
   };
 
   void assign_leases();
   void assign_paused_texts(Items& lease);
   Status start(Copy& copy);
-  static void send_changes(Copy& copy);
+  void send_changes(Copy& copy);
   void wait(int wake_fd) const;
   void receive(Copy& copy);
   Status on_load_reply(Copy& copy, const Json& reply);
@@ -112,6 +132,9 @@ class EngineGroup {
   void watch();
   Status watch(Copy& copy, Clock::duration elapsed);
   void on_failure(Copy& copy, const Error& error, std::optional<uint64_t> item = {});
+  void record_fault(const Copy& copy, const Error& error);
+  void drop_all_copies();
+  void unassign_items(Copy& copy);
   void answer(Copy& copy, uint64_t id, Result<roles::Scores> scores);
   static void end_child(Copy& copy);
 
@@ -121,11 +144,11 @@ class EngineGroup {
   const bool on_gpu_;
   std::vector<Copy> copies_;
   std::map<uint64_t, Items> unassigned_;  // By lease.
-  uint64_t next_lease_ = 0;
+  uint64_t next_lease_ = 0, tight_room_ = 0;
   std::string numeric_class_, note_;
   bool is_loaded_ = false, is_starved_ = false;
   Clock::time_point first_ready_at_, watched_at_ = Clock::now();
-  std::optional<Fault> fault_;
+  std::vector<Fault> faults_;
   Events events_;
 };
 

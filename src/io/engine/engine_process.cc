@@ -63,6 +63,7 @@ void EngineProcess::load(pb::Role owner, const roles::LoadModel& load) {
   std::lock_guard lock(mutex_);
   owner_ = owner;
   next_model_ = load.model;
+  is_lent_ = true;
   drop_items();
   wake();
 }
@@ -77,6 +78,7 @@ void EngineProcess::unload() {
 
 void EngineProcess::score(pb::Role owner, const roles::ScoreItems& score) {
   std::lock_guard lock(mutex_);
+  is_lent_ = true;
   roles::ScoreItems& lease = arrived_.emplace_back();
   for (const roles::ScoreItem& item : score.items) {
     if (pending_.size() < max_pending_) {
@@ -91,6 +93,7 @@ void EngineProcess::score(pb::Role owner, const roles::ScoreItems& score) {
 
 void EngineProcess::stop_scoring(const roles::StopScoring& stop) {
   std::lock_guard lock(mutex_);
+  if (stop.ends_loan) is_lent_ = false;
   for (const uint64_t id : stop.ids) {
     if (pending_.erase(id) > 0) withdrawn_.push_back(id);
   }
@@ -193,9 +196,12 @@ void EngineProcess::start_group() {
   const EnginePlan& plan = *model_->plan;
   const bool must_generate =
       wire::needs_of(model_->pin).features[pb::FEATURE_GENERATION] && !plan.is_last();
+  const auto can_spread = [this](const std::vector<int>& cards) {
+    return model_->plan->can_spread(cards, group_->faults());
+  };
   group_.emplace(options_.children,
                  EngineGroup::Model{model_->pin, model_->folders, must_generate,
-                                    [this] { return check_files(); }},
+                                    [this] { return check_files(); }, can_spread},
                  plan.current());
   // It never shrinks, because the worker learns of a lost card only later.
   max_pending_ = std::max(max_pending_.load(), kMostWaiting * group_->size());
@@ -203,9 +209,9 @@ void EngineProcess::start_group() {
 
 void EngineProcess::fall_back() {
   if (group_->on_gpu()) abilities_.invalidate();
-  const EngineGroup::Fault fault = *group_->fault();
-  if (const Status next = model_->plan->advance(fault); !next) {
-    if (group_->on_gpu()) abilities_.set_fallback(fault.place + " failed with its latest model");
+  if (const Status next = model_->plan->advance(group_->faults()); !next) {
+    if (group_->on_gpu())
+      abilities_.set_fallback(model_->plan->describe_faults() + " with its latest model");
     return give_up(next.error());
   }
   std::vector<roles::ScoreItems> leases = group_->take_leases();
@@ -257,7 +263,8 @@ void EngineProcess::take_items() {
     }
     return drop_items();
   }
-  if (!pending_.empty() || !group_->is_loaded()) {
+  const bool is_kept = options_.keeps_slow_model && model_->is_slow && is_lent_;
+  if (!pending_.empty() || group_->has_loading_copy() || is_kept) {
     busy_at_ = Clock::now();
     is_unloaded_ = false;
   }
@@ -276,16 +283,25 @@ void EngineProcess::free_memory_if_due() {
   inbox_.post(owner_, roles::ModelLoaded{model_->key, fail(why), ""});
 }
 
+// Whether no item can be computed until a load ends.
+bool EngineProcess::is_loading() const {
+  return !group_->is_loaded() || (group_->has_loading_copy() && !group_->has_ready_copy());
+}
+
 // The coordinator gives up on a loading machine whose status does not change for two minutes.
 void EngineProcess::report_waiting() {
   const auto now = Clock::now();
+  if (!is_loading()) started_at_ = now;
+  const bool is_slow = is_loading() && now - started_at_ >= options_.slow_load;
+  model_->is_slow |= is_slow;
   const auto minutes = std::chrono::duration_cast<std::chrono::minutes>(now - started_at_).count();
   const bool is_starved = group_->is_starved();
-  const bool is_waiting = group_->is_loaded() ? is_starved : minutes > 0;
+  const bool is_waiting = model_->reported ? is_starved || is_slow : minutes > 0;
   if (!is_waiting || now - waiting_reported_at_ < kProgressInterval) return;
   waiting_reported_at_ = now;
+  model_->has_reported_reload |= is_slow;
   std::string what = is_starved ? wire::yielding(kMachineIsBusy) : "loading into memory";
-  if (!group_->is_loaded()) what.append(" (").append(std::to_string(minutes)).append(" min)");
+  if (is_loading()) what.append(" (").append(std::to_string(minutes)).append(" min)");
   inbox_.post(owner_,
               roles::ModelLoading{model_->key, what, is_starved ? Cause::kYielding : Cause::kNone});
 }
@@ -295,8 +311,9 @@ void EngineProcess::report_loaded() {
   const auto& before = model_->reported;
   const bool is_known = before && before->fallback == fallback.for_job &&
                         *before->numeric_class == group_->numeric_class();
-  if (is_known || is_cancelled()) return;
-  if (group_->fault()) abilities_.invalidate();
+  const bool has_reloaded = !is_loading() && std::exchange(model_->has_reported_reload, false);
+  if ((is_known && !has_reloaded) || is_cancelled()) return;
+  if (!group_->faults().empty()) abilities_.invalidate();
   abilities_.set_fallback(fallback.for_status);
   busy_at_ = Clock::now();
   model_->reported =
@@ -311,6 +328,8 @@ void EngineProcess::report_loaded() {
 
 void EngineProcess::deliver(EngineGroup::Events events) {
   computed_tokens_ += events.computed_tokens;
+  for (const EngineGroup::Fault& fault : events.gpu_faults)
+    options_.warn(fault.place() + " failed: " + printable(fault.error.message));
   const std::lock_guard lock(mutex_);
   if (stopped_) return;
   if (!events.answers.empty()) busy_at_ = Clock::now();

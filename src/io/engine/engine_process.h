@@ -25,7 +25,8 @@ namespace muster::io {
 // becomes the answer's error.
 //
 // When a group fails, at the load or later, the next one of the EnginePlan gets its items. Every
-// change of the engine or the cards is reported by another ModelLoaded, before the next answer.
+// change of the engine or the cards is reported by another ModelLoaded, before the next answer. A
+// slow reload is reported by ModelLoading, and its end by ModelLoaded.
 //
 // Another load or an unload cancels a load without an answer and drops all items. At most
 // kMostWaiting items per copy of the model are pending; further ones fail with kTryLater.
@@ -43,6 +44,9 @@ class EngineProcess final : public host::Engine {
     AbilityWatch::Probe probe{};
     std::chrono::milliseconds probe_interval{};
     std::chrono::milliseconds unload_after = std::chrono::milliseconds::max();
+    std::chrono::milliseconds slow_load = std::chrono::seconds(10);
+    bool keeps_slow_model = false;  // Whether such a model stays loaded until the loan ends.
+    std::function<void(const std::string&)> warn = [](const auto&) {};
     // Fails while the machine is not lent. Called about once a second on the engine's thread.
     std::function<Status()> check_available = [] { return Status(); };
   };
@@ -67,6 +71,7 @@ class EngineProcess final : public host::Engine {
     ModelFolders folders;
     std::optional<EnginePlan> plan;
     std::optional<roles::ModelLoaded> reported;
+    bool is_slow = false, has_reported_reload = false;
   };
 
   void run();
@@ -87,6 +92,7 @@ class EngineProcess final : public host::Engine {
   void serve();
   void take_items();
   void free_memory_if_due();
+  [[nodiscard]] bool is_loading() const;
   void report_waiting();
   void report_loaded();
   void deliver(EngineGroup::Events events);
@@ -107,7 +113,7 @@ class EngineProcess final : public host::Engine {
 
   std::mutex mutex_;  // Guards the members below.
   std::optional<pb::ModelPin> next_model_;
-  bool must_unload_ = false, stopped_ = false;
+  bool must_unload_ = false, stopped_ = false, is_lent_ = false;
   std::set<uint64_t> pending_;
   // The group has not seen these yet.
   std::vector<roles::ScoreItems> arrived_;

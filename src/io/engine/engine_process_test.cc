@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <stdexcept>
 
+#include "base/cause.h"
 #include "compat/pins.h"
 #include "io/collecting_inbox.h"
 #include "wire/model/capabilities.h"
@@ -131,6 +132,54 @@ TEST_F(EngineProcessTest, AfterACrashTheModelIsLoadedAgainAndWhoeverWaitsHearsSo
   EXPECT_EQ(scored.id, 2u);
   EXPECT_TRUE(scored.scores);
   EXPECT_EQ(starts(), 2u);
+}
+
+TEST_F(EngineProcessTest, AChildsProgressRenewsEachOfItsLeases) {
+  load_first();
+  ASSERT_TRUE(write_file_atomically(folder / "progress", ""));
+  hold("score");
+  score_all({1, 2});
+  score_all({3, 4});
+  const int scoring = wait_for("score");
+  while (wait<roles::Scoring>().id != 3) {
+  }
+  for (const uint64_t id : {1, 3}) EXPECT_EQ(wait<roles::Scoring>().id, id);
+  let_all_go(scoring);
+}
+
+TEST_F(EngineProcessTest, ASlowModelStaysDuringTheLoanAndAReloadIsNotIdle) {
+  std::atomic<int> polls = 0;
+  options.check_available = [&] {
+    ++polls;
+    return Status();
+  };
+  options.unload_after = std::chrono::milliseconds(500);
+  options.slow_load = {};
+  options.keeps_slow_model = true;
+  restart();
+  hold("load");
+  load("first");
+  const auto stay_idle = [&] {
+    std::this_thread::sleep_for(options.unload_after);
+    for (const int seen = polls; polls < seen + 6; std::this_thread::yield()) withdraw(0);
+  };
+  int loading = wait_for("load");
+  stay_idle();
+  let_go(loading);
+  EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
+  stay_idle();
+  hold("score");
+  score(1);
+  let_all_go(wait_for("score"), "crash");
+  EXPECT_FALSE(wait<roles::ItemScored>().scores);
+  loading = wait_for("load");
+  wait<roles::ModelLoading>();
+  engine->stop_scoring({.ids = {}, .ends_loan = true});
+  stay_idle();
+  let_go(loading);
+  EXPECT_TRUE(wait<roles::ModelLoaded>().numeric_class);
+  EXPECT_EQ(wait<roles::ModelLoaded>().numeric_class.error().cause, Cause::kUnloadedWhenIdle);
+  engine.reset();
 }
 
 TEST_F(EngineProcessTest, AModelIsLoadedAgainWhereItWasAndAnotherWhereverItCan) {

@@ -166,6 +166,7 @@ void Worker::end_job(const char* why, Effects& effects) {
                {.job = job_->job()});
   job_.reset();
   drop_leases(effects);
+  effects.run.push_back(StopScoring{.ids = {}, .ends_loan = true});
 }
 
 // Shared weights stay only while their run is live, since that run may borrow the machine again.
@@ -228,7 +229,7 @@ void Worker::on_prepare(const pb::Prepare& prepare, Effects& effects) {
 void Worker::answer_prepare(Effects& effects) {
   if (!job_ || wanted_commit_.empty()) return;
   pb::Envelope answer = to_coordinator();
-  if (loaded_commit_ == wanted_commit_) {
+  if (loaded_commit_ == wanted_commit_ && !is_reloading_) {
     *answer.mutable_ready()->mutable_key() = *job_;
     answer.mutable_ready()->set_numeric_class(numeric_class_);
     answer.mutable_ready()->set_note(note_);
@@ -250,6 +251,7 @@ void Worker::answer_prepare(Effects& effects) {
 }
 
 void Worker::on_loading(const ModelLoading& loading, Effects& effects) {
+  is_reloading_ |= loading.commit == loaded_commit_ && loading.cause == Cause::kNone;
   if (!job_ || loading.commit != wanted_commit_) return;
   pb::Envelope say = to_coordinator();
   *say.mutable_preparing()->mutable_key() = *job_;
@@ -259,6 +261,7 @@ void Worker::on_loading(const ModelLoading& loading, Effects& effects) {
 }
 
 void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
+  is_reloading_ = false;
   const bool was_idle =
       !loaded.numeric_class && loaded.numeric_class.error().cause == Cause::kUnloadedWhenIdle;
   // The engine has moved the loaded model to other cards or another engine.

@@ -119,6 +119,7 @@ class Worker final : public Role {
   std::string fallback_;  // These three are as in ModelLoaded.
   uint32_t engines_ = 1;
   bool depends_on_generation_ = false;
+  bool is_reloading_ = false;  // The engine is loading `loaded_commit_` again by itself.
   std::optional<Error> load_error_;
   std::string loading_commit_;  // Asked for last and not answered; empty: none.
 

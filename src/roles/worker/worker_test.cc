@@ -148,6 +148,20 @@ TEST_F(WorkerTest, FeedsEveryCardAndRenewsEachLeaseThatProgresses) {
   EXPECT_EQ(worker.pending(), 0u);
 }
 
+TEST_F(WorkerTest, IsNotReadyDuringAReloadAndReportsTheEndOfALoanToTheEngine) {
+  lend(1, 4);
+  load();
+  (void)worker.step(Instant(), ModelLoading{"commit", "busy", Cause::kYielding});
+  EXPECT_FALSE(prepares("coordinator", 4));
+  (void)worker.step(Instant(), ModelLoading{"commit", "loading"});
+  EXPECT_TRUE(prepares("coordinator", 4));
+  EXPECT_TRUE(
+      worker.step(Instant(), ModelLoaded{"commit", "exact"}).send.at(0).envelope.has_ready());
+  pb::Envelope ended;
+  ended.mutable_pool_state()->set_revision(2);
+  EXPECT_TRUE(std::get<StopScoring>(worker.step(Instant(), Received{ended}).run.at(0)).ends_loan);
+}
+
 // Where they were loaded from, somebody may write them anew.
 TEST_F(WorkerTest, TheSameFilesInAnotherPlaceAreLoadedFromThere) {
   lend(1, 4, "/here");

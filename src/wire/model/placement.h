@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +17,11 @@ struct Placement {
 
   [[nodiscard]] bool on_gpu() const { return !copies.front().empty(); }
 };
+
+// Divides the engine's cards into groups with `bytes` of card_room() each. It starts with the cards
+// that occur least often in `failed`, and among those with the emptiest.
+std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t bytes,
+                                          const std::multiset<int>& failed = {});
 
 bool generates(const pb::ModelPin& model);
 

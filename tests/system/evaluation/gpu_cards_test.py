@@ -63,6 +63,39 @@ class Cards(PoolTest):
         segments = [sorted(map(prompts.count, set(prompts))) for prompts in self.cards.take_work().values()]
         self.assertEqual(segments, [[3, 3, 3]] * 3)
 
+    def test_a_text_beyond_the_cache_spreads_the_model(self) -> None:
+        self.lend([{"room_tokens": 5000}] * 2)
+        self.assertRegex(self.ask(2, generates=True, max_tokens=9000), "uses vllm on 2 GPUs after .*no room")
+        self.assertIn("vllm 0,1", self.cards.take_work())
+
+    def test_a_tight_cache_is_reported_before_a_text_exceeds_it(self) -> None:
+        self.lend([{"room_tokens": 8500}])
+        self.assertEqual(self.ask(1, generates=True), "")
+        self.assertIn("max_length=8500", self.ask(1, generates=True, max_tokens=9000))
+
+    def test_a_spare_card_replaces_a_failed_one(self) -> None:
+        self.lend([{"failing_engines": ["vllm", "transformers"]}, {}], "--memory", "4GB")
+        self.ask(2)
+        self.assertCountEqual(self.cards.take_work(), ["transformers 1"])
+
+    def test_every_failed_card_is_named(self) -> None:
+        bad: Card = {"failing_engines": ["transformers"]}
+        self.lend([bad, {"waits_for": 2}, {"fault": "lost"}, bad])
+        self.assertRegex(self.ask(20), "GPU 0,2,3 failed .GPU 0,3: the self-check .*; GPU 2: the card is lost")
+        self.workers[1].wait_for("GPU 2 failed: no such device")
+
+    def test_cards_are_numbered_as_in_nvidia_smi_unless_the_user_chose_some(self) -> None:
+        env = os.environ | StandInCards(self.path("cards"), [{}]).env
+        env = {name: value for name, value in env.items() if not name.startswith("CUDA_")}
+        for device, chosen, order in (
+            ("cuda", {}, "PCI_BUS_ID"),
+            ("cuda:0", {}, None),
+            ("cuda", {"CUDA_VISIBLE_DEVICES": "0"}, None),
+            ("cuda", {"CUDA_DEVICE_ORDER": "FASTEST_FIRST"}, "FASTEST_FIRST"),
+        ):
+            command = score_command(NEOX, "/dev/null", "/dev/null", "--device", device)
+            self.assertEqual(json.loads(subprocess.check_output(command, env=env | chosen))["order"], order)
+
     def test_a_larger_model_is_spread(self) -> None:
         self.lend([{"free_bytes": WORKING_BYTES + self.weight_bytes() * 3 // 4, "waits_for": 2}] * 5)
         self.ask(8)

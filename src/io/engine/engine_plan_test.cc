@@ -1,0 +1,88 @@
+#include "io/engine/engine_plan.h"
+
+#include <gtest/gtest.h>
+
+#include "base/cause.h"
+#include "wire/model/capabilities.h"
+
+namespace muster::io {
+namespace {
+
+using CardGroups = std::vector<std::vector<int>>;
+
+// The sizes are in gigabytes.
+EnginePlan plan_for(uint64_t weights, const std::vector<uint64_t>& cards, uint64_t memory = 0) {
+  constexpr uint64_t kUnit = 1'000'000'000;
+  pb::Abilities abilities;
+  abilities.set_memory_bytes(memory * kUnit);
+  for (const char* name : {"transformers", "vllm"}) {
+    pb::Engine& offer = *abilities.add_offers() = wire::offer_of(*find_engine(name));
+    offer.set_on_gpu(true);
+    for (const uint64_t free : cards) {
+      offer.add_card_free_bytes(free * kUnit);
+      offer.set_memory_bytes(offer.memory_bytes() + free * kUnit);
+    }
+  }
+  pb::ModelPin pin;
+  pin.set_dtype("bfloat16");
+  pin.set_parameters(weights * kUnit / 2);
+  pin.add_features(pb::FEATURE_GENERATION);
+  return {abilities, pin, memory * kUnit};
+}
+
+// Empty if the plan has ended.
+CardGroups after_failure(EnginePlan& plan) {
+  EnginePlan::Faults faults;
+  for (const auto& cards : plan.current().copies)
+    faults.push_back({plan.current().engine, cards, {}, true});
+  return plan.advance(faults) ? plan.current().copies : CardGroups();
+}
+
+// Empty if the model cannot be spread further.
+CardGroups after_long_text(EnginePlan& plan, EnginePlan::Faults faults = {}) {
+  const std::vector<int> cards = plan.current().copies.back();
+  if (!plan.can_spread(cards, faults)) return {};
+  faults.push_back({"vllm", cards, {Code::kFailed, "", Cause::kCacheTooSmall}});
+  EXPECT_TRUE(plan.advance(faults));
+  return plan.current().copies;
+}
+
+TEST(EnginePlan, EachEngineGetsOneMoreAttemptOnSpareCards) {
+  EnginePlan plan = plan_for(10, {24, 24, 24, 24, 24}, 4);
+  for (const int card : {1, 2, 3}) {
+    EXPECT_EQ(after_failure(plan), CardGroups(1, {card}));
+    EXPECT_EQ(plan.current().engine, card == 1 ? "vllm" : "transformers");
+  }
+  EXPECT_EQ(after_failure(plan), CardGroups());
+}
+
+TEST(EnginePlan, ASpareCardJoinsAGroupOnlyInPlaceOfAnother) {
+  EnginePlan plan = plan_for(30, {24, 24, 24});
+  EXPECT_EQ(after_failure(plan), (CardGroups{{0, 2}}));
+  EXPECT_EQ(after_failure(plan), (CardGroups{{1, 2}}));
+  plan = plan_for(30, {24, 80});
+  EXPECT_EQ(after_failure(plan), CardGroups(1, {1}));
+  EXPECT_EQ(plan.current().engine, "transformers");
+}
+
+TEST(EnginePlan, LongTextsSpreadAModelWhileThatAddsRoom) {
+  EnginePlan plan = plan_for(18, {24, 24, 24, 24, 24, 24});
+  EXPECT_EQ(after_long_text(plan, {{"vllm", {1}, {}, true}}), (CardGroups{{0, 2}, {3, 4}}));
+  EXPECT_EQ(after_long_text(plan), (CardGroups{{0, 2, 3, 4}}));
+  EXPECT_EQ(after_long_text(plan), (CardGroups{{0, 2, 3, 4, 5}}));
+  EXPECT_EQ(after_long_text(plan), CardGroups());
+  plan = plan_for(18, {24, 80});
+  EXPECT_EQ(after_long_text(plan), CardGroups(1, {1}));
+  EXPECT_EQ(after_long_text(plan), CardGroups());
+}
+
+TEST(EnginePlan, ReturnsToSmallerCopiesIfSpreadOnesFail) {
+  EnginePlan plan = plan_for(18, {24, 24});
+  EXPECT_EQ(after_long_text(plan), (CardGroups{{0, 1}}));
+  EXPECT_EQ(after_failure(plan), (CardGroups{{0}, {1}}));
+  EXPECT_EQ(plan.current().engine, "vllm");
+  EXPECT_EQ(after_long_text(plan), CardGroups());
+}
+
+}  // namespace
+}  // namespace muster::io
