@@ -13,7 +13,10 @@ from native_engine_test import ENGINE, answers, generation, reference, results
 from worker import Worker
 
 from muster.engine.base.errors import EngineError
+from muster.engine.base.requests import CheckLimits, Decoding
 from muster.engine.generation import thinking
+from muster.engine.generation.continuation import Continuation, advance
+from muster.engine.scoring.encoding import Prompt
 
 Fields = dict[str, Any]
 SAMPLES = {"do_sample": True, "temperature": 2, "noise_seed": 4, "suppressed_tokens": [tiny.END]}
@@ -118,6 +121,7 @@ def test_thinking(
         (["000000002111"], "000000000000", -1, []),  # The last block's is 2.
         (["010002010001"], "010000000000", -1, [0]),
         (["110000000002"], "100000000000", -1, [0]),  # Its second token takes more than half of the budget so far.
+        (["010000000002"], "010000000000", -1, [0]),  # The replaced token ends the text.
         (["010200000003"], "000000000000", -1, []),
         (["3" * 12, "001200000000", "120000000000"], "001000000000", -1, [1, 2]),
         (["120000000000", "000000000001"], "000000000001", 1, [0]),
@@ -136,6 +140,22 @@ def test_a_repair_continues_with_the_penalties_and_noise_of_the_kept_tokens(engi
     own = engines.ask(**fields)
     draft = own["token_ids"][:9] + own["token_ids"][:8:-1]
     assert engines.ask(drafts=[draft], **fields) == own | {"repairable": [0]}
+
+
+def test_a_repair_replaces_the_token_even_if_a_decode_step_would_repeat_it() -> None:
+    drafted, better = ids("01")
+    prompt = Prompt((drafted,), (), 4, Decoding(), ((drafted,) * 4,), check=CheckLimits(refute=2))
+    row = Continuation(TOKENIZER, prompt, len(TOKENIZER), tolerance=1)
+    logits = torch.zeros(4, len(TOKENIZER))
+    logits[:, drafted] = 5
+    logits[2, better] = 6.5
+    assert row.check(logits[:1])
+    assert not row.check(logits[1:])
+    while not row.has_ended:
+        advance([row], logits[:1])
+    result = row.result()
+    assert (result.token_ids, result.repairable) == ((drafted, drafted, better, drafted), (0,))
+    assert result.logprobs == pytest.approx(logits.log_softmax(1).amax(1).tolist(), abs=1e-5)
 
 
 def test_an_exact_class_allows_no_slack(constant: Engines) -> None:

@@ -25,7 +25,7 @@ class Continuation:
 
     1. While `draft` is not None, pass the logits that predict its tokens to `check`.
     2. Until `has_ended`, pass the logits after `prompt.tokens` and `tokens` to `advance`. After a repair, `tokens`
-       starts with a part of a draft.
+       starts with a part of a draft and the token that the check chose after it.
 
     `tolerance` is in logits, and matters only for drafts.
     """
@@ -41,7 +41,7 @@ class Continuation:
         self._history = self._new_history()
         self._taken: list[_Token] = []
         self._accepted = -1
-        self._repairs: dict[int, list[_Token]] = {}  # What each repairable draft would keep.
+        self._repairs: dict[int, list[_Token]] = {}  # How the repair of each repairable draft would start.
         self._start_draft(0)
 
     def check(self, logits: torch.Tensor) -> bool:
@@ -106,6 +106,10 @@ class Continuation:
             self._verdict.add(slack)
             if self._verdict.is_refuted:
                 return
+            if self._verdict.kept == done + row:
+                # A decode step rounds differently, and could choose the rejected token again.
+                (logprob,) = _logprobs(logits[row : row + 1], torch.tensor([best[row]], device=logits.device))
+                self._replacement = _Token(best[row], logprob)
 
     def _finish_draft(self) -> None:
         self.draft = None
@@ -114,7 +118,7 @@ class Continuation:
             self._take(self._checked)
             return
         if not self._verdict.is_refuted:
-            self._repairs[self._draft_index] = self._checked[: self._verdict.kept]
+            self._repairs[self._draft_index] = [*self._checked[: self._verdict.kept], self._replacement]
         self._start_draft(self._draft_index + 1)
 
     def _take(self, tokens: Iterable[_Token]) -> None:
