@@ -1,5 +1,6 @@
 // Who is lent what, and what those who lend have read.
 #include <algorithm>
+#include <utility>
 
 #include "sim/checkers/checkers.h"
 
@@ -148,6 +149,32 @@ class NobodyIsAskedTwice final : public Checker {
       false;  // A new server may give one that another coordinator has read under.
 };
 
+// An item's first draft changes only when a vote is withdrawn, by a repair or by quarantine.
+class RepairsEnd final : public Checker {
+ public:
+  using Checker::Checker;
+  void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (!envelope.has_grant() || node.insider) return;
+    for (const pb::ItemRequests& item : envelope.grant().items()) {
+      if (item.drafts().empty()) continue;
+      FirstDraft& first = first_drafts_[{epoch_key(envelope.grant().key()), item.item()}];
+      const uint64_t hash = mix(item.drafts(0).SerializeAsString());
+      if (std::exchange(first.hash, hash) == hash || ++first.changes <= kMaxChanges) continue;
+      wrong("the text of item " + std::to_string(item.item()) + " was replaced " +
+            std::to_string(kMaxChanges) + " times");
+    }
+  }
+  void on_database_lost() override { first_drafts_.clear(); }
+
+ private:
+  static constexpr int kMaxChanges = 20;
+  struct FirstDraft {
+    uint64_t hash = 0;
+    int changes = 0;
+  };
+  std::map<std::pair<EpochKey, uint32_t>, FirstDraft> first_drafts_;
+};
+
 // A coordinator reads on from where a feed ended that it had asked for under its own epoch: one
 // that was asked for before the run was sealed may lack what came between.
 class ReadUnderItsEpoch final : public Checker {
@@ -177,6 +204,7 @@ void add_checkers_of_leases(AllCheckers& all) {
   all.add<LeaseIdsAreFresh>("a lease id names one lease");
   all.add<LeasesAreTheGrantees>("a lease is its grantee's");
   all.add<NobodyIsAskedTwice>("nobody is asked twice");
+  all.add<RepairsEnd>("repairs have an end");
   all.add<WhoMayLeaveHoldsNothing>("who may leave holds nothing");
   all.add<ReadUnderItsEpoch>("what is read was asked for under the epoch");
 }
