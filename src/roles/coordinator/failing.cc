@@ -24,6 +24,10 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
     stuck_since_.reset();
     return std::nullopt;
   }
+  if (settling_.settle_like_previous_segments(now, effects)) {
+    effects.wake_by(now);  // The next round opens the following segments.
+    return std::nullopt;
+  }
   if (!stuck_since_) stuck_since_ = now;
   const Error* missing = nobody_has_the_model(situation_);
   const bool is_hopeless =

@@ -53,6 +53,12 @@ bool is_no_vote(const Item& item, const Vote& vote) {
   return missed;
 }
 
+// A vote that was withdrawn in a deadlock still stands against the others until it is replaced.
+bool has_open_dispute(const Item& item) {
+  return item.votes.disputed() ||
+         (item.was_deadlocked && item.votes.size() > 0 && item.awaits_recheck());
+}
+
 // Of no machine.
 Vote value_of(const pb::Settled& settled) {
   Vote value;
@@ -121,6 +127,10 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
   }
   if (running_) settle_if_agreed(now, item, redundancy_, effects);
   parts_.leasing.close_answered(now, opened.machine);
+  if (item.is_lengthy) {
+    parts_.leases.note_lengthy_vote(opened.machine, now);
+    parts_.leasing.stop_needless(item, effects);
+  }
   return true;
 }
 
@@ -213,7 +223,7 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
                   parts_.is_upload ? Count::kUploadedTask : parts_.items.tasks()[item.task].task);
   }
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
-  parts_.leasing.stop_settled(item, effects);
+  parts_.leasing.stop_needless(item, effects);
 }
 
 // Everything else is settled, and every check has come out well: what trusted machines said alone
@@ -363,10 +373,41 @@ Settling::Impasse Settling::settle_whatever_agrees(Instant now, Effects& effects
     if (item.votes.disputed()) parts_.items.accept_near_ties(i);
     settle_if_agreed(now, item, redundancy_, effects);
     if (item.is_settled()) continue;
-    if (item.votes.disputed()) return {std::nullopt, dispute_on(item)};
+    if (ask_voters_again(item, effects)) continue;
+    if (has_open_dispute(item)) return {std::nullopt, dispute_on(item)};
     settle_if_agreed(now, item, 1, effects);
   }
   return {};
+}
+
+// An honest text is refuted now and then. No lease is open here, so none has to be released.
+bool Settling::ask_voters_again(const Item& item, Effects& effects) {
+  const std::vector<std::string> machines = voters_to_ask_again(item);
+  if (machines.empty()) return false;
+  MUSTER_PROBE("the voters of a disputed text are asked again");
+  parts_.items.note_deadlock(item.index());
+  parts_.items.repair(item.index(), machines);
+  recount(item);
+  for (const std::string& machine : machines) {
+    effects.warn(parts_.items.name_of(item) + ": no further machine can vote, so " +
+                     short_id(machine) + " checks the other text",
+                 {.job = key_.job(), .machine = machine});
+  }
+  return true;
+}
+
+bool Settling::settle_like_previous_segments(Instant now, Effects& effects) {
+  bool has_settled = false;
+  for (const uint32_t i : Items::Indices(parts_.items.continued())) {
+    const Item& item = parts_.items[i];
+    const size_t enough = item.previous->votes_at_settling;
+    if (enough >= redundancy_ || item.votes.size() < enough) continue;
+    if (item.votes.disputed() || item.awaits_recheck()) continue;
+    parts_.items.accept_late(i);
+    settle_if_agreed(now, item, enough, effects);
+    has_settled |= item.is_settled();
+  }
+  return has_settled;
 }
 
 // No owner has a vote to add: then those of machines decide.
@@ -376,7 +417,7 @@ void Settling::count_by_machine(Instant now, const Item& item, Effects& effects)
 }
 
 Error Settling::dispute_on(const Item& item) const {
-  std::set<std::string> machines;
+  std::set<std::string> machines = item.repaired;
   for (const Vote& vote : item.votes.all()) machines.insert(vote.machine);
   return {Code::kFailed, parts_.items.name_of(item) + ": the answers of " + short_ids(machines) +
                              " do not agree, and no further machine can vote"};

@@ -80,8 +80,11 @@ class Settling {
     std::optional<Error> dispute;  // The answers do not agree.
   };
   // Nobody can vote any more: settles what has agreeing votes on those it has, up to the first item
-  // that cannot be settled so.
+  // that cannot be settled so. The voters of a disputed text first check each other's texts.
   [[nodiscard]] Impasse settle_whatever_agrees(Instant now, Effects& effects);
+  // Nobody can vote now. A text waits for more voters only once, so this settles the segments that
+  // have as many votes as their predecessors. Returns whether there were any.
+  [[nodiscard]] bool settle_like_previous_segments(Instant now, Effects& effects);
 
  private:
   struct Adopted {
@@ -97,6 +100,7 @@ class Settling {
                 Effects& effects);
   void withdraw_repaired(Instant now, const Item& item, const std::vector<std::string>& machines,
                          Effects& effects);
+  bool ask_voters_again(const Item& item, Effects& effects);
   void open_segment(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);

@@ -17,8 +17,13 @@ namespace muster::roles::coordinator {
 namespace {
 
 constexpr Duration kChosenFor = seconds(30);
-constexpr Duration kLengthyChosenFor = seconds(120);  // In addition, once it has the item.
-constexpr size_t kCheckedTokenCost = 4;               // A draft is scored like text.
+constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
+
+// The time that a chosen voter gets beyond kChosenFor once it holds a lengthy item. Even a checker
+// may have to generate the whole text.
+Duration time_to_generate(const Item& item) {
+  return std::max<Duration>(seconds(120), Lease::kTimePerToken * item.max_tokens);
+}
 
 // The lease's cost without the tokens that its machine did not have to generate.
 size_t work_done(const Lease& lease, const Items& items) {
@@ -88,12 +93,13 @@ void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
                           !(item.is_lengthy && item.votes.has(item.chosen));
     const bool can = is_at_it || may_be_drawn(s, item.chosen, item);
     const bool needs_time =
-        is_at_it && item.is_lengthy && now < item.chosen_until + kLengthyChosenFor;
+        is_at_it && item.is_lengthy && now < item.chosen_until + time_to_generate(item);
     if ((now >= item.chosen_until && !needs_time) || !can) {
       items_.choose(i, draw_voter(s, item, rng_), now + kChosenFor);
     }
-    look_again_at(item.chosen_until + (now < item.chosen_until ? Duration() : kLengthyChosenFor),
-                  effects);
+    look_again_at(
+        item.chosen_until + (now < item.chosen_until ? Duration() : time_to_generate(item)),
+        effects);
   }
 }
 
@@ -236,19 +242,21 @@ void Leasing::release(Instant now, const LeaseId& id, const std::string& machine
   close_answered(now, machine);
 }
 
-void Leasing::stop_settled(const Item& item, Effects& effects) {
+void Leasing::stop_needless(const Item& item, Effects& effects) {
   for (const std::string& name : std::set(leases_.holders(item.index()))) {
     for (const LeaseId& id : std::set(leases_.of(name))) {
       const Lease& lease = *leases_.find(id);
       const bool in_vain = std::all_of(lease.items.rbegin(), lease.items.rend(), [&](uint32_t i) {
-        return items_[i].is_settled() || items_[i].votes.has(name);
+        return items_[i].is_settled() || items_[i].votes.has(name) ||
+               (items_[i].votes.size() > 0 && lease.without_draft.contains(i));
       });
       if (!in_vain) continue;
       const bool all_in = std::all_of(lease.items.begin(), lease.items.end(),
                                       [&](uint32_t i) { return items_[i].votes.has(name); });
       if (all_in) continue;
       // A copy has overtaken it, so other machines stop leaving checks to it until it answers.
-      if (item.generates() && !lease.is_exclusive) (void)machines_.note_fruitless(name);
+      if (item.is_settled() && item.generates() && !lease.is_exclusive)
+        (void)machines_.note_fruitless(name);
       withdraw(id, effects);
     }
   }

@@ -48,8 +48,9 @@ class Leasing {
   // The machine answered the item under this lease, but the answer is not a vote. The lease no
   // longer waits for it, and the machine may be asked again.
   void release(Instant now, const LeaseId& id, const std::string& machine, uint32_t item);
-  // The item is settled: whoever works on nothing else but settled items is told to stop.
-  void stop_settled(const Item& item, Effects& effects);
+  // The item has settled or got a vote. Withdraws the leases of its holders that have only settled
+  // items left, or lengthy texts that another machine has generated meanwhile.
+  void stop_needless(const Item& item, Effects& effects);
   // The lease has come to nothing.
   void close(const LeaseId& id);
   // Its machine is gone, and may be back with it.

@@ -39,9 +39,9 @@ class LeasingTest : public SituationStage {
     leasing.grant_all(now, situation(), effects);
     return read(effects).granted;
   }
-  std::map<LeaseId, std::string> stop_settled(uint32_t index) {
+  std::map<LeaseId, std::string> stop_needless(uint32_t index) {
     effects = {};
-    leasing.stop_settled(items[index], effects);
+    leasing.stop_needless(items[index], effects);
     return read(effects).stopped;
   }
   // What was counted in the last step, each of no kind or one.
@@ -230,11 +230,11 @@ TEST_F(LeasingTest, WhoWorksOnNothingButSettledItemsIsToldToStop) {
   ready({"a1", "b1"});
   const LeaseId in_vain = hold("a1", {0}), useful = hold("b1", {0, 1});
   settle(0);
-  EXPECT_EQ(stop_settled(0), (std::map<LeaseId, std::string>{{in_vain, "a1"}}));
+  EXPECT_EQ(stop_needless(0), (std::map<LeaseId, std::string>{{in_vain, "a1"}}));
   EXPECT_EQ(leases.find(in_vain), nullptr);
   EXPECT_NE(leases.find(useful), nullptr);
   vote(1, "b1");
-  EXPECT_EQ(stop_settled(0), (std::map<LeaseId, std::string>{{useful, "b1"}}))
+  EXPECT_EQ(stop_needless(0), (std::map<LeaseId, std::string>{{useful, "b1"}}))
       << "what is not settled it has answered";
 }
 
@@ -243,7 +243,7 @@ TEST_F(LeasingTest, WhoHasAnsweredAllIsNotToldToStop) {
   const LeaseId lease = hold("a1", {0});
   vote(0, "a1");
   settle(0);
-  EXPECT_TRUE(stop_settled(0).empty());
+  EXPECT_TRUE(stop_needless(0).empty());
   EXPECT_NE(leases.find(lease), nullptr) << "it tells the speed when it is closed";
 }
 

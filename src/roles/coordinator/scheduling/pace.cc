@@ -40,6 +40,13 @@ double Pace::seconds_left(const Lease& lease) const {
   return left >= 0 ? left : -2 * left;
 }
 
+bool Pace::is_overdue(const Lease& lease) const {
+  constexpr double kMargin = 1.5;  // Later segments have a longer context.
+  if (!is_known()) return situation_.leases.is_stalled(lease, now_);
+  return to_seconds(now_ - lease.granted) >
+         kMargin * seconds_for(lease.machine, lease.bytes) * lease.crowding;
+}
+
 double Pace::fair_share(const std::string& machine) const {
   const Situation& s = situation_;
   // With --redundancy auto, one answer per item may be all that is left.

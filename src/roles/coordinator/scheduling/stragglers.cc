@@ -1,6 +1,7 @@
 #include "roles/coordinator/scheduling/stragglers.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 
 #include "roles/coordinator/scheduling/lease_draft.h"
@@ -12,6 +13,7 @@ Stragglers::Stragglers(const Situation& s, const Pace& pace, Instant now)
     : situation_(s), pace_(pace), now_(now) {
   struct Holders {
     std::vector<double> seconds_left;
+    double seconds_alone = std::numeric_limits<double>::infinity();
     bool is_exclusive = false;
   };
   // From the last position, because a holder reaches that one last.
@@ -24,6 +26,9 @@ Stragglers::Stragglers(const Situation& s, const Pace& pace, Instant now)
       Holders& holders = by_position[item.position];
       holders.seconds_left.push_back(left);
       holders.is_exclusive |= lease.is_exclusive;
+      if (!item.is_lengthy || item.votes.size() > 0 || pace.is_overdue(lease)) continue;
+      holders.seconds_alone =
+          std::min(holders.seconds_alone, pace.seconds_for(lease.machine, item.bytes));
     }
   }
   for (auto& [position, holders] : by_position) {
@@ -34,7 +39,8 @@ Stragglers::Stragglers(const Situation& s, const Pace& pace, Instant now)
     const size_t max_holders = 2 * missing + (pace.is_known() ? 1 : 0);
     if (holders.is_exclusive || left.size() >= max_holders) continue;
     std::sort(left.begin(), left.end());
-    items_.push_back({item.index(), left[std::min(missing, left.size()) - 1]});
+    items_.push_back(
+        {item.index(), left[std::min(missing, left.size()) - 1], holders.seconds_alone});
   }
   std::stable_sort(items_.begin(), items_.end(),
                    [](const Awaited& a, const Awaited& b) { return a.seconds > b.seconds; });
@@ -49,6 +55,7 @@ std::optional<Lease> Stragglers::copy_for(const std::string& machine) {
     const Item& item = s.items[awaited.item];
     if (kMinSpeedup * pace_.seconds_for(machine, draft.cost() + item.bytes) > awaited.seconds)
       break;
+    if (kMinSpeedup * pace_.seconds_for(machine, item.bytes) >= awaited.seconds_alone) continue;
     if (!may_vote(s, machine, item) || item.failures.contains(machine)) continue;
     if (!item.generates() && has_better_checker(s, machine, item)) continue;
     if (!draft.add(item)) break;

@@ -68,4 +68,16 @@ std::vector<std::string> repaired_voters(const Item& item, const Vote& vote) {
   return machines;
 }
 
+std::vector<std::string> voters_to_ask_again(const Item& item) {
+  if (!item.generates() || !item.votes.disputed() || item.repairs >= TextCheck::kMaxRepairs)
+    return {};
+  const Vote& latest = *drafts_of(item).back();
+  std::vector<std::string> machines;
+  for (const Vote& vote : item.votes.all()) {
+    if (!is_same_model(vote, latest)) return {};
+    if (vote.text != latest.text) machines.push_back(vote.machine);
+  }
+  return machines;
+}
+
 }  // namespace muster::roles::coordinator

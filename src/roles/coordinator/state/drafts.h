@@ -27,4 +27,8 @@ bool missed_a_draft(const Item& item, const Vote& vote);
 // are withdrawn. A late vote repairs nothing, and the number of repairs is limited.
 std::vector<std::string> repaired_voters(const Item& item, const Vote& vote);
 
+// The machines that voted for an earlier text and have not checked the latest one, which they might
+// accept. Empty if that could not end the dispute, or if the item has had all its repairs.
+std::vector<std::string> voters_to_ask_again(const Item& item);
+
 }  // namespace muster::roles::coordinator

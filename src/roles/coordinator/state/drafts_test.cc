@@ -3,6 +3,7 @@
 
 #include <gmock/gmock.h>
 
+#include "roles/coordinator/failing.h"
 #include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/results/model_note.h"
 #include "roles/coordinator/settling.h"
@@ -83,7 +84,7 @@ class DraftsTest : public SituationStage {
   // Time passes while the machine reports progress.
   void work_for(const std::string& machine, Duration time) {
     now += time;
-    leases.renew(lease_of(machine), now + Lease::kWithoutProgress);
+    for (const LeaseId& id : leases.of(machine)) leases.renew(id, now + Lease::kWithoutProgress);
   }
   void ready_reader(const std::string& machine) {
     ready({machine});
@@ -390,6 +391,158 @@ TEST_F(LengthyTextsTest, ABatchIsRefilledAndChecksDoNotWaitForIt) {
   ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
   EXPECT_EQ(grants["a1"].items_size(), 1);
   EXPECT_EQ(drafts_for("b1"), (Drafts{{7, 7}}));
+}
+
+TEST_F(LengthyTextsTest, AnOwnerCountsWhileItsBatchYieldsVotes) {
+  ready_current("a1");
+  measure("a1", 40 * kGeneratedTokenCost);
+  ASSERT_EQ(grant(), MachineNames{"a1"});
+  const auto counts_after = [&](Duration time) {
+    work_for("a1", time);
+    look_at_owners();
+    return owners.able().contains("a");
+  };
+  EXPECT_TRUE(counts_after(seconds(3072)));
+  reply("a1", with_logprobs(2, -1));
+  EXPECT_TRUE(counts_after(seconds(4095)));
+  EXPECT_FALSE(counts_after(seconds(1)));
+}
+
+class OneLongTextTest : public DraftsTest {
+ protected:
+  static constexpr Duration kWait = seconds(30);
+
+  OneLongTextTest() : DraftsTest(2, 32'768) {}
+
+  // Why the job fails within this time; empty if it does not.
+  std::string wait(Duration time) {
+    EXPECT_FALSE(failing.settle_what_waited(now, effects));
+    now += time;
+    const auto error = failing.settle_what_waited(now, effects);
+    settling.continue_texts(now, effects);
+    return error ? error->message : "";
+  }
+
+  const pb::Response full_segment = with_logprobs(kSegmentTokens, -1, true);
+  ReferenceClasses classes{key};
+  Failing failing{setting.redundancy, kWait, situation(), items, settling, classes};
+};
+
+TEST_F(OneLongTextTest, WithoutAThirdMachineTheGeneratorChecksTheOtherText) {
+  ask_and_reply("a1", generated({1, 3}));
+  ask_and_reply("b1", generated({1, 2}));
+  ASSERT_EQ(wait(kWait), "");
+  ask_and_reply("a1", generated({1, 2}));
+  EXPECT_EQ(drafts_for("a1"), (Drafts{{1, 2}}));
+  EXPECT_EQ(items[0].votes_at_settling, 2u);
+  EXPECT_EQ(charged(), MachineNames{});
+}
+
+TEST_F(OneLongTextTest, WithoutAThirdMachineALateRepairIsChecked) {
+  ask_and_reply("a1", generated({1, 3}));
+  ask("b1");
+  leasing.close(lease_of("b1"));
+  reply("b1", repair({1, 2}));
+  ASSERT_EQ(wait(kWait), "");
+  ask_and_reply("a1", generated({1, 2}));
+  EXPECT_EQ(items[0].votes_at_settling, 2u);
+}
+
+TEST_F(OneLongTextTest, AThirdMachineWithinTheQuorumWaitGetsTheGeneratorCharged) {
+  ask_and_reply("a1", generated({9}));
+  ask_and_reply("b1", generated({1, 2}));
+  ASSERT_EQ(wait(kWait - seconds(1)), "");
+  ask_and_reply("c1", generated({1, 2}));
+  EXPECT_EQ(charged(), MachineNames{"a1"});
+}
+
+TEST_F(OneLongTextTest, MachinesThatKeepRefutingEachOtherFailTheJob) {
+  ask_and_reply("a1", generated({0}));
+  ask_and_reply("b1", generated({1}));
+  for (uint32_t i = 0; i < TextCheck::kMaxRepairs; ++i) {
+    ASSERT_EQ(wait(kWait), "");
+    ask_and_reply(i % 2 == 0 ? "a1" : "b1", generated({i % 2}));
+  }
+  EXPECT_THAT(wait(kWait), testing::HasSubstr("a1, b1 do not agree"));
+}
+
+TEST_F(OneLongTextTest, ADisputedTextDoesNotWinBecauseTheOtherVoterHasLeft) {
+  ask_and_reply("a1", full_segment);
+  ASSERT_EQ(wait(kWait), "");
+  ask_and_reply("a1", generated({1, 2}));
+  ask_and_reply("b1", generated({9}));
+  machines.leave("a1");
+  ASSERT_EQ(wait(kWait), "");
+  EXPECT_THAT(wait(kWait), testing::HasSubstr("a1, b1 do not agree"));
+  EXPECT_FALSE(items[1].is_settled());
+}
+
+TEST_F(OneLongTextTest, ALoneWorkerWaitsOnceUntilAnotherHasVoted) {
+  ask_and_reply("a1", full_segment);
+  wait(kWait);
+  ask_and_reply("a1", full_segment);
+  wait({});
+  ASSERT_EQ(items[1].votes_at_settling, 1u);
+  ask_and_reply("a1", full_segment);
+  arrive({"b1"});
+  wait({});
+  ask_and_reply("b1", full_segment);
+  ASSERT_EQ(items[2].votes_at_settling, 2u);
+  settling.continue_texts(now, effects);
+  machines.leave("b1");
+  ask_and_reply("a1", full_segment);
+  wait(kWait - seconds(1));
+  EXPECT_FALSE(items[3].is_settled());
+}
+
+TEST_F(OneLongTextTest, AStalledTextIsCopiedAndTheLoserChecksAtOnce) {
+  ask("a1");
+  ready({"b1"});
+  work_for("a1", seconds(2000));
+  EXPECT_EQ(grant(), MachineNames{});
+  work_for("a1", seconds(2096));
+  ASSERT_EQ(grant(), MachineNames{"b1"});
+  reply("a1", generated({1, 2}));
+  EXPECT_EQ(to_lease_id(effects.send.back().envelope.withdraw().lease()), lease_of("b1"));
+  ASSERT_EQ(grant(), MachineNames{"b1"});
+  EXPECT_EQ(drafts_for("b1"), (Drafts{{1, 2}}));
+}
+
+TEST_F(OneLongTextTest, AChosenVoterHasTimeToGenerate) {
+  ask_and_reply("a1", generated({9}));
+  ask_and_reply("b1", generated({8}));
+  ask("c1");
+  ready({"d1"});
+  work_for("c1", seconds(3072));
+  EXPECT_EQ(grant(), MachineNames{});
+  work_for("c1", seconds(1100));
+  EXPECT_EQ(grant(), MachineNames{"d1"});
+}
+
+// One machine has all texts in a lease that should take 410 s, and an equal one is idle.
+class CopiedBatchTest : public DraftsTest {
+ protected:
+  CopiedBatchTest() : DraftsTest(2, 32'768, 4) {
+    for (const char* machine : {"a1", "b1"}) {
+      ready({machine});
+      measure(machine, 40 * kGeneratedTokenCost);
+      grant();
+    }
+    work_for("a1", Lease::kExclusiveFor);
+  }
+};
+
+TEST_F(CopiedBatchTest, AnEqualMachineCopiesItOnlyWhenItIsOverdue) {
+  EXPECT_EQ(grant(), MachineNames{});
+  work_for("a1", seconds(600));
+  EXPECT_EQ(grant(), MachineNames{"b1"});
+}
+
+TEST_F(CopiedBatchTest, AFasterMachineCopiesItAndTheOtherTextsContinue) {
+  measure("b1", 400 * kGeneratedTokenCost);
+  ASSERT_EQ(grant(), MachineNames{"b1"});
+  reply("b1", generated({1, 2}));
+  EXPECT_NE(leases.find(lease_of("a1")), nullptr);
 }
 
 class ThreeVotesDraftsTest : public DraftsTest {

@@ -105,6 +105,10 @@ bool Item::needs_all_votes() const {
          (generates() && std::ranges::any_of(votes.all(), continues));
 }
 
+bool Item::awaits_recheck() const {
+  return !std::ranges::all_of(repaired, [this](const auto& machine) { return votes.has(machine); });
+}
+
 std::set<std::string> Item::excluded() const {
   std::set<std::string> machines;
   for (const auto& [machine, count] : failures) {

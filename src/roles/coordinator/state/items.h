@@ -37,6 +37,8 @@ struct Item {
   }
   // A proven machine may not answer it alone. Later segments cannot rest on a provisional one.
   [[nodiscard]] bool needs_all_votes() const;
+  // A machine whose vote was withdrawn has not voted again.
+  [[nodiscard]] bool awaits_recheck() const;
   // The items that were voted on: a whole text's segments, or else itself.
   [[nodiscard]] std::vector<const Item*> parts() const {
     return segments.empty() ? std::vector{this} : segments;
@@ -81,6 +83,7 @@ struct Item {
   std::vector<const Item*> segments;  // Of a whole text that has several.
   uint32_t repairs = 0;
   std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
+  bool was_deadlocked = false;     // Votes were withdrawn because no further machine could decide.
 };
 
 // All items of a job: what is asked, who has answered, what is settled, what is still wanted. The
@@ -117,6 +120,7 @@ class Items {
   bool distrust(uint32_t index, const std::string& machine);
   // Withdraws the votes of the machines whose text was repaired.
   void repair(uint32_t index, const std::vector<std::string>& machines);
+  void note_deadlock(uint32_t index) { at(index).was_deadlocked = true; }
   // Nobody else can vote: those that came late count like others.
   void accept_late(uint32_t index);
   // Nobody else can vote: answers within the tolerance agree, whichever choice they pick.

@@ -32,6 +32,7 @@ void Lease::add(const Item& item) {
   is_long |= item.is_long;
   is_exclusive |= item.generates();
   if (item.is_lengthy) lengthy_tokens = std::max(lengthy_tokens, item.max_tokens);
+  if (item.is_lengthy && item.votes.size() == 0) without_draft.insert(item.index());
 }
 
 Duration Lease::least_time() const {
@@ -105,6 +106,17 @@ void Leases::note_load(const std::string& machine, size_t items) {
     lease.crowding = std::max(lease.crowding,
                               static_cast<double>(items) / static_cast<double>(lease.items.size()));
   }
+}
+
+void Leases::note_lengthy_vote(const std::string& machine, Instant now) {
+  for (const LeaseId& id : of(machine)) leases_.at(id).last_vote = now;
+}
+
+bool Leases::is_stalled(const Lease& lease, Instant now) const {
+  const Duration quiet = now - std::max(lease.granted, lease.last_vote);
+  return std::ranges::all_of(of(lease.machine), [&](const LeaseId& id) {
+    return quiet >= Lease::kTimePerToken * leases_.at(id).lengthy_tokens;
+  });
 }
 
 void Leases::allow_copies(const LeaseId& id) {

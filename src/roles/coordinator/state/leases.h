@@ -21,6 +21,8 @@ struct Item;
 struct Lease {
   static constexpr Duration kWithoutProgress = seconds(10);
   static constexpr Duration kExclusiveFor = seconds(30);
+  // What a text may take in a full batch, where TextBatch plans for up to 0.75 s.
+  static constexpr Duration kTimePerToken = seconds(1);
 
   std::string machine;
   std::vector<uint32_t> items;
@@ -34,6 +36,8 @@ struct Lease {
   uint32_t lengthy_tokens = 0;  // The largest token limit of its lengthy items.
   // The most items that its engine had open at once, as a multiple of its own.
   double crowding = 1;
+  std::set<uint32_t> without_draft;  // Its lengthy items that had no vote when it began.
+  Instant last_vote{};               // Of its machine, on a lengthy item of any lease.
 
   [[nodiscard]] bool is_lengthy() const { return lengthy_tokens > 0; }
   void add(const Item& item);
@@ -72,6 +76,7 @@ class Leases {
   void start(const LeaseId& id, Instant now) { leases_.at(id).granted = now; }
   // Each engine of the machine has so many items open.
   void note_load(const std::string& machine, size_t items);
+  void note_lengthy_vote(const std::string& machine, Instant now);
   void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);
@@ -87,6 +92,9 @@ class Leases {
   [[nodiscard]] uint64_t changes() const { return changes_; }
   // Those of a machine.
   [[nodiscard]] const std::set<LeaseId>& of(const std::string& machine) const;
+  // Whether the machine of a lengthy lease should have voted by now. A text may wait for room in
+  // the engine's batch, so the machine's longest text counts, and so does a vote on any other.
+  [[nodiscard]] bool is_stalled(const Lease& lease, Instant now) const;
   // The machines that are at an item.
   [[nodiscard]] const std::set<std::string>& holders(uint32_t item) const;
   // The machine went away with the item, and nobody was granted it since.
