@@ -9,6 +9,7 @@ from typing import Any
 import lm_eval
 import numpy as np
 
+from lm_eval_muster.definition import definition_hash
 from lm_eval_muster.items import pool_task_name
 
 # The limits of src/wire/score_limits.h.
@@ -59,6 +60,7 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
     doc_ids = sorted({instance.doc_id for instance in task.instances})
     return {
         **describe_task(task),
+        "definition": definition_hash(task),
         **({"note": f"no value for {', '.join(omitted)}"[:200]} if omitted else {}),
         "metrics": metrics,
         "filters": filters,

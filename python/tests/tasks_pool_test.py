@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import shutil
 
 import pytest
 import stock_tasks
@@ -94,6 +95,17 @@ def test_equals_the_hf_backend(scorer, settings, run, model, task_data, tmp_path
         assert len(samples) == len(records), name
         for record in records:
             check_document(samples[record["doc_id"], record["filter"]], record)
+
+
+def test_a_sweep_of_models_with_different_templates_has_one_column_per_task(run, model, tmp_path):
+    other = shutil.copytree(model, tmp_path / "other")
+    (other / "chat_template.jinja").write_text("Other. " + stock_tasks.TEMPLATE)
+    (tmp_path / "sums.csv").write_text("question,target\n1+1=,2\n")
+    flags = ["--tasks", f"capitals_text,{tmp_path}/sums.csv", f"--include_path={stock_tasks.OWN_FOLDER}"]
+    done = run("--llm_name", str(other), *flags, "--apply_chat_template", "--gen_kwargs=max_gen_toks=2", "--json")
+    assert done.returncode == 0, done.stderr
+    models = json.loads(done.stdout.splitlines()[-1])["models"]
+    assert [sorted(one["scores"]) for one in models] == [["capitals_text", "sums"]] * 2
 
 
 def check_document(ours, theirs):

@@ -161,6 +161,21 @@ def test_answers_are_scored_against_the_choices_in_the_prompt(child):
     assert (len(task["samples"]), main_metric(task)["value"]) == (8, 1)
 
 
+def test_a_definition_depends_on_settings_and_code_but_not_on_the_model(child, tmp_path):
+    def definition(model):
+        request = {"tasks": ["capitals_text"], "include_path": str(folder), "tokenizer": {"name": model}}
+        _, items = child.build(**request)
+        return child.score(items, lambda _: [[{"text": "Paris"}]], **request)["tasks"][0]["definition"]
+
+    folder = shutil.copytree(Path(__file__).with_name("tasks"), tmp_path / "tasks")
+    seen = {definition("lab/a"), definition("lab/b")}
+    assert len(seen) == 1
+    for name, line in (("capitals_text.yaml", "description: Edited."), ("capitals.py", "EDITED = True")):
+        (folder / name).write_text(f"{(folder / name).read_text()}{line}\n")
+        seen.add(definition("lab/a"))
+    assert len(seen) == 3
+
+
 def test_a_task_with_its_own_repeats(child):
     request = {"tasks": ["gsm8k_cot_self_consistency"], "limit": 1, "sampling_seed": 5}
     _, items = child.build(**request)

@@ -13,6 +13,9 @@ namespace muster::eval {
 
 struct IrtParameters;
 
+// A key of TaskData::config for a user's file: a hash of its prompts before the chat template.
+inline constexpr char kConversationsHash[] = "conversations_hash";
+
 // One task of a job with its items. It is the same whether it was built from a built-in task, read
 // from a user's file, or read back from pages.
 struct TaskData {

@@ -19,14 +19,16 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
   hasher.add_field(std::to_string(task.items()));
   hasher.add_field(std::to_string(task.num_fewshot()));
   hasher.add_field(task.num_fewshot() > 0 ? std::to_string(options.fewshot_seed) : "");
-  // Only its manifest shows whether an upload's prompts or filters were edited.
-  hasher.add_field(request.manifest());
+  // An upload may have been edited. Its manifest shows that, but also depends on a chat template.
+  const bool has_template = request.lm_eval().apply_chat_template();
+  const bool has_definition = wire::is_upload(request) && !task.definition_digest().empty();
+  if (has_definition) hasher.add_field(task.definition_digest());
+  if (!has_definition || !has_template) hasher.add_field(request.manifest());
   Json settings = score_settings(request, task);
   settings.erase("gen_kwargs");
   if (!settings.empty()) hasher.add_field(settings_id(settings));
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) {
-    return hasher.add_field(request.lm_eval().apply_chat_template() ? task.documents_digest()
-                                                                    : task.task_digest());
+    return hasher.add_field(has_template ? task.documents_digest() : task.task_digest());
   }
   // The digest of generation requests includes the model's own defaults.
   hasher.add_field(task.documents_digest());

@@ -67,6 +67,11 @@ TEST(RunSettings, ModelsWithDifferentTemplatesShareAColumn) {
   std::vector<SummaryRow> uploads = rows;
   for (SummaryRow& row : uploads) row.run.mutable_request()->set_manifest(row.model);
   EXPECT_EQ(Summary(uploads).json()["columns"].size(), 2) << "their prompts may have been edited";
+  for (SummaryRow& row : uploads)
+    row.run.mutable_result()->mutable_tasks(0)->set_definition_digest("same");
+  EXPECT_EQ(Summary(uploads).json()["columns"].size(), 1);
+  uploads[1].run.mutable_result()->mutable_tasks(0)->set_definition_digest("edited");
+  EXPECT_EQ(Summary(uploads).json()["columns"].size(), 2);
   rows[1].run.mutable_result()->mutable_tasks(0)->set_documents_digest("other");
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 2);
 }

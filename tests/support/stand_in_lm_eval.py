@@ -27,7 +27,7 @@ def build(request, folder):
             for doc in range(2):
                 requests = [request_of(task, doc, request["gen_kwargs"])]
                 print(json.dumps({"task": task, "doc_id": doc, "doc": {"n": doc}, "requests": requests}), file=items)
-    config = {"variables": sorted(os.environ), "request": request}
+    config = {"variables": sorted(os.environ), "request": request} if request["stock_only"] else {}
     return [
         {"task": task, "output_type": KINDS.get(task, "generate_until"), "documents": 2, "config": config}
         for task in request["tasks"]

@@ -4,6 +4,7 @@
 
 #include "base/printable.h"
 #include "base/python_program.h"
+#include "eval/documents_digest.h"
 #include "eval/repeats.h"
 #include "eval/tasks/evaluate.h"
 #include "host/lm_eval/step_request.h"
@@ -170,11 +171,14 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
   MUSTER_TRY(Json request, step_request(settings, job));
   std::vector<eval::Item*> items;
   for (eval::TaskData& task : tasks) {
+    Hasher conversations;
     for (eval::Item& item : task.items) {
       if (item.messages.is_null()) continue;
+      conversations.add_field(eval::document_hash(item.messages).view());
       items.push_back(&item);
       request["conversations"].push_back(item.messages);
     }
+    task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
   if (items.empty()) return {};
   MUSTER_TRY(const auto process, TaskProcess::prepare());

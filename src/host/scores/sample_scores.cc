@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/digest.h"
 #include "eval/scoring.h"
 #include "wire/json_fields.h"
 #include "wire/results/merge_scores.h"
@@ -75,6 +76,8 @@ Status read_task_scores(const Json& json, TaskScores& task) {
   MUSTER_TRY(*result.mutable_task(), get_string(json, "task"));
   MUSTER_TRY_STATUS(read_scored_entry(json, result));
   MUSTER_TRY_STATUS(read_name_list(get_or_null(json, "filters"), *result.mutable_filters()));
+  if (const auto definition = get_string(json, "definition"))
+    result.set_definition_digest(std::string(sha256(*definition).view()));
   result.set_num_fewshot(static_cast<int32_t>(get_int(json, "num_fewshot").value_or(0)));
   result.set_documents(std::clamp<int64_t>(get_int(json, "documents").value_or(0), 0, INT32_MAX));
   if (const std::string type = short_label(json, "output_type"); eval::to_output(type))

@@ -42,6 +42,10 @@ Result<pb::TaskResult> evaluate_task(const eval::TaskData& task,
   pb::TaskResult result;
   result.set_task(task.task);
   result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
+  if (task.config.contains(eval::kConversationsHash)) {
+    const Json definition = Json::array({task.config, eval::to_json(task.scoring)});
+    result.set_definition_digest(std::string(eval::document_hash(definition).view()));
+  }
   if (task.scoring.metrics.empty()) return result;
   std::vector<std::vector<eval::Response>> responses;
   responses.reserve(settled.size());

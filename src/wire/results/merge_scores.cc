@@ -77,6 +77,7 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   *task.mutable_metrics() = scores.metrics();
   *task.mutable_filters() = scores.filters();
   task.set_documents_digest(scores.documents_digest());
+  task.set_definition_digest(scores.definition_digest());
   task.set_repeats(scores.repeats());
   task.set_evaluated_documents(std::min(scores.evaluated_documents(), task.items()));
   if (!scores.output_type().empty()) task.set_output_type(scores.output_type());
