@@ -11,6 +11,7 @@ import numpy as np
 
 from lm_eval_muster.definition import definition_hash
 from lm_eval_muster.items import pool_task_name
+from lm_eval_muster.majority import vote_of
 
 # The limits of src/wire/score_limits.h.
 _MAX_METRICS, _MAX_FILTERS, _MAX_ANSWER_BYTES = 64, 4, 256
@@ -69,6 +70,7 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
                 "doc_id": doc_ids[index // len(rounds)],
                 "values": [column[index] for column in columns],
                 "answers": [_answer(sample[one]) for one in filters],
+                **({"votes": _votes(task, sample, metrics, filters)} if len(rounds) > 1 else {}),
             }
             for index, sample in enumerate(samples)
         ],
@@ -191,6 +193,13 @@ def _answer(record: Entry) -> str | None:
     if not isinstance(text, str) or text in _NOT_EXTRACTED:
         return None
     return text.encode(errors="replace")[:_MAX_ANSWER_BYTES].decode(errors="ignore")
+
+
+def _votes(task: Any, sample: _Sample, metrics: list[Entry], filters: list[str]) -> list[str | None]:
+    return [
+        vote_of(task, sample[one["filter"]], one["filter"] in filters) if one["metric"] == "exact_match" else None
+        for one in metrics
+    ]
 
 
 def _is_close(mean: float | None, value: float) -> bool:

@@ -149,6 +149,26 @@ def test_rounds_are_averaged_with_errors_over_documents(child):
     assert "gsm8k: document 0 changed" in child.score(items, rounds_of, **request)["error"]["message"]
 
 
+@pytest.mark.parametrize(
+    ("task", "index", "texts"),
+    [
+        ("gsm8k", 1, ["1800", "It is $1,800.", "20", "no"]),
+        ("aime25", 0, [r"So \boxed{18}", "It is $x = 18$", r"\boxed{20}", ""]),
+        (
+            "minerva_math500",
+            0,
+            [*(f"Final Answer: The final answer is {x}. I hope it is correct." for x in ("$18$", 18, 20)), "no"],
+        ),
+    ],
+)
+def test_equal_answers_cast_equal_votes(task, index, texts, child):
+    request = {"tasks": [task], "limit": 1, "stock_only": True}
+    _, items = child.build(**request)
+    (scores,) = child.score(items, lambda _: [[{"text": text}] for text in texts], **request)["tasks"]
+    first, same, other, missing = (sample["votes"][index] for sample in scores["samples"])
+    assert first == same != other != missing == ""
+
+
 def test_answers_are_scored_against_the_choices_in_the_prompt(child):
     request = {"tasks": ["gpqa_diamond_n_shot"]}  # It shuffles whenever lm-eval asks for its documents.
 

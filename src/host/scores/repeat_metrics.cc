@@ -63,12 +63,16 @@ class RepeatMetrics {
     const size_t comma = base.name().find(',');
     const std::string name = comma == std::string::npos ? "none" : base.name().substr(comma + 1);
     const auto filter = std::find(filters.begin(), filters.end(), name) - filters.begin();
-    if (filter == filters.size()) return;
+    const uint32_t index = base.traits().value_index();
+    const bool has_votes = std::ranges::all_of(
+        task_.samples, [&](const SampleScore& sample) { return sample.votes.contains(index); });
+    if (!has_votes && filter == filters.size()) return;
     add(derived_key(base.name(), "maj", repeats_), by_document([&](DocumentSamples samples) {
           std::vector<std::string_view> answers;
-          for (const SampleScore& sample : samples) answers.emplace_back(sample.answers[filter]);
+          for (const SampleScore& sample : samples)
+            answers.emplace_back(has_votes ? sample.votes.at(index) : sample.answers[filter]);
           const auto chosen = eval::majority_sample(answers);
-          return chosen ? samples[*chosen].values[base.traits().value_index()] : 0;
+          return chosen ? samples[*chosen].values[index] : 0;
         }));
   }
 

@@ -68,6 +68,10 @@ Result<SampleScore> read_sample(const Json& json, pb::TaskResult& task) {
   for (const Json& answer : answers) {
     sample.answers.push_back(answer.is_string() ? answer.get<std::string>() : "");
   }
+  for (uint32_t index = 0; const Json& vote : get_or_null(json, "votes")) {
+    if (vote.is_string()) sample.votes[index] = vote.get<std::string>();
+    ++index;
+  }
   return sample;
 }
 

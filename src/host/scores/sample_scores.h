@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,9 @@ namespace muster::host {
 
 struct SampleScore {
   int64_t doc_id = 0;
-  std::vector<double> values;        // By MetricTraits.value_index.
-  std::vector<std::string> answers;  // By TaskResult.filters. Empty: the filter found nothing.
+  std::vector<double> values;             // By MetricTraits.value_index.
+  std::vector<std::string> answers;       // By TaskResult.filters. Empty: the filter found nothing.
+  std::map<uint32_t, std::string> votes;  // By value_index. For maj@K, it replaces the answer.
 };
 
 struct TaskScores {

@@ -89,6 +89,13 @@ TEST(JobEvaluation, ABuiltInTaskVotesOnNormalizedAnswers) {
   EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,strict-match")->value(), 0);
 }
 
+TEST(JobEvaluation, VotesReplaceTheExtractedAnswers) {
+  Json scores = scores_of("rwwxwrrr");
+  for (int i = 0; i < 8; ++i) scores["tasks"][0]["samples"][i]["votes"] = {i < 4 ? "" : "same"};
+  const auto metrics = evaluated(scores).value().result.tasks(0).metrics();
+  EXPECT_EQ(wire::find_metric(metrics, "em_maj@4,f")->value(), 0);
+}
+
 TEST(JobEvaluation, ScoresThatDoNotFitAreRefused) {
   for (const char* answers : {"", "rrrr", "rrrrrrr"})
     EXPECT_THAT(evaluated(scores_of(answers)).error().message, HasSubstr("do not match"));
