@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from lm_eval_muster.chat import awaits_thinking
 from lm_eval_muster.errors import MusterError
 from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.labels import item_labels
@@ -95,7 +96,7 @@ class ItemBuilder:
                     key = json.dumps([instance.task_name, request])
                     request |= {"seed": seed, "repeat": repeats[key]}
                     repeats[key] += 1
-                if self.think_end_token is not None:
+                if awaits_thinking(instance.args[0], self.think_end_token):
                     request["think_end_token"] = self.think_end_token
                 items.append(self._item(instance, [request]))
             indices.append(len(items) - 1)

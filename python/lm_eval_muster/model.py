@@ -14,7 +14,7 @@ from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
-from lm_eval_muster.chat import render_prompt
+from lm_eval_muster.chat import awaits_thinking, render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import pool_settings, sets_token_limit
@@ -91,7 +91,8 @@ class MusterLM(LM):  # type: ignore[misc]
         for name in _IGNORED:
             arguments.pop(name, None)
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
-        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token)
+        may_think = self._chat_template_args.get("enable_thinking") is not False
+        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token if may_think else None)
         self._jobs: list[Job] = []
         self._reported_jobs = 0
         self._record = CacheRecord({}, self._source.identity)
@@ -197,9 +198,7 @@ class MusterLM(LM):  # type: ignore[misc]
         responses = list(self._ask("generate_until", asked, *([] if has_limit else ["--prefer_model_limit"])))
         results = []
         for index, request in zip(indices, requests, strict=True):
-            results.append(
-                self._answer_text(responses[index], pool_settings(request.args[1], request.task_name)["until"])
-            )
+            results.append(self._answer_text(request, responses[index]))
             self.cache_hook.add_partial("generate_until", request.args, results[-1])
         return results
 
@@ -219,10 +218,10 @@ class MusterLM(LM):  # type: ignore[misc]
             for index in range(len(part)):
                 yield from job.responses.pop(index)
 
-    def _answer_text(self, response: Response, until: list[str]) -> str:
+    def _answer_text(self, request: Instance, response: Response) -> str:
         """Removes the thinking, and cuts at the stop strings. A text that never leaves its thinking has no answer."""
-        text = response["text"]
-        if self._think_end_token is not None:
+        text, until = response["text"], pool_settings(request.args[1], request.task_name)["until"]
+        if awaits_thinking(request.args[0], self._builder.think_end_token):
             offset = response.get("answer_offset")
             text = "" if offset is None else text.encode()[offset:].decode(errors="replace").lstrip()
         return str(postprocess_generated_text(text, until, None))

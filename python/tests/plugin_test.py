@@ -154,6 +154,21 @@ def test_only_the_text_after_the_thinking_is_the_answer(marker, sent, muster):
     assert muster.requests[0][0]["think_end_token"] == sent
 
 
+@pytest.mark.parametrize("marker", ["</think>", 7])
+def test_no_end_of_thinking_is_awaited_where_the_model_writes_none(marker, muster):
+    def prefilled(start):
+        prompt = Prompt("Q")
+        prompt.messages = [{"role": "assistant", "content": start}]
+        return prompt
+
+    muster.plan(text="a", answer_offset=None)
+    prompts = ["Q", prefilled("<think>"), "Q</think>\n\n", prefilled("def f():\n"), prefilled("<think></think>So")]
+    requests = [instance(prompt, {}) for prompt in prompts]
+    assert MusterLM("lab/tiny", think_end_token=marker).generate_until(requests) == ["", "", "a", "a", "a"]
+    assert ["think_end_token" in item[0] for item in muster.requests] == [True, True, False, False, False]
+    assert MusterLM("lab/tiny", think_end_token=marker, enable_thinking=False).generate_until(requests) == ["a"] * 5
+
+
 def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):
     first, second = ([instance("Q", {"temperature": 1.0}, task=task)] * 2 for task in "ab")
     assert MusterLM("lab/tiny").generate_until(first + second) == ["one two0", "one two1"] * 2

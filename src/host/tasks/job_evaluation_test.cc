@@ -111,5 +111,20 @@ TEST(JobEvaluation, NoEndOfThinkingIsAwaitedWhereThinkingIsOff) {
       sampled_tasks(R"({"enable_thinking":false})")[0].items[3].requests[0].generation.thinks());
 }
 
+TEST(JobEvaluation, APrefilledAnswerHasNoThinkingUnlessItOpensOne) {
+  for (const char* marker : {"</think>", "151668"}) {
+    for (const std::string start : {"def f():\n", "<think>", "<think></think>So"}) {
+      std::vector<eval::TaskData> tasks(1);
+      eval::Item& item = tasks[0].items.emplace_back();
+      item.requests = {{"trimmed", "", eval::Kind::kGenerate}};
+      item.messages.push_back({{"role", "assistant"}, {"content", start}});
+      pb::JobRequest request;
+      request.set_think_end_token(marker);
+      ASSERT_TRUE(apply_thinking_and_repeats(request, tasks));
+      EXPECT_EQ(tasks[0].items[0].requests[0].generation.thinks(), start == "<think>") << start;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace muster::host

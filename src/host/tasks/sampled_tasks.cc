@@ -9,27 +9,33 @@
 namespace muster::host {
 namespace {
 
-// A template turns thinking off by ending the prompt with the marker, and a prefilled answer may
-// follow that. The model then never writes one.
-bool has_closed_thinking(const eval::Item& item, const std::string& marker) {
-  const std::string& prompt = item.requests.front().context;
-  size_t end = prompt.size();
+// Stands for a marker that is given as a token id.
+constexpr char kUsualThinkingEnd[] = "</think>";
+
+// The model writes no marker after a template that ends with one, or after a prefilled answer that
+// leaves no thinking open. python/lm_eval_muster/chat.py has the same rule.
+bool is_past_thinking(const eval::Item& item, const std::string& marker) {
   if (!item.messages.empty() && get_or_null(item.messages.back(), "role") == "assistant") {
-    end = prompt.rfind(get_string(item.messages.back(), "content").value_or(""));
+    const std::string answer = get_string(item.messages.back(), "content").value_or("");
+    std::string opening = marker;
+    std::erase(opening, '/');
+    return answer.find(opening) == std::string::npos || answer.find(marker) != std::string::npos;
   }
-  const std::string_view start = std::string_view(prompt).substr(0, end);
-  return start.substr(0, start.find_last_not_of(" \n") + 1).ends_with(marker);
+  const std::string_view prompt = item.requests.front().context;
+  return prompt.substr(0, prompt.find_last_not_of(" \n") + 1).ends_with(marker);
 }
 
 void set_thinking_end(const std::string& marker, eval::Item& item) {
   if (item.requests.front().kind != eval::Kind::kGenerate) return;
-  eval::Generation& generation = item.requests.front().generation;
   uint32_t id = 0;
   const char* end = marker.data() + marker.size();
-  if (const auto read = std::from_chars(marker.data(), end, id);
-      read.ec == std::errc() && read.ptr == end) {
+  const auto read = std::from_chars(marker.data(), end, id);
+  const bool is_id = read.ec == std::errc() && read.ptr == end;
+  if (is_past_thinking(item, is_id ? kUsualThinkingEnd : marker)) return;
+  eval::Generation& generation = item.requests.front().generation;
+  if (is_id) {
     generation.think_end_id = id;
-  } else if (!has_closed_thinking(item, marker)) {
+  } else {
     generation.think_end = marker;
   }
 }
