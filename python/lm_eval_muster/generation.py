@@ -16,12 +16,12 @@ _NEUTRAL = {
     **dict.fromkeys(("num_beams", "num_return_sequences", "encoder_repetition_penalty", "guidance_scale"), 1),
     **dict.fromkeys(("no_repeat_ngram_size", "min_length", "min_new_tokens", "penalty_alpha", "token_healing"), 0),
 }
-_LIMITS = ("max_gen_toks", "max_new_tokens", "max_tokens", "max_completion_tokens")
+TOKEN_LIMITS = ("max_gen_toks", "max_new_tokens", "max_tokens", "max_completion_tokens")  # By priority.
 
 
 def sets_token_limit(gen_kwargs: dict[str, Any]) -> bool:
     """Whether the task or the user has set one. lm-eval has merged their settings by now."""
-    return any(gen_kwargs.get(name) is not None for name in _LIMITS)
+    return any(gen_kwargs.get(name) is not None for name in TOKEN_LIMITS)
 
 
 def pool_settings(gen_kwargs: dict[str, Any], task: str | None) -> dict[str, Any]:

@@ -169,6 +169,17 @@ def test_equal_answers_cast_equal_votes(task, index, texts, child):
     assert first == same != other != missing == ""
 
 
+def test_the_users_token_limit_wins_under_any_name(child):
+    (task,), (item,) = child.build(tasks=["aime25"], limit=1, gen_kwargs={"max_tokens": 7})
+    assert item["requests"][0]["max_tokens"] == 7
+    assert "max_tokens replaces the task's max_gen_toks" in task["note"]
+
+
+def test_the_python_seed_shuffles_the_choices(child):
+    default, same, other = (child.build(tasks=["gpqa_diamond_cot_zeroshot"], python_seed=n)[1] for n in (None, 0, 42))
+    assert default == same != other
+
+
 def test_answers_are_scored_against_the_choices_in_the_prompt(child):
     request = {"tasks": ["gpqa_diamond_n_shot"]}  # It shuffles whenever lm-eval asks for its documents.
 

@@ -114,6 +114,8 @@ Status set_tasks_and_options(const RunOptions& run, pb::JobRequest& request) {
   request.set_think_end_token(run.think_end_token);
   if (run.lm_eval) {
     *request.mutable_lm_eval() = *run.lm_eval;
+    if (run.python_seed) request.mutable_lm_eval()->set_python_seed(*run.python_seed);
+    if (run.numpy_seed) request.mutable_lm_eval()->set_numpy_seed(*run.numpy_seed);
     request.mutable_lm_eval()->mutable_selection()->Assign(run.tasks.begin(), run.tasks.end());
     for (const std::string& word : run.tasks) request.add_tasks(wire::fit_text(word, 64));
     return {};

@@ -19,9 +19,10 @@ struct RunOptions {
   std::vector<std::string> tasks;  // Names of tasks and groups, and patterns.
   std::optional<double> limit;
   std::optional<int64_t> num_fewshot;
-  std::optional<uint32_t> fewshot_seed;   // Absent: 1234.
-  std::optional<uint64_t> sampling_seed;  // Absent: 1234.
-  std::string gen_kwargs;                 // As in pb::JobRequest.
+  std::optional<uint32_t> fewshot_seed;             // Absent: 1234.
+  std::optional<uint64_t> sampling_seed;            // Absent: 1234.
+  std::optional<uint32_t> python_seed, numpy_seed;  // As in pb::LmEvalOptions.
+  std::string gen_kwargs;                           // As in pb::JobRequest.
   std::string redundancy;  // Votes per item, "auto", or empty for the pool's default.
   double quorum_wait_seconds = 30;
   std::string username;

@@ -25,6 +25,8 @@ class Request:
     tasks: list[str] = field(default_factory=list)
     num_fewshot: int = -1  # Negative: each task's default.
     limit: float = 0
+    python_seed: int = 0
+    numpy_seed: int = 1234
     fewshot_seed: int = 1234
     sampling_seed: int = 1234
     gen_kwargs: dict[str, Any] = field(default_factory=dict)

@@ -10,11 +10,10 @@ from typing import Any
 
 import lm_eval.utils
 import numpy as np
-from lm_eval.defaults import DEFAULT_OTHER_SEED, DEFAULT_RANDOM_SEED
 from lm_eval.evaluator_utils import get_sample_size
 from lm_eval.tasks._yaml_loader import load_yaml
 
-from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.generation import TOKEN_LIMITS, pool_settings
 from lm_eval_muster.items import pool_task_name
 from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
@@ -85,17 +84,28 @@ class Selection:
 
     def _load(self) -> tuple[dict[str, Any], list[Any]]:
         request = self._request
-        random.seed(DEFAULT_RANDOM_SEED)
-        np.random.seed(DEFAULT_OTHER_SEED)
+        random.seed(request.python_seed)
+        np.random.seed(request.numpy_seed)
         loaded = self._catalog.load(self._adjust)
         for task in loaded["tasks"].values():
             if request.gen_kwargs and task.get_config("output_type") == "generate_until":
-                task.set_config("generation_kwargs", request.gen_kwargs, update=True)
+                self._set_generation(task)
             default = task.get_config("num_fewshot")
             keeps_default = request.num_fewshot < 0 or default == 0
             task.set_config("num_fewshot", (default or 0) if keeps_default else request.num_fewshot)
             task.set_fewshot_seed(request.fewshot_seed)
         return {pool_task_name(name): task for name, task in loaded["tasks"].items()}, list(loaded["groups"].values())
+
+    def _set_generation(self, task: Any) -> None:
+        """The user's token limit wins under any of its names."""
+        given = self._request.gen_kwargs
+        merged = (task.get_config("generation_kwargs") or {}) | given
+        key = next((key for key in TOKEN_LIMITS if given.get(key) is not None), TOKEN_LIMITS[0])
+        for stronger in TOKEN_LIMITS[: TOKEN_LIMITS.index(key)]:
+            if merged.pop(stronger, None) is not None:
+                note = f"{key} replaces the task's {stronger}, which lm-eval would keep"
+                self.notes[pool_task_name(task.config.task)].append(note)
+        task.set_config("generation_kwargs", merged)
 
     def _admit(self, name: str, task: PlannedTask, code: TaskCode) -> None:
         request, settings = self._request, task.settings

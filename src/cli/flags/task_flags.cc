@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "cli/flags/key_values.h"
+#include "client/benchmark_file.h"
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -16,12 +17,18 @@ namespace {
 
 // What the selected tasks depend on. A task that is not built in may depend on anything.
 struct TaskNeeds {
-  bool fewshot_seed = false, generates = false, samples = false;
+  bool fewshot_seed = false, generates = false, samples = false, shuffles = false;
 };
 
 TaskNeeds needs_of_tasks(const client::RunOptions& run) {
   const auto selection = eval::select_tasks(run.tasks);
-  if (!selection || run.lm_eval) return {run.num_fewshot != 0, true, true};
+  if (!selection || run.lm_eval) {
+    const bool uses_lm_eval =
+        run.tasks.empty() || !std::ranges::all_of(run.tasks, [&](const std::string& word) {
+          return client::names_benchmark_file(word) || (!run.lm_eval && eval::select_tasks({word}));
+        });
+    return {run.num_fewshot != 0, true, true, uses_lm_eval};
+  }
   const eval::TaskOptions options{
       .num_fewshot = run.num_fewshot, .default_fewshot = true, .gen_kwargs = run.gen_kwargs};
   TaskNeeds needs;
@@ -79,6 +86,13 @@ Json typed_value(const KeyValue& pair) {
 Result<std::vector<std::string>> apply_seed(const std::string& text, client::RunOptions& run) {
   MUSTER_TRY(const auto seeds, parse_seeds(text));
   const TaskNeeds needs = needs_of_tasks(run);
+  // "None" allows any seed, so it keeps the default.
+  if (needs.shuffles && seeds[0].value_or(0) != 0) {
+    MUSTER_TRY(run.python_seed, fixed_seed(seeds[0], "Python"));
+  }
+  if (needs.shuffles && seeds[1].value_or(eval::kDefaultSeed) != eval::kDefaultSeed) {
+    MUSTER_TRY(run.numpy_seed, fixed_seed(seeds[1], "NumPy"));
+  }
   if (needs.samples) {
     MUSTER_TRY(run.sampling_seed, fixed_seed(seeds[2], "sampling"));
   }

@@ -38,6 +38,11 @@ class ChatRuns(PoolTest):
         for hidden in ("MUSTER_", "DATABASE_PASSWORD", self.model):
             self.assertNotIn(hidden, seen)
 
+    def test_lm_eval_gets_all_four_seeds(self):
+        self.begin(**CHILD)
+        request = self.done("--tasks", "quiz", "--seed", "1,2,3,4")["results"]["configs"]["quiz"]["request"]
+        self.assertEqual([request[f"{use}_seed"] for use in ("python", "numpy", "sampling", "fewshot")], [1, 2, 3, 4])
+
     def test_the_client_scores_what_the_coordinator_must_not(self):
         self.begin(**CHILD)
         for flags in (["unsafe"], ["quiz", "--apply_chat_template"], ["quiz", "--include_path", self.folder]):
