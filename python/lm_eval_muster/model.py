@@ -29,6 +29,9 @@ _JOB_FLAGS = ("redundancy", "quorum_wait", "username", "force", "private", "shar
 _SERVER_FLAGS = ("token_file", "insecure")
 _IGNORED = ("batch_size", "max_batch_size", "device")  # lm-eval adds them to every model's arguments.
 _GPU_DRIVERS = ("/dev/nvidiactl", "/dev/kfd", "/dev/dxg")
+_UNUSED_TEMPLATE = (
+    "the model has a chat template, which this run does not use; for an instruct model, add --apply_chat_template"
+)
 
 Response = dict[str, Any]
 
@@ -95,6 +98,7 @@ class MusterLM(LM):  # type: ignore[misc]
         self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token if may_think else None)
         self._jobs: list[Job] = []
         self._reported_jobs = 0
+        self._omits_template = False
         self._record = CacheRecord({}, self._source.identity)
         observe_evaluations(MusterLM)
 
@@ -179,6 +183,7 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def begin(self, evaluation: Evaluation) -> None:
         self._builder = dataclasses.replace(self._builder, tasks=evaluation.tasks)
+        self._omits_template = not evaluation.settings["apply_chat_template"]
 
     def report(self, evaluation: Evaluation, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
@@ -213,7 +218,10 @@ class MusterLM(LM):  # type: ignore[misc]
             job = self._client.ask(part, [*flags, *more_flags], f"Running {kind} requests on the pool")
             self._source.keep_commit(job.summary["model"]["commit"])
             self._jobs.append(job)
-            self._record.add_job(job.summary["model"], _notes_of(job))
+            notes = _notes_of(job)
+            if self._omits_template and job.summary.get("has_chat_template") and kind != "loglikelihood_rolling":
+                notes.append(_UNUSED_TEMPLATE)
+            self._record.add_job(job.summary["model"], notes)
             self._show_notes()
             for index in range(len(part)):
                 yield from job.responses.pop(index)

@@ -61,6 +61,23 @@ Json summary_row_json(const SummaryRow& row) {
           {"results_file", row.results_file.empty() ? Json() : Json(row.results_file)}};
 }
 
+// Other notes of a job are repeated in its tasks.
+std::string template_note(const std::vector<SummaryRow>& rows) {
+  std::string first, text;
+  int count = 0;
+  for (const SummaryRow& row : rows) {
+    const auto& notes = row.run.result().notes();
+    const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
+      return one.kind() == pb::Note::CHAT_TEMPLATE;
+    });
+    if (note == notes.end() || count++ > 0) continue;
+    first = row.model;
+    text = note->text();
+  }
+  if (count > 1) first += " and " + std::to_string(count - 1) + " more";
+  return count > 0 ? first + ": " + text : "";
+}
+
 std::string csv_field(const Json& value) {
   if (value.is_null()) return "";
   return value.is_string() ? csv_cell(value.get<std::string>()) : value.dump();
@@ -144,6 +161,7 @@ std::vector<std::string> Summary::legend() const {
 // A note that several models share is given once.
 std::vector<std::string> Summary::notes() const {
   std::vector<std::string> lines;
+  if (std::string note = template_note(rows_); !note.empty()) lines.push_back(std::move(note));
   for (const Column& column : columns_) {
     std::set<std::string> given = {""};
     for (const auto& entry : column.scores) {

@@ -75,6 +75,7 @@ Json done_event(const pb::JobRow& row) {
           {"job", row.job()},
           {"run", row.run()},
           {"model", {{"name", model.name()}, {"commit", model.commit()}, {"dtype", model.dtype()}}},
+          {"has_chat_template", row.model().has_chat_template()},
           {"note", row.result().note()},
           {"tasks", std::move(tasks)}};
 }

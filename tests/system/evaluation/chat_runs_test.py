@@ -1,6 +1,7 @@
 """Where lm-eval's child runs and what its failures cost, and --repeats and thinking through a real pool."""
 
 import json
+import shutil
 import unittest
 from pathlib import Path
 
@@ -87,6 +88,8 @@ class ChatRuns(PoolTest):
         self.assertNotIn("chat template", table)
         Path(self.model, "chat_template.jinja").write_text("{{ messages }}")
         self.assertIn("add --apply_chat_template", self.done(*job, "--force")["table"])
+        sweep = self.attempt("--llm_name", shutil.copytree(self.model, self.path("copy")), *job)
+        self.assertRegex(sweep.stdout, "and 1 more: .*add --apply_chat_template")
         self.assertNotIn("add --apply", self.done(*job, "--apply_chat_template", env=CHILD)["table"])
 
 
