@@ -65,9 +65,14 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
   return files;
 }
 
+bool is_built_locally(const pb::JobRequest& request) {
+  return wire::is_upload(request) && !request.lm_eval().selection().empty();
+}
+
 Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
                                      const pb::JobRow& row) {
-  if (!wire::is_upload(row.request()) || row.request().lm_eval().selection().empty()) return row;
+  if (!is_built_locally(row.request())) return row;
+  MUSTER_TRY_STATUS(check_has_lm_eval("job " + row.job() + " is scored by its submitter"));
   auto scored = score_and_report(pool, local_settings(options), row);
   if (scored) return scored;
   return fail(scored.error().code,

@@ -50,7 +50,7 @@ class SharedFileList {
     MUSTER_TRY(const uint64_t bytes, add_files(part, set, directory));
     if (pin.path().empty()) {
       say_("sharing " + pin.name() + " at commit " + pin.commit());
-      pin.set_path("/hub/" + pin.name());
+      pin.set_path(std::string(wire::kSharedHubFolder) + pin.name());
       pin.set_name(Path(pin.path()).filename().string());
     }
     pin.set_commit(wire::shared_part_digest(shared_, part));

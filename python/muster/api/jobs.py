@@ -1,6 +1,7 @@
 """Runs, submits, waits for and cancels jobs."""
 
 import math
+import os
 import re
 import time
 from typing import Literal, Unpack, cast
@@ -13,6 +14,7 @@ from muster.api.options import (
     StrPath,
     SubmitOptions,
     Tasks,
+    WaitOptions,
     flags,
     run_arguments,
 )
@@ -44,6 +46,12 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
+    folder = options.get("include_path")
+    job._scoring = {
+        "score_locally": True,
+        "include_path": os.path.abspath(os.path.expanduser(folder)) if folder else None,
+        "confirm_run_unsafe_code": options.get("confirm_run_unsafe_code", False),
+    }
     return job
 
 
@@ -58,6 +66,7 @@ class Job:
         self.warnings: tuple[str, ...] = ()
         self._quiet = quiet
         self._connection = flags(connection)
+        self._scoring: WaitOptions = {}
 
     def __repr__(self) -> str:
         return f"Job({self.id!r})"
@@ -66,12 +75,12 @@ class Job:
         """Asks the server. A job that waits for machines is "running"."""
         return min(map(self._state_of, self._parts), key=("running", "failed", "cancelled", "done").index)
 
-    def wait(self, timeout: float | None = None, **files: Unpack[OutputOptions]) -> Result:
+    def wait(self, timeout: float | None = None, **options: Unpack[WaitOptions]) -> Result:
         """Returns the result, or raises WaitTimeoutError after `timeout` seconds, but no sooner than after 2."""
         deadline = math.inf if timeout is None else time.monotonic() + max(timeout, _MIN_WAIT_SECONDS)
         lines, warnings = [], list(self.warnings)
         for part in self._parts:
-            arguments = [part, "--wait", *self._connection, *flags(files)]
+            arguments = [part, "--wait", *self._connection, *flags(self._scoring | options)]
             output = call("results", arguments, self._quiet, lambda: time.monotonic() > deadline).check()
             lines += output.events("done")
             warnings += output.warnings

@@ -25,6 +25,12 @@ class OutputOptions(TypedDict, total=False):
     log_samples: bool
 
 
+class WaitOptions(OutputOptions, total=False):
+    score_locally: bool
+    include_path: StrPath | None
+    confirm_run_unsafe_code: bool
+
+
 class SubmitOptions(ConnectionOptions, total=False):
     """The options of `submit`. `muster help run` explains them."""
 
@@ -40,6 +46,7 @@ class SubmitOptions(ConnectionOptions, total=False):
     repeats: int | None
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
+    score_locally: bool
     redundancy: int | Literal["auto"] | None
     quorum_wait: float | None
     username: str | None

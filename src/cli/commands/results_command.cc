@@ -21,7 +21,8 @@ struct ResultsOptions {
   ServerAddress server;
   std::vector<std::string> jobs;
   JobOutput output;
-  bool wait = false;
+  client::LocalLmEval scorer;
+  bool wait = false, score_locally = false;
 };
 
 Result<pb::JobRow> find_job_row(client::PoolClient& pool, const std::string& text) {
@@ -69,13 +70,22 @@ Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
   return sweep.conclude();
 }
 
-Status show_results(const ResultsOptions& options) {
+Status show_results(ResultsOptions options) {
+  options.scorer.proxy = options.server.proxy;
+  // Only on request, because the job's owner has chosen the tasks whose code this runs.
+  if (options.score_locally) options.output.scorer = options.scorer;
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
   std::vector<pb::JobRow> rows;
   for (const std::string& job : options.jobs) {
     MUSTER_TRY(auto row, find_job_row(pool, job));
+    const auto& tasks = row.result().tasks();
+    if (client::is_built_locally(row.request()) && !options.score_locally &&
+        (tasks.empty() || !tasks[0].reported())) {
+      pool.on_news("warning: job " + row.job() +
+                   " has no metrics until its owner adds --score_locally");
+    }
     rows.push_back(std::move(row));
   }
   if (rows.size() == 1) return report_one_job(pool, rows.front(), options);
@@ -104,6 +114,16 @@ void add_results_command(CLI::App& app, Commands& commands) {
       ->needs(output_path);
   command->add_flag("--json", options->output.json,
                     "Print JSON lines, as 'muster run --json' does, instead of the table");
+  auto* score = command->add_flag(
+      "--score_locally", options->score_locally,
+      "Compute the metrics of a job whose tasks this machine's lm-eval has built");
+  command->add_option("--include_path", options->scorer.include_path, "As given to 'muster run'")
+      ->type_name("DIR")
+      ->needs(score);
+  command
+      ->add_flag("--confirm_run_unsafe_code", options->scorer.confirm_run_unsafe_code,
+                 "Allow a task to execute generated code on this machine")
+      ->needs(score);
   add_server_flags(*command, options->server);
   command->footer("Example:\n  muster results 3fa9c2d1 8ca2d714 --wait --output_path out");
   commands["results"] = [options] { return show_results(*options); };

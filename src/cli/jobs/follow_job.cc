@@ -50,9 +50,6 @@ class JobFollower {
 
   Status run(const pb::JobRequest& request) {
     MUSTER_TRY_STATUS(wait(request));
-    if (output_.scorer) {
-      MUSTER_TRY(row_, client::score_local_tasks(pool_, *output_.scorer, row_));
-    }
     return conclude();
   }
 
@@ -147,6 +144,9 @@ class JobFollower {
   }
 
   Status conclude() {
+    if (output_.scorer) {
+      MUSTER_TRY(row_, client::score_local_tasks(pool_, *output_.scorer, row_));
+    }
     // Write the files before the table, because stdout may be a closed pipe.
     const Result<Path> written =
         output_.output_path.empty() ? Path() : write_job_files(pool_, {row_}, output_, view_);

@@ -48,8 +48,8 @@ Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPla
                                           const pb::JobRequest& pinned, bool detaches = false) {
   pb::SubmitReply reply;
   MUSTER_TRY_STATUS(submit_job(pool, plan, pinned, [&](const pb::JobRequest& request) -> Status {
-    if (detaches && wire::is_upload(request) && !request.lm_eval().selection().empty()) {
-      pool.on_news("to compute the metrics, repeat the command later without --detach");
+    if (detaches && client::is_built_locally(request)) {
+      pool.on_news("to compute the metrics, add --score_locally to 'muster results'");
     }
     MUSTER_TRY(reply, pool.submit(request));
     return {};

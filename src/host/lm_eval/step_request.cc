@@ -4,6 +4,7 @@
 #include "base/installed_file.h"
 #include "eval/bundle.h"
 #include "eval/generation_kwargs.h"
+#include "wire/model/shared_weights.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
@@ -11,10 +12,18 @@ namespace {
 
 constexpr uint64_t kStockTaskMemoryBytes = uint64_t{8} << 30;
 
+std::string directory_or_repository(const std::string& path) {
+  std::error_code error;
+  const bool is_shared =
+      path.starts_with(wire::kSharedHubFolder) && !std::filesystem::exists(path, error);
+  return is_shared ? path.substr(wire::kSharedHubFolder.size()) : path;
+}
+
 // Null for a directory that must not be read.
 template <typename Source>
 Json tokenizer_source(const Source& source, bool stock_only) {
-  if (!source.path().empty()) return stock_only ? Json() : Json{{"name", source.path()}};
+  if (!source.path().empty())
+    return stock_only ? Json() : Json{{"name", directory_or_repository(source.path())}};
   return {{"name", source.name()},
           {"revision", source.commit().empty() ? source.revision() : source.commit()}};
 }

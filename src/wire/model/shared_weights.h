@@ -12,6 +12,9 @@
 // each apply them, because none of them can rely on the others.
 namespace muster::wire {
 
+// The pin of a shared Hub repository has this path, followed by the repository's name.
+inline constexpr std::string_view kSharedHubFolder = "/hub/";
+
 // The first component of a shared file's name.
 inline constexpr std::string_view kSharedModel = "model", kSharedTokenizer = "tokenizer",
                                   kSharedAdapter = "adapter";

@@ -54,6 +54,14 @@ class ChatRuns(PoolTest):
             later = self.muster("results", results["muster"]["job"], "--json").stdout
             self.assertEqual(json.loads(later)["results"]["results"], results["results"])
 
+    def test_a_detached_job_is_scored_on_request(self):
+        self.begin()
+        job = self.attempt("--tasks", "quiz", "--detach", env=CHILD).stdout.strip()
+        self.assertIn("--score_locally", self.muster("results", job, "--wait", env=CHILD).stderr)
+        self.assert_fails(self.muster("results", job, "--score_locally"), 78, "[lm-eval]")
+        self.assertIn("0.5000", self.muster("results", job, "--score_locally", env=CHILD).stdout)
+        self.assertNotIn("--score_locally", self.muster("results", job).stderr)
+
     def test_without_lm_eval_an_unknown_name_starts_no_job(self):
         self.begin()
         done = self.attempt("--tasks", "tinyMMLU,pika")

@@ -133,9 +133,7 @@ class OptionPairs(HubPoolTest):
         jobs = {line["job"] for line in lines if line["type"] == "accepted"}
         self.assertEqual(len(jobs), models * len(tasks))
         if case["detach"]:
-            if case["prompts"] != "plain":  # Only `muster run` can score the tasks that it has built.
-                self.lines_of(*(word for word in arguments if word != "--detach"))
-            lines = self.lines_of("results", *jobs, "--wait", "--json")
+            lines = self.lines_of("results", *jobs, "--wait", "--score_locally", "--json")
         if case["tasks"] == "plugin":
             scored = [line["task"] for line in lines if line["type"] == "answer"]
         elif lines[-1]["type"] == "summary":
