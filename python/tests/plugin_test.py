@@ -15,6 +15,7 @@ from lm_eval.api.model import CachingLM
 from worker import ENVIRONMENT
 
 from lm_eval_muster import MusterError, MusterLM, client, items
+from lm_eval_muster.chat import Prompt
 from lm_eval_muster.generation import pool_settings
 
 TEMPLATE = (
@@ -332,6 +333,17 @@ def test_each_job_gets_its_conversations_and_the_scores_of_its_documents(muster,
         evaluate(["capitals_text"], limit=limit, **cache)
     (task,) = muster.calls[-1]["lines"][0]["tasks"]
     assert ([one["doc_id"] for one in task["samples"]], task["metrics"][0]["is_mean"]) == ([1], False)
+
+
+@pytest.mark.parametrize("is_applied", [False, True])
+def test_an_unused_template_gets_a_note(is_applied, muster, llama):
+    (llama / "chat_template.jinja").write_text(TEMPLATE)
+    muster.plan(has_chat_template=True)
+    manager = lm_eval.tasks.TaskManager(include_path=Path(__file__).with_name("tasks"), include_defaults=False)
+    results = lm_eval.simple_evaluate(
+        "muster", {"pretrained": str(llama)}, ["capitals_text"], task_manager=manager, apply_chat_template=is_applied
+    )
+    assert ("add --apply_chat_template" in str(results["config"]["muster_notes"])) != is_applied
 
 
 WITHOUT_TORCH = """

@@ -39,7 +39,8 @@ def ask(items, plan):
         emit(type="answer", index=index, responses=[respond(request, plan) for request in item["requests"]])
     tasks = [{"task": task, "votes": 2, "note": ""} for task in dict.fromkeys(item["task"] for item in items)]
     model = {"commit": plan.get("commit", "c" * 40), "dtype": "float32"}
-    emit(type="done", state="done", model=model, note=plan.get("note", ""), tasks=tasks)
+    remarks = {"note": plan.get("note", ""), "has_chat_template": plan.get("has_chat_template", False)}
+    emit(type="done", state="done", model=model, tasks=tasks, **remarks)
 
 
 def main():

@@ -33,7 +33,9 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
       const auto& known = result.numeric_classes();
       if (std::count(known.begin(), known.end(), name) == 0) result.add_numeric_classes(name);
     }
-    if (result.note().empty()) wire::set_notes(wire::notes_of(run.result()), result);
+    for (const pb::Note& note : wire::notes_of(run.result())) {
+      if (result.note().find(note.text()) == std::string::npos) wire::add_notes({note}, result);
+    }
     result.set_seconds(result.seconds() + run.result().seconds());
     joined.set_total_items(joined.total_items() + run.total_items());
     joined.set_settled_items(joined.settled_items() + run.settled_items());
