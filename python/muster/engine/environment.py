@@ -17,11 +17,10 @@ _FORCED = {
     "TOKENIZERS_PARALLELISM": "false",
     "TQDM_DISABLE": "1",
 }
-_DEFAULTS = {
-    # Threads that spin while they wait take the cores from other engines on the machine.
-    "OMP_WAIT_POLICY": "PASSIVE",
-    "TRANSFORMERS_VERBOSITY": "critical",
-}
+_DEFAULTS = {"TRANSFORMERS_VERBOSITY": "critical"}
+# Threads that spin for long take the cores from other programs. A sixth of libgomp's default still bridges the gaps
+# between the operations of a generation step.
+_WAITING = {"OMP_WAIT_POLICY": "PASSIVE", "GOMP_SPINCOUNT": "50000"}
 _REMOVED = (
     "HF_TOKEN",
     "HUGGING_FACE_HUB_TOKEN",
@@ -35,7 +34,8 @@ def prepare() -> None:
     """Takes the libraries offline, removes the Hub token and silences their warnings."""
     for name in _REMOVED:
         os.environ.pop(name, None)
-    os.environ.update(_DEFAULTS | dict(os.environ) | _FORCED)
+    waiting = {} if "OMP_WAIT_POLICY" in os.environ else _WAITING
+    os.environ.update(_DEFAULTS | waiting | dict(os.environ) | _FORCED)
     # The `kernels` package runs code from the Hub or its cache. This entry makes it unimportable.
     sys.modules["kernels"] = None  # type: ignore[assignment]
     warnings.simplefilter("ignore")

@@ -73,6 +73,9 @@ def block_rows(logits: torch.Tensor) -> int:
 
 def choose(steps: Sequence[Step], logits: torch.Tensor) -> torch.Tensor:
     """One token per row of `logits`, of shape (steps, vocabulary). A row with NaN gets an arbitrary token."""
+    settings = (step.decoding for step in steps)
+    if not any(one.temperature or one.has_penalty or one.suppressed_tokens for one in settings):
+        return logits.max(1).indices
     groups = collections.defaultdict(list)
     for row, step in enumerate(steps):
         groups[replace(step.decoding, noise_seed=0)].append(row)
