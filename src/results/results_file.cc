@@ -27,9 +27,9 @@ Json run_config(const pb::JobRow& row, const TypedNames& names) {
   for (const char* key : {"device", "use_cache", "gen_kwargs"}) config[key] = nullptr;
   request.has_limit() ? void(config["limit"] = request.limit()) : void(config["limit"] = nullptr);
   config["bootstrap_iters"] = 100000;
-  config["random_seed"] = 0;
+  config["random_seed"] = request.lm_eval().python_seed();
   const eval::TaskOptions task_options = wire::task_options(request);
-  config["numpy_seed"] = eval::kDefaultSeed;
+  config["numpy_seed"] = wire::numpy_seed(request);
   config["torch_seed"] = task_options.sampling_seed;
   config["fewshot_seed"] = task_options.fewshot_seed;
   config["gen_kwargs"] =

@@ -39,4 +39,9 @@ Status check_can_generate(const pb::ModelPin& model, bool samples);
 // Whether a task of the job takes its rows from the bundle.
 bool needs_bundle(const pb::JobRequest& request);
 
+// The second number of --seed.
+inline uint32_t numpy_seed(const pb::JobRequest& request) {
+  return request.lm_eval().has_numpy_seed() ? request.lm_eval().numpy_seed() : eval::kDefaultSeed;
+}
+
 }  // namespace muster::wire

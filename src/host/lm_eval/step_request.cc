@@ -64,8 +64,8 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
   json["tasks"] = std::vector<std::string>(words.begin(), words.end());
   if (options.num_fewshot) json["num_fewshot"] = *options.num_fewshot;
   if (options.limit) json["limit"] = *options.limit;
-  if (chat.has_python_seed()) json["python_seed"] = chat.python_seed();
-  if (chat.has_numpy_seed()) json["numpy_seed"] = chat.numpy_seed();
+  json["python_seed"] = chat.python_seed();
+  json["numpy_seed"] = wire::numpy_seed(request);
   json["fewshot_seed"] = options.fewshot_seed;
   json["sampling_seed"] = options.sampling_seed;
   MUSTER_TRY(json["gen_kwargs"], eval::parse_gen_kwargs(request.gen_kwargs()));

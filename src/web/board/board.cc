@@ -75,6 +75,9 @@ std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult&
   if (generates && options.sampling_seed != eval::kDefaultSeed) {
     return "The text was sampled with another seed.";
   }
+  if (request.lm_eval().has_python_seed() || request.lm_eval().has_numpy_seed()) {
+    return "The documents were prepared with another seed.";
+  }
   return "";
 }
 

@@ -282,8 +282,9 @@ std::string setting_flags(const pb::JobRequest& request) {
   if (request.has_fewshot_seed() || request.has_sampling_seed()) {
     const eval::TaskOptions options = wire::task_options(request);
     // lm-eval's four seeds are those of Python, NumPy, PyTorch and the few-shot sampler.
-    flags += " --seed 0,1234," + std::to_string(options.sampling_seed) + "," +
-             std::to_string(options.fewshot_seed);
+    flags += " --seed " + std::to_string(request.lm_eval().python_seed()) + "," +
+             std::to_string(wire::numpy_seed(request)) + "," +
+             std::to_string(options.sampling_seed) + "," + std::to_string(options.fewshot_seed);
   }
   if (!request.gen_kwargs().empty()) flags += " --gen_kwargs " + shell_word(request.gen_kwargs());
   return flags;
