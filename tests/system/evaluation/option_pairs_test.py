@@ -130,8 +130,9 @@ class OptionPairs(HubPoolTest):
     def assert_works(self, case):
         folder, arguments, tasks = self.command(case)
         lines, models = self.lines_of(*arguments), 2 if case["sweep"] else 1
-        jobs = {line["job"] for line in lines if line["type"] == "accepted"}
-        self.assertEqual(len(jobs), models * len(tasks))
+        jobs = [line["job"] for line in lines if line["type"] == "accepted"]
+        has_equal_files = case["model"] == "hub" and case["shared"]  # A shared model is identified by its files.
+        self.assertEqual(len(set(jobs)), (1 if has_equal_files else models) * len(tasks))
         if case["detach"]:
             lines = self.lines_of("results", *jobs, "--wait", "--score_locally", "--json")
         if case["tasks"] == "plugin":
