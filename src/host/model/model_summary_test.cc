@@ -138,6 +138,10 @@ TEST(ModelSummary, CountsPackedWeightsUnpacked) {
       {{"config.json", R"({"model_type":"qwen2","quantization_config":{"bits":4}})"},
        {"model.safetensors", safetensors({{"q.qweight", {2, 16}}, {"q.qzeros", {1, 2}}}, "I32")}});
   EXPECT_EQ(summary.value().parameters, 256u);
+  const char* config = R"({"model_type": "qwen2", "quantization_config":
+      {"config_groups": {"group_0": {"weights": {"num_bits": 8}}}}})";
+  const std::string weights = safetensors({{"q.weight_packed", {2, 16}}}, "I32");
+  EXPECT_EQ(summarize({{"config.json", config}, {"model.safetensors", weights}})->parameters, 128u);
 }
 
 TEST(ModelSummary, ALargeModelGetsItsCheckpointsDtype) {

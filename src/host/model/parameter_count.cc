@@ -50,13 +50,21 @@ bool is_quantization_state(std::string_view name) {
                               ".SCB", "weight_format"});
 }
 
+// compressed-tensors gives the bits for each group of layers. The first group stands for all.
+int64_t bits_per_weight(const Json& quantization) {
+  for (const Json& group : get_or_null(quantization, "config_groups")) {
+    if (const auto bits = get_int(get_or_null(group, "weights"), "num_bits")) return *bits;
+  }
+  return get_int(quantization, "bits").value_or(4);
+}
+
 // The parameters that a tensor of `elements` unpacks to.
 uint64_t unpacked(std::string_view name, const Json& type, uint64_t elements,
                   const Json& quantization) {
   if (is_quantization_state(name)) return 0;
   if (type == "U8") return capped_product(elements, 2);  // bitsandbytes and MXFP4 use 4 bits.
   if (type != "I32") return elements;
-  const int64_t bits = std::clamp<int64_t>(get_int(quantization, "bits").value_or(4), 1, 32);
+  const int64_t bits = std::clamp<int64_t>(bits_per_weight(quantization), 1, 32);
   return capped_product(elements, 32) / static_cast<uint64_t>(bits);
 }
 
