@@ -146,6 +146,7 @@ def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
 
 
 def _logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> list[float]:
-    normalizers = torch.cat([block.float().logsumexp(1) for block in torch.split(logits, block_rows(logits))])
-    values: list[float] = (logits.gather(1, tokens[:, None])[:, 0].double() - normalizers).tolist()
+    size = block_rows(logits)
+    blocks = zip(torch.split(logits, size), torch.split(tokens[:, None], size), strict=True)
+    values: list[float] = torch.cat([rows.float().log_softmax(1).gather(1, ids)[:, 0] for rows, ids in blocks]).tolist()
     return values
