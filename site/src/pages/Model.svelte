@@ -70,7 +70,7 @@
     <section class="card">
       <h2>Scores</h2>
       {#if data.scores.length === 0}
-        <Empty says={data.jobs.length === 0 ? 'This model has not been evaluated yet.' : 'No full run has finished yet.'}>
+        <Empty says={data.jobs.length === 0 ? 'This model has not been evaluated yet.' : 'No ranked run has finished yet.'}>
           {#if !data.model.is_directory}<a class="button primary" href="/submit?model={encodeURIComponent(data.model.name)}">Evaluate this model</a>{/if}
         </Empty>
       {:else}
