@@ -76,6 +76,24 @@ TEST(RunSettings, ModelsWithDifferentTemplatesShareAColumn) {
   EXPECT_EQ(Summary(rows).json()["columns"].size(), 2);
 }
 
+TEST(RunSettings, AGroupHasAScoreOnlyIfAllItsTasksHaveTheMetric) {
+  pb::JobRow run = chat_run("multiple_choice");
+  pb::JobResult& result = *run.mutable_result();
+  result.mutable_tasks(0)->mutable_metrics(0)->mutable_traits()->set_is_main(true);
+  pb::TaskResult& other = *result.add_tasks() = result.tasks(0);
+  other.set_task("u");
+  other.set_cut_prompts(1);
+  pb::GroupResult& group = *result.add_groups();
+  group.set_group("g");
+  for (const char* child : {"t", "u"}) group.add_children(child);
+  *group.mutable_metrics() = other.metrics();
+  ASSERT_EQ(main_scores(run).size(), 1);
+  EXPECT_THAT(main_scores(run)[0].task.note(), HasSubstr("prompt"));
+  other.mutable_metrics(0)->set_name("exact_match");
+  EXPECT_EQ(main_scores(run).size(), 2);
+  EXPECT_THAT(wire::result_notes(result), Contains(HasSubstr("g: each metric covers only")));
+}
+
 TEST(RunSettings, TablesOrderPassRatesByTheirNumber) {
   pb::JobResult result;
   pb::TaskResult& task = *result.add_tasks();

@@ -77,7 +77,7 @@ Result<std::vector<pb::GroupResult>> group_results(const std::vector<std::string
 std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMembers& leaves,
                                         bool weight_by_size) {
   pb::Metric pooled;
-  double items = 0, sum = 0, squares = 0;
+  double items = 0, sum = 0, squares = 0, variances = 0;
   bool has_stderr = true;
   for (const GroupMember& leaf : leaves) {
     const pb::Metric* metric = wire::find_metric(leaf.result->metrics(), name);
@@ -86,13 +86,16 @@ std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMemb
     items += size;
     sum += metric->value() * (weight_by_size ? size : 1);
     squares += (size - 1) * (metric->stderr() * metric->stderr()) * size;
+    variances += metric->stderr() * metric->stderr();
     has_stderr = has_stderr && metric->has_stderr();
     *pooled.mutable_traits() = metric->traits();
   }
   pooled.set_name(name);
-  pooled.set_value(sum / (weight_by_size ? items : static_cast<double>(leaves.size())));
+  const auto tasks = static_cast<double>(leaves.size());
+  pooled.set_value(sum / (weight_by_size ? items : tasks));
   if (has_stderr) {
-    pooled.set_stderr(std::sqrt(squares / (items - static_cast<double>(leaves.size())) / items));
+    pooled.set_stderr(weight_by_size ? std::sqrt(squares / (items - tasks) / items)
+                                     : std::sqrt(variances) / tasks);
   }
   pooled.mutable_traits()->clear_value_index();
   return pooled;

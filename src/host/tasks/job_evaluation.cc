@@ -71,11 +71,19 @@ void derive_group_metrics(const GroupScores& scores, const std::vector<GroupMemb
   group.clear_metrics();
   for (const pb::Metric& base : scores.result.metrics()) {
     const int first = group.metrics_size();
-    for (const std::string& key : repeat_metric_keys(base.name(), repeats)) {
-      if (const auto metric = pooled_metric(key, members, scores.weight_by_size))
+    const std::vector<std::string> keys = repeat_metric_keys(base.name(), repeats);
+    std::vector<GroupMember> sampled = members;
+    std::erase_if(sampled, [&](const GroupMember& member) {
+      return wire::find_metric(member.result->metrics(), keys.front()) == nullptr;
+    });
+    if (sampled.empty()) {
+      *group.add_metrics() = base;
+      continue;
+    }
+    for (const std::string& key : keys) {
+      if (const auto metric = pooled_metric(key, sampled, scores.weight_by_size))
         *group.add_metrics() = *metric;
     }
-    if (group.metrics_size() == first) (*group.add_metrics() = base).clear_stderr();
     group.mutable_metrics(first)->mutable_traits()->set_is_main(base.traits().is_main());
   }
 }

@@ -7,6 +7,7 @@
 
 #include "eval/tasks/task.h"
 #include "host/tasks/evaluate_job.h"
+#include "host/tasks/group_results.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/results/metric_traits.h"
 
@@ -87,6 +88,14 @@ TEST(JobEvaluation, ABuiltInTaskVotesOnNormalizedAnswers) {
   EXPECT_DOUBLE_EQ(wire::find_metric(metrics, "exact_match_pass@2,flexible-extract")->value(), 0.9);
   EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,flexible-extract")->value(), 1);
   EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,strict-match")->value(), 0);
+}
+
+TEST(JobEvaluation, AnUnweightedGroupHasTheErrorOfAPlainMean) {
+  pb::TaskResult small, large;
+  small.add_metrics()->set_stderr(0.04);
+  large.add_metrics()->set_stderr(0.03);
+  const auto metric = pooled_metric("", {{&small, 10, 10}, {&large, 1000, 1000}}, false);
+  EXPECT_DOUBLE_EQ(metric.value_or(pb::Metric()).stderr(), 0.025);
 }
 
 TEST(JobEvaluation, VotesReplaceTheExtractedAnswers) {

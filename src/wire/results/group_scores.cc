@@ -5,6 +5,7 @@
 #include <string>
 
 #include "wire/results/document_count.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/revoked_votes.h"
 #include "wire/results/task_notes.h"
 
@@ -32,6 +33,8 @@ void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group
   group.set_num_fewshot(std::max(group.num_fewshot(), task.num_fewshot()));
   group.set_items(group.items() + task.items());
   group.set_evaluated_documents(group.evaluated_documents() + document_count(task));
+  group.set_cut_prompts(group.cut_prompts() + task.cut_prompts());
+  group.set_cut_to(std::max(group.cut_to(), task.cut_to()));
   group.set_cut_texts(group.cut_texts() + task.cut_texts());
   group.set_unfinished_thinking(group.unfinished_thinking() + task.unfinished_thinking());
   group.set_repeats(std::max(group.repeats(), task.repeats()));
@@ -45,12 +48,25 @@ void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group
   }
 }
 
+bool group_has_score(const pb::JobResult& result, const pb::GroupResult& group) {
+  return !group.metrics().empty() && !has_partial_metrics(result, group);
+}
+
 }  // namespace
+
+bool has_partial_metrics(const pb::JobResult& result, const pb::GroupResult& group) {
+  const pb::Metric* main = main_metric(group);
+  if (main == nullptr) return false;
+  const std::set<std::string> members = descendants_of(result, group);
+  return std::any_of(result.tasks().begin(), result.tasks().end(), [&](const pb::TaskResult& task) {
+    return members.contains(task.task()) && find_metric(task.metrics(), main->name()) == nullptr;
+  });
+}
 
 std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
   std::vector<pb::TaskResult> scores;
   for (const pb::GroupResult& group : result.groups()) {
-    if (group.metrics().empty()) continue;
+    if (!group_has_score(result, group)) continue;
     pb::TaskResult& score = scores.emplace_back();
     score.set_task(group.group());
     score.set_version(group.version());
@@ -73,7 +89,7 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
 std::vector<pb::TaskResult> outermost_scores(const pb::JobResult& result) {
   std::set<std::string> included;
   for (const pb::GroupResult& group : result.groups()) {
-    if (!group.metrics().empty()) included.merge(descendants_of(result, group));
+    if (group_has_score(result, group)) included.merge(descendants_of(result, group));
   }
   std::vector<pb::TaskResult> scores = group_scores(result);
   std::erase_if(scores, [&](const auto& group) { return included.contains(group.task()); });

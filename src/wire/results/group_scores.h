@@ -6,11 +6,15 @@
 
 namespace muster::wire {
 
-// The groups of a result that have metrics, each in the form of a task, parents first. Items,
+// Whether some of the group's tasks lack its main metric, as in lm-eval's `leaderboard`. That
+// metric is then not the group's score.
+bool has_partial_metrics(const pb::JobResult& result, const pb::GroupResult& group);
+
+// The groups of a result that have a score, each in the form of a task, parents first. Items,
 // documents and metrics are the group's. Shots, votes and numeric classes come from its tasks.
 std::vector<pb::TaskResult> group_scores(const pb::JobResult& result);
 
-// The groups and tasks that have metrics and are not part of a group that has metrics: mmlu, but
+// The groups and tasks that have a score and are not part of a group that has one: mmlu, but
 // not its subjects.
 std::vector<pb::TaskResult> outermost_scores(const pb::JobResult& result);
 

@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "wire/results/document_count.h"
+#include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 #include "wire/results/result_outline.h"
@@ -162,6 +163,10 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
                     " items were reused from earlier jobs; --force computes them again");
   }
   add_task_notes(result, lines);
+  for (const pb::GroupResult& group : result.groups()) {
+    if (has_partial_metrics(result, group))
+      lines.push_back(group.group() + ": each metric covers only the tasks that have it");
+  }
   if (std::any_of(result.tasks().begin(), result.tasks().end(), is_unscored)) {
     lines.emplace_back(
         "The pool answered the uploaded requests; their client computes the metrics.");
