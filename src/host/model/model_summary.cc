@@ -144,9 +144,11 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
     const auto count = parameters_in_gguf(start);
     if (!count) return fail(count.error().in(name));
     if (*count) {
-      return ModelSummary{.bytes = reader.sizes.at(name),
-                          .parameters = **count,
-                          .native_obstacle = "its weights are in GGUF format"};
+      return ModelSummary{
+          .bytes = reader.sizes.at(name),
+          .parameters = **count,
+          .native_obstacle = "its weights are in GGUF format",
+          .has_chat_template = start.find("tokenizer.chat_template") != std::string::npos};
     }
     if (start.size() < bytes) break;
   }

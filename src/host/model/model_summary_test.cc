@@ -187,6 +187,10 @@ TEST(ModelSummary, CountsTheTensorsOfAGgufFile) {
   const std::string file = "GGUF" + number(3, 4) + number(1, 8) + number(1, 8) + tokens + tensor;
   const FileChoice choice{.gguf = "m.gguf"};
   EXPECT_EQ(summarize({{"m.gguf", file}}, choice).value().parameters, 160u);
+  EXPECT_FALSE(summarize({{"m.gguf", file}}, choice)->has_chat_template);
+  const std::string chat =
+      file.substr(0, 24) + text("tokenizer.chat_template") + number(8, 4) + text("x") + tensor;
+  EXPECT_TRUE(summarize({{"m.gguf", chat}}, choice)->has_chat_template);
   EXPECT_EQ(summarize({{"m.gguf", file.substr(0, 99)}}, choice).error().code, Code::kDataLoss);
   EXPECT_EQ(summarize({{"m.gguf", "<html>"}}, choice).error().code, Code::kDataLoss);
 }

@@ -87,6 +87,12 @@ class ChatRuns(PoolTest):
         for metric in ("avg@16", "pass@4", "maj@16"):
             self.assertIn(f"exact_match_{metric}_stderr,strict-match", more["results"]["results"]["gsm8k"])
 
+    def test_the_table_names_the_marker_of_thinking_that_was_scored(self):
+        self.begin()
+        for end, marker in (("[THINK]", "[/THINK]"), ("<|start|>assistant", "<|channel|>final<|message|>")):
+            Path(self.path("sums.jsonl")).write_text(json.dumps({"context": f"1+1={end}", "target": "2"}))
+            self.assertIn(f"='{marker}'", self.done("--tasks", self.path("sums.jsonl"), *SAMPLING)["table"])
+
     def test_the_table_counts_unfinished_thinking_and_names_an_unused_template(self):
         self.begin()
         Path(self.path("sums.csv")).write_text("question,target\n1+1=,2\n")

@@ -96,8 +96,8 @@ void add_votes_of_segments(const Item& text, pb::ItemResult& out) {
 
 bool is_tie(const Item& item, const eval::Scoring& scoring) {
   const eval::Metric* main = scoring.main();
-  if (main == nullptr) return false;
-  const eval::Measure metric = main->measure;
+  if (main == nullptr && scoring.external != eval::Output::kMultipleChoice) return false;
+  const eval::Measure metric = main != nullptr ? main->measure : eval::Measure::kAccuracy;
   if (metric != eval::Measure::kAccuracy && metric != eval::Measure::kAccuracyPerLength) {
     return false;
   }
@@ -107,7 +107,7 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
   const double tolerance = std::max(kMinTolerance, item.value.tolerance);
   std::vector<Choice> order;
   for (const pb::Response& response : item.value.responses) {
-    const int64_t length = item.item->lengths[order.size()];
+    const int64_t length = main != nullptr ? item.item->lengths[order.size()] : 1;
     order.push_back(
         {eval::as_compared_by(metric, response.loglikelihood(), length),
          eval::as_compared_by(metric, allowed_difference(response, tolerance), length)});

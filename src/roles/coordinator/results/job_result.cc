@@ -68,7 +68,16 @@ bool is_ended_by_limit(const Item& item) {
          std::ranges::none_of(asked.until, is_in_text);
 }
 
+// The marker of a text that seems to contain thinking, or else null. Those of Magistral and gpt-oss
+// are special tokens, which the text omits.
+const char* likely_thinking_end(const std::string& prompt, const std::string& text) {
+  if (text.find("think>") != std::string::npos || prompt.ends_with("<think>\n")) return "</think>";
+  if (prompt.find("[THINK]") != std::string::npos) return "[/THINK]";
+  return prompt.ends_with("<|start|>assistant") ? "<|channel|>final<|message|>" : nullptr;
+}
+
 void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
+  std::string marker;
   int64_t unmarked = 0;
   for (const Item& item : items) {
     if (!item.generates() || item.value.responses.empty()) continue;
@@ -76,14 +85,14 @@ void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
     const eval::Request& request = item.item->requests.front();
     if (request.generation.thinks()) {
       if (!response.has_answer_offset()) out.set_unfinished_thinking(out.unfinished_thinking() + 1);
-    } else if (response.text().find("think>") != std::string::npos ||
-               request.context.ends_with("<think>\n")) {
+    } else if (const char* end = likely_thinking_end(request.context, response.text())) {
+      marker = end;
       ++unmarked;
     }
   }
   if (unmarked == 0) return;
   add_note("the thinking in " + std::to_string(unmarked) + " of " + std::to_string(items.size()) +
-               " texts counts as their answer; pass --model_args think_end_token='</think>'",
+               " texts counts as their answer; pass --model_args think_end_token='" + marker + "'",
            out);
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "eval/task_data.h"
+#include "roles/coordinator/results/item_result.h"
 #include "roles/coordinator/reuse.h"
 #include "roles/coordinator/state/judging.h"
 #include "wire/results/group_scores.h"
@@ -245,6 +246,9 @@ TEST_F(JobResultTest, HasTheMedianToleranceAndAdvisesFloat32WhereNoiseDecides) {
   row.mutable_model()->set_dtype("float32");
   EXPECT_EQ(result().tasks(0).tolerance(), 0.3);
   EXPECT_EQ(result().tasks(0).ties(), 1);
+  const eval::Scoring by_lm_eval{.external = eval::Output::kMultipleChoice};
+  EXPECT_FALSE(is_tie(items[0], by_lm_eval));
+  EXPECT_TRUE(is_tie(items[1], by_lm_eval));
   EXPECT_EQ(result().tasks(0).note(), "note 1");
   row.mutable_model()->set_dtype("bfloat16");
   EXPECT_EQ(result().tasks(0).note(),
