@@ -1,5 +1,6 @@
 """muster.run and muster.submit, with the real programs and a pool on loopback."""
 
+import contextlib
 import json
 import os
 import signal
@@ -10,6 +11,7 @@ from pathlib import Path
 import pytest
 
 import muster
+from tests.support import stand_in_lm_eval
 from tests.support.descendants import processes_with
 from tests.support.processes import free_port
 from tests.support.programs import BIN, DATASETS, NEOX
@@ -70,6 +72,18 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     assert "--force $(x) 10 + 1?" in next(tmp_path.glob("out/*/samples_quiz*")).read_text()
     assert (result.job_id, muster.Job(job.id, **address).state(), job.cancel()) == (job.id, "done", False)
     assert capsys.readouterr() == ("", "")
+
+
+def test_polling_scores_a_job_that_this_machine_has_built(loopback, monkeypatch):
+    def poll():
+        with contextlib.suppress(muster.WaitTimeoutError):
+            return job.wait(0)
+
+    loopback.start_pool([[]])
+    monkeypatch.setenv("MUSTER_LM_EVAL", stand_in_lm_eval.PROGRAM)
+    job = muster.submit(NEOX, "score_dawdles", confirm_run_unsafe_code=True, **SMALL)
+    assert not job.wait(score_locally=False).scores
+    assert list(eventually(poll, "the job was not scored").scores) == ["score_dawdles"]
 
 
 def test_wait_times_out_and_cancel_ends_only_its_run(loopback):

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """A stand-in for muster-lm-eval that starts at once. Every name is a task with two documents, of which the first is
-always right. The task STEP_crashes or STEP_hangs does so in that step, and a coordinator refuses `unsafe`."""
+always right. STEP_crashes, STEP_hangs and STEP_dawdles do so in that step, and a coordinator refuses `unsafe`."""
 
 import json
 import os
 import signal
 import sys
+import time
 from pathlib import Path
 
 PROGRAM = os.path.abspath(__file__)
@@ -47,6 +48,8 @@ def reply_to(step, request, folder):
         sys.exit("MemoryError")
     if f"{step}_hangs" in tasks:
         signal.pause()
+    if f"{step}_dawdles" in tasks:
+        time.sleep(3)
     if "unsafe" in tasks and request["stock_only"]:
         return {"error": {"code": "unsupported", "message": "it runs code", "needs_client": True}}
     if step == "resolve":

@@ -1,5 +1,6 @@
 """Runs, submits, waits for and cancels jobs."""
 
+import functools
 import math
 import os
 import re
@@ -76,14 +77,33 @@ class Job:
         return min(map(self._state_of, self._parts), key=("running", "failed", "cancelled", "done").index)
 
     def wait(self, timeout: float | None = None, **options: Unpack[WaitOptions]) -> Result:
-        """Returns the result, or raises WaitTimeoutError after `timeout` seconds, but no sooner than after 2."""
+        """Returns the result, or raises WaitTimeoutError after `timeout` seconds, but no sooner than after 2.
+
+        Scoring on this machine does not count towards the timeout.
+        """
         deadline = math.inf if timeout is None else time.monotonic() + max(timeout, _MIN_WAIT_SECONDS)
         lines, warnings = [], list(self.warnings)
+        if options.get("score_locally", True):
+            options = self._scoring | options
+
+        @functools.cache
+        def is_being_scored(part: str) -> bool:
+            if not options.get("score_locally"):
+                return False
+            limit = time.monotonic() + _MIN_WAIT_SECONDS
+            asked = call("results", [part, *self._connection], should_stop=lambda: time.monotonic() > limit)
+            return asked.exit_code == 0
+
+        def is_late(part: str) -> bool:
+            return time.monotonic() > deadline and not is_being_scored(part)
+
         for part in self._parts:
-            arguments = [part, "--wait", *self._connection, *flags(self._scoring | options)]
-            output = call("results", arguments, self._quiet, lambda: time.monotonic() > deadline).check()
+            arguments = [part, "--wait", *self._connection, *flags(options)]
+            output = call("results", arguments, self._quiet, functools.partial(is_late, part)).check()
             lines += output.events("done")
             warnings += output.warnings
+        if options.get("score_locally"):
+            self._scoring = {}
         return read_result(lines, warnings)
 
     def cancel(self) -> bool:

@@ -20,6 +20,16 @@ namespace {
 constexpr std::chrono::seconds kResolveTimeout{55};  // The server waits 60 s for a look-up.
 constexpr std::chrono::hours kStepTimeout{2};
 
+// A task may run each generated text as a program, or simplify it with SymPy.
+std::chrono::seconds scoring_timeout(const roles::FrozenTasks& tasks) {
+  std::chrono::seconds timeout = kStepTimeout;
+  for (const eval::TaskData& task : tasks) {
+    if (task.scoring.external == eval::Output::kGenerate)
+      timeout += std::chrono::seconds(3) * std::ssize(task.items);
+  }
+  return timeout;
+}
+
 Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed) {
   const std::string& wanted = job.request().lm_eval().version();
   if (wanted.empty() || wanted == installed) return {};
@@ -156,7 +166,8 @@ Result<JobEvaluation> score_lm_eval_tasks(const LmEvalSettings& settings,
   MUSTER_TRY_STATUS(write_file_atomically(process.file("answers.jsonl"), [&](const Sink& sink) {
     return write_answer_lines(command, sink);
   }));
-  MUSTER_TRY(const Json reply, process.run(settings, "score", request, kStepTimeout));
+  MUSTER_TRY(const Json reply,
+             process.run(settings, "score", request, scoring_timeout(*command.tasks)));
   MUSTER_TRY(JobScores scores, read_job_scores(reply));
   MUSTER_TRY_STATUS(
       check_lm_eval_version(command.row, scores.source.substr(scores.source.rfind(' ') + 1)));
