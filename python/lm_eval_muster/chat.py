@@ -35,12 +35,13 @@ def render_prompt(
     return prompt
 
 
-def awaits_thinking(prompt: str, think_end_token: str | int | None) -> bool:
+def awaits_thinking(prompt: str, think_end_token: str | int | None, is_enabled: bool) -> bool:
     """Whether the model has yet to write the token. src/host/tasks/sampled_tasks.cc explains the rule."""
     if think_end_token is None:
         return False
     marker = think_end_token if isinstance(think_end_token, str) else "</think>"
+    opening, trimmed = marker.replace("/", ""), prompt.rstrip(" \n")
     if isinstance(prompt, Prompt) and prompt.messages[-1]["role"] == "assistant":
         answer = prompt.messages[-1]["content"]
-        return marker.replace("/", "") in answer and marker not in answer
-    return not prompt.rstrip(" \n").endswith(marker)
+        return opening in answer and marker not in answer
+    return not trimmed.endswith(marker) and (is_enabled or trimmed.endswith(opening))

@@ -10,9 +10,15 @@ from typing import Any
 
 
 def definition_hash(task: Any) -> str:
-    """Covers the settings and the files of their functions. `metadata` is left out: it has the model's arguments."""
+    """Covers the settings, the files of their functions, and any conversations.
+
+    `metadata` is left out, because it has the model's arguments.
+    """
     settings = {key: value for key, value in vars(task.config).items() if key != "metadata"}
-    return hashlib.sha256(json.dumps([type(task), settings], default=_as_json, skipkeys=True).encode()).hexdigest()
+    digest = hashlib.sha256(json.dumps([type(task), settings], default=_as_json, skipkeys=True).encode())
+    for instance in task.instances:
+        digest.update(json.dumps(getattr(instance.args[0], "messages", None)).encode())
+    return digest.hexdigest()
 
 
 def _as_json(value: Any) -> object:

@@ -14,7 +14,7 @@ from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
-from lm_eval_muster.chat import awaits_thinking, render_prompt
+from lm_eval_muster.chat import render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import pool_settings, sets_token_limit
@@ -95,7 +95,7 @@ class MusterLM(LM):  # type: ignore[misc]
             arguments.pop(name, None)
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
         may_think = self._chat_template_args.get("enable_thinking") is not False
-        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token if may_think else None)
+        self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token, may_think)
         self._jobs: list[Job] = []
         self._reported_jobs = 0
         self._omits_template = False
@@ -194,7 +194,7 @@ class MusterLM(LM):  # type: ignore[misc]
         settings = {name: value for name, value in (evaluation.settings | own).items() if value is not None}
         for job in jobs:
             try:
-                if report := evaluation.report(results, job.documents):
+                if report := evaluation.report(results, job.documents, self._seed):
                     self._client.report(job, report | {"settings": settings})
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
@@ -229,10 +229,14 @@ class MusterLM(LM):  # type: ignore[misc]
     def _answer_text(self, request: Instance, response: Response) -> str:
         """Removes the thinking, and cuts at the stop strings. A text that never leaves its thinking has no answer."""
         text, until = response["text"], pool_settings(request.args[1], request.task_name)["until"]
-        if awaits_thinking(request.args[0], self._builder.think_end_token):
-            offset = response.get("answer_offset")
+        marker = self._think_end_token
+        if self._builder.awaits_thinking(request):
+            offset, marker = response.get("answer_offset"), None
             text = "" if offset is None else text.encode()[offset:].decode(errors="replace").lstrip()
-        return str(postprocess_generated_text(text, until, None))
+        elif isinstance(marker, int) and marker in (tokens := response["token_ids"]):  # It has thought nevertheless.
+            answer = tokens[len(tokens) - tokens[::-1].index(marker) :]
+            text = self.tokenizer.decode(answer, skip_special_tokens=True).lstrip()
+        return str(postprocess_generated_text(text, until, marker if isinstance(marker, str) else None))
 
 
 def _notes_of(job: Job) -> list[str]:

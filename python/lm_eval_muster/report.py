@@ -19,11 +19,13 @@ class Evaluation:
     groups: list[Any]
     settings: dict[str, Any]
 
-    def report(self, results: Results, documents: Mapping[str, set[int]]) -> Entry | None:
+    def report(self, results: Results, documents: Mapping[str, set[int]], seed: int) -> Entry | None:
         """`documents` has a job's doc_ids by task. None if its tasks have no metrics."""
         tasks = [task_scores(task, [results]) for name, task in self.tasks.items() if pool_task_name(name) in documents]
         report = build_report(tasks, self.groups)
         for task in tasks:
+            if task["output_type"] == "generate_until":
+                task["definition"] += f" seed {seed}"  # The job's settings lack it.
             own = [sample for sample in task["samples"] if sample["doc_id"] in documents[task["task"]]]
             if len(own) < len(task["samples"]):
                 task["note"] = f"the metrics cover {len(task['samples'])} documents, of which this job has {len(own)}"

@@ -167,7 +167,14 @@ def test_no_end_of_thinking_is_awaited_where_the_model_writes_none(marker, muste
     requests = [instance(prompt, {}) for prompt in prompts]
     assert MusterLM("lab/tiny", think_end_token=marker).generate_until(requests) == ["", "", "a", "a", "a"]
     assert ["think_end_token" in item[0] for item in muster.requests] == [True, True, False, False, False]
-    assert MusterLM("lab/tiny", think_end_token=marker, enable_thinking=False).generate_until(requests) == ["a"] * 5
+    off = MusterLM("lab/tiny", think_end_token=marker, enable_thinking=False)
+    assert off.generate_until([instance("Q", {}), instance("Q<think>\n", {})]) == ["a", ""]
+
+
+def test_unexpected_thinking_is_removed_as_lm_eval_does(muster):
+    muster.plan(text="hm</think> 42")
+    lm = MusterLM("lab/tiny", think_end_token="</think>", enable_thinking=False)
+    assert lm.generate_until([instance("Q", {})]) == ["42"]
 
 
 def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):
@@ -328,6 +335,8 @@ def test_each_job_gets_its_conversations_and_the_scores_of_its_documents(muster,
     assert (task["filters"], task["metrics"][0]["value"], task["metrics"][0]["is_mean"]) == (["first-word"], 0.5, True)
     assert task["samples"] == [{"doc_id": n, "values": [1 - n], "answers": ["Paris"]} for n in range(2)]
     assert [task["task"] for task in other["tasks"]] == ["capitals_choice"]
+    evaluate(["capitals_text"], **settings, fewshot_random_seed=5)
+    assert muster.calls[-1]["lines"][0]["tasks"][0]["definition"] != task["definition"]
 
     for limit in (1, 2):  # The second job lacks the cached document.
         evaluate(["capitals_text"], limit=limit, **cache)

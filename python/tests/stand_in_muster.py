@@ -15,6 +15,7 @@ def respond(request, plan):
     if request["kind"] == "generate_until":
         return {
             "text": plan.get("text", "one two") + str(request.get("repeat", "")),
+            "token_ids": [],
             "answer_offset": plan.get("answer_offset"),
         }
     text = request.get("continuation", request.get("text"))

@@ -20,9 +20,10 @@ using ::testing::HasSubstr;
 using ::testing::Pair;
 
 // Two documents with four samples each. The template has closed the second one's thinking.
-std::vector<eval::TaskData> sampled_tasks(const std::string& template_args = "") {
+std::vector<eval::TaskData> sampled_tasks(const std::string& template_args = "",
+                                          const char* first_prompt = "q") {
   std::vector<eval::TaskData> tasks = {{.task = "t"}};
-  for (const char* prompt : {"q <think>", "q <think></think>\n\n"}) {
+  for (const char* prompt : {first_prompt, "q <think></think>\n\n"}) {
     tasks[0].items.push_back(
         {.doc_id = std::ssize(tasks[0].items),
          .requests = {{prompt, "", eval::Kind::kGenerate, {.do_sample = true}}}});
@@ -118,6 +119,8 @@ TEST(JobEvaluation, NoEndOfThinkingIsAwaitedWhereThinkingIsOff) {
   EXPECT_FALSE(sampled_tasks()[0].items[4].requests[0].generation.thinks());
   EXPECT_FALSE(
       sampled_tasks(R"({"enable_thinking":false})")[0].items[3].requests[0].generation.thinks());
+  const auto opened = sampled_tasks(R"({"enable_thinking":false})", "q <think>\n");
+  EXPECT_TRUE(opened[0].items[3].requests[0].generation.thinks());
 }
 
 TEST(JobEvaluation, APrefilledAnswerHasNoThinkingUnlessItOpensOne) {
