@@ -9,6 +9,7 @@ import torch
 from muster.engine import cores, environment
 from muster.engine.base.errors import Code, EngineError
 from muster.engine.base.requests import Generate, Loglikelihood
+from muster.engine.environment import wait_policy
 from muster.engine.model import devices
 
 GB = 10**9
@@ -103,3 +104,8 @@ def test_model_spread_over_two_gpus(llama, monkeypatch):
     engine = tiny.load(llama, device="cuda")
     tiny.set_pass_size(engine, 16)
     tiny.assert_equals_plain(engine, tiny.model("llama"), REQUESTS)
+
+
+def test_threads_spin_only_if_nothing_else_runs():
+    texts = ("0.5 0.4 0.3 1/211 77", "0.5 0.4 0.3 11/211 77", "")
+    assert ["GOMP_SPINCOUNT" in wait_policy(text) for text in texts] == [True, False, False]

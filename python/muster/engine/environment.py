@@ -4,6 +4,9 @@ import ctypes
 import os
 import sys
 import warnings
+from pathlib import Path
+
+from muster.engine.base.cgroups import kernel_text
 
 _FORCED = {
     "HF_HUB_OFFLINE": "1",
@@ -18,9 +21,7 @@ _FORCED = {
     "TQDM_DISABLE": "1",
 }
 _DEFAULTS = {"TRANSFORMERS_VERBOSITY": "critical"}
-# Threads that spin for long take the cores from other programs. A sixth of libgomp's default still bridges the gaps
-# between the operations of a generation step.
-_WAITING = {"OMP_WAIT_POLICY": "PASSIVE", "GOMP_SPINCOUNT": "50000"}
+_SPIN_COUNT = "100000"  # A third of libgomp's default bridges the gaps between the operations of a generation step.
 _REMOVED = (
     "HF_TOKEN",
     "HUGGING_FACE_HUB_TOKEN",
@@ -34,7 +35,7 @@ def prepare() -> None:
     """Takes the libraries offline, removes the Hub token and silences their warnings."""
     for name in _REMOVED:
         os.environ.pop(name, None)
-    waiting = {} if "OMP_WAIT_POLICY" in os.environ else _WAITING
+    waiting = {} if "OMP_WAIT_POLICY" in os.environ else wait_policy(kernel_text(Path("/proc/loadavg")))
     os.environ.update(_DEFAULTS | waiting | dict(os.environ) | _FORCED)
     # The `kernels` package runs code from the Hub or its cache. This entry makes it unimportable.
     sys.modules["kernels"] = None  # type: ignore[assignment]
@@ -44,6 +45,15 @@ def prepare() -> None:
         os.getcwd()
     except OSError:
         os.chdir("/")  # MKL ends the process if the working directory has been deleted.
+
+
+def wait_policy(load_average: str) -> dict[str, str]:
+    """Threads that spin while they wait are faster on an idle machine, but slower on a busy one.
+
+    OpenMP reads this only at the start. `load_average` is the text of /proc/loadavg, which counts the running threads.
+    """
+    runs_alone = " 1/" in load_average
+    return {"OMP_WAIT_POLICY": "PASSIVE"} | ({"GOMP_SPINCOUNT": _SPIN_COUNT} if runs_alone else {})
 
 
 def _keep_freed_memory() -> None:
