@@ -83,7 +83,7 @@ def test_polling_scores_a_job_that_this_machine_has_built(loopback, monkeypatch)
     monkeypatch.setenv("MUSTER_LM_EVAL", stand_in_lm_eval.PROGRAM)
     job = muster.submit(NEOX, "score_dawdles", confirm_run_unsafe_code=True, **SMALL)
     assert not job.wait(score_locally=False).scores
-    assert list(eventually(poll, "the job was not scored").scores) == ["score_dawdles"]
+    assert eventually(poll, "the job was not scored").scores == {"score_dawdles/acc": 0.5}
 
 
 def test_wait_times_out_and_cancel_ends_only_its_run(loopback):
