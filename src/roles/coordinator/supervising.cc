@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "base/probe.h"
 #include "roles/coordinator/scheduling/grant.h"
 #include "wire/bounds.h"
 #include "wire/failure.h"
