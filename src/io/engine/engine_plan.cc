@@ -57,7 +57,7 @@ std::string faults_text(const EnginePlan::Faults& faults, bool with_messages) {
         text.append("GPU ").append(card_ids(reason.cards)).append(": ");
       text += printable(reason.error.message, kMaxFaultBytes);
     }
-    text += ")";
+    text += ')';
   }
   return text;
 }
