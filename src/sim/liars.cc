@@ -120,7 +120,8 @@ class LiarRun final : private Observer {
   void hear(const pb::Envelope& envelope) {
     if (envelope.has_submit_reply()) {
       pb::Envelope watch = wire::envelope_to_server();
-      watch.mutable_watch()->set_job(envelope.submit_reply().job());
+      job_ = envelope.submit_reply().job();
+      watch.mutable_watch()->set_job(job_);
       world_.lines.ask_server("researcher", watch);
     }
     if (!envelope.has_job_update()) return;
@@ -154,12 +155,15 @@ class LiarRun final : private Observer {
     const bool below = settled.votes_size() < 2;
     ++(below ? outcome_.below : outcome_.settled);
     if (wrong) ++(below ? outcome_.wrong_below : outcome_.wrong);
+    if (wrong && pool_.colluding && collusion_.answers_in_time(job_, settled.item()) < 2)
+      ++outcome_.wrong_on_late_votes;
   }
 
   const LiarPool& pool_;
   World world_;
   Overheard overheard_;
   Collusion collusion_;
+  std::string job_;
   pb::JobState over_ = pb::JOB_STATE_UNSPECIFIED;
   std::unordered_set<std::string> seen_;  // Records of the job that runs.
   LiarOutcome& outcome_;
@@ -180,7 +184,7 @@ int print_pool(const LiarPool& pool, uint64_t seed) {
       static_cast<double>(o.wrong) / static_cast<double>(std::max<uint64_t>(1, o.settled));
   // Whoever is not asked has no vote, and whoever arranges its votes is found out all the same.
   const bool outvoted = !pool.unasked || o.wrong == 0;
-  const bool found_out = !pool.colluding || rate * 4 < expected;
+  const bool found_out = !pool.colluding || (rate * 4 < expected && o.wrong_on_late_votes == 0);
   const bool enough = o.settled + o.below >= pool.items;
   const bool good = enough && outvoted && found_out && o.honest_quarantined == 0 &&
                     (!computed || is_near(rate, expected, o.settled));
@@ -224,7 +228,8 @@ int print_liars(uint64_t items, uint64_t seed) {
        .quarantine_after = 3,
        .one_item_a_shard = true,
        .colluding = true,
-       .items = tenth},
+       .items = std::max<uint64_t>(tenth, 2000),  // Their few successes precede the quarantine.
+       .items_a_job = 50},                        // A job soon stops asking machines that decline.
       {.name = "alike, one owner",
        .alike = true,
        .one_owner = true,

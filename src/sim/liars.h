@@ -24,9 +24,10 @@ struct LiarPool {
 };
 
 struct LiarOutcome {
-  uint64_t settled = 0;  // On as many votes as were wanted.
-  uint64_t wrong = 0;    // Of those: a value that no honest machine gives.
-  uint64_t below = 0;    // Settled on fewer votes.
+  uint64_t wrong_on_late_votes = 0;  // Settled although fewer than two colluders answered in time.
+  uint64_t settled = 0;              // On as many votes as were wanted.
+  uint64_t wrong = 0;                // Of those: a value that no honest machine gives.
+  uint64_t below = 0;                // Settled on fewer votes.
   uint64_t wrong_below = 0;
   uint64_t answers = 0;  // That became durable, an answer on two stores counting once.
   uint64_t jobs = 0, failed_jobs = 0;

@@ -112,6 +112,9 @@ bool Collusion::is_shared(const Colluder& one, const pb::Grant& grant) {
       if (other != &one) is_shared |= other->answer_late(grant.key().job(), item.item());
     }
   }
+  for (const pb::ItemRequests& item : grant.items()) {
+    if (is_shared) in_time_.emplace(grant.key().job(), item.item());
+  }
   return is_shared;
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "sim/world/world.h"
@@ -17,6 +19,11 @@ class Collusion {
   // Puts one of them between `node` and its line. Both outlive the node's insider.
   void join(World& world, Node& node);
 
+  // How many of them have answered the item during their turn.
+  [[nodiscard]] size_t answers_in_time(const std::string& job, uint32_t item) const {
+    return in_time_.count({job, item});
+  }
+
  private:
   class Colluder;
 
@@ -24,6 +31,7 @@ class Collusion {
   bool is_shared(const Colluder& one, const pb::Grant& grant);
 
   std::vector<Colluder*> colluders_;
+  std::multiset<std::pair<std::string, uint32_t>> in_time_;
 };
 
 }  // namespace muster::sim
