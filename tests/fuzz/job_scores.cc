@@ -37,7 +37,8 @@ std::vector<std::string> seeds() {
       R"("groups":[{"group":"h","children":["g"]},{"group":"g","children":["t"],)" +
       metrics + R"(}],"tasks":[{"task":"t","documents":2,"filters":["f"],)" + metrics +
       R"(,"samples":[{"doc_id":0,"values":[1],"answers":["a"],"votes":["a"]})";
-  return {start + "]}]}", start + R"(,{"doc_id":0,"values":[0],"answers":[null],"votes":[""]}]}]})"};
+  return {start + "]}]}",
+          start + R"(,{"doc_id":0,"values":[0],"answers":[null],"votes":[""]}]}]})"};
 }
 
 std::vector<std::string> words() { return {"null", "1e308", "-1", "[]", "{}", "\"g\",", "pass@1"}; }
