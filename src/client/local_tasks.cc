@@ -6,7 +6,7 @@
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/sampled_tasks.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::client {
 namespace {
@@ -65,13 +65,9 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
   return files;
 }
 
-bool is_built_locally(const pb::JobRequest& request) {
-  return wire::is_upload(request) && !request.lm_eval().selection().empty();
-}
-
 Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
                                      const pb::JobRow& row) {
-  if (!is_built_locally(row.request())) return row;
+  if (wire::route_of(row).scored_by != wire::ScoredBy::kClient) return row;
   MUSTER_TRY_STATUS(check_has_lm_eval("job " + row.job() + " is scored by its submitter"));
   auto scored = score_and_report(pool, local_settings(options), row);
   if (scored) return scored;

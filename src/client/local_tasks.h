@@ -35,9 +35,6 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                                                    const pb::JobRequest& request,
                                                    std::vector<eval::TaskData> files);
 
-// Whether build_local_tasks() built the job.
-bool is_built_locally(const pb::JobRequest& request);
-
 // If the finished run is built locally, this scores it and reports the scores to the pool.
 Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
                                      const pb::JobRow& row);

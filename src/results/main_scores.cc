@@ -7,6 +7,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::results {
@@ -21,7 +22,8 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
   hasher.add_field(task.num_fewshot() > 0 ? std::to_string(options.fewshot_seed) : "");
   // An upload may have been edited. Its manifest shows that, but also depends on a chat template.
   const bool has_template = request.lm_eval().apply_chat_template();
-  const bool has_definition = wire::is_upload(request) && !task.definition_digest().empty();
+  const bool has_definition =
+      wire::route_of(request).is_upload() && !task.definition_digest().empty();
   if (has_definition) hasher.add_field(task.definition_digest());
   if (!has_definition || !has_template) hasher.add_field(request.manifest());
   Json settings = score_settings(request, task);

@@ -6,6 +6,7 @@
 #include "results/score_sections.h"
 #include "wire/model/option_values.h"
 #include "wire/results/seconds_taken.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/token_limit.h"
 
@@ -109,7 +110,7 @@ Json about_muster(const pb::JobRow& row) {
       {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
       {"reported", by_task(row, &pb::TaskResult::reported)},
       {"settings", run_settings(row.request())},
-      {"uploaded", wire::is_upload(row.request())}};
+      {"uploaded", wire::route_of(row).is_upload()}};
 }
 
 const std::string& source_of(const pb::ModelPart& part) {

@@ -13,6 +13,7 @@
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
+#include "wire/route.h"
 
 namespace muster::results {
 namespace {
@@ -136,8 +137,9 @@ class RunComparer {
   }
 
   [[nodiscard]] bool is_bundled(const ComparedTask& side) const {
-    return !side.result.uploaded() && is_ours_(side.result.task(), side.result.num_fewshot(),
-                                               side.marks.task_digest(), side.documents());
+    return !wire::route_of(side.run.row.request(), side.result).is_upload() &&
+           is_ours_(side.result.task(), side.result.num_fewshot(), side.marks.task_digest(),
+                    side.documents());
   }
 
   [[nodiscard]] bool begin_alike(const ComparedTask& a, const ComparedTask& b) const {
@@ -186,8 +188,8 @@ class RunComparer {
       marked->resize(count);
       return *std::move(marked);
     }
-    const bool is_from_lm_eval = side.run.row.request().has_lm_eval() || task.reported();
-    if (is_from_lm_eval &&
+    const wire::Route route = wire::route_of(side.run.row.request(), task);
+    if ((route.uses_lm_eval || route.is_reported) &&
         !(traits.has_value_index() && (traits.is_mean() || traits.lower_is_better()))) {
       return fail(Code::kFailed, name + " is not a mean over documents");
     }

@@ -5,7 +5,7 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::results {
 namespace {
@@ -87,7 +87,7 @@ Json run_settings(const pb::JobRequest& request) {
 Json public_settings(const pb::JobRequest& request) {
   Json settings = run_settings(request);
   const std::string& prompt = request.lm_eval().system_instruction();
-  if (wire::is_upload(request) && !prompt.empty())
+  if (wire::route_of(request).read_by == wire::ReadBy::kOwner && !prompt.empty())
     settings["system_instruction"] = digest_tag(prompt);
   return settings;
 }

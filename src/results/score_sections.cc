@@ -7,6 +7,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::results {
@@ -64,7 +65,7 @@ Json directions_of(const std::vector<const pb::TaskResult*>& tasks) {
 
 Json catalog_config(const pb::JobRow& row, const pb::TaskResult& task) {
   const auto known = eval::find_task(task.task());
-  if (task.uploaded() || row.request().has_lm_eval() || !known) return nullptr;
+  if (!wire::route_of(row.request(), task).is_built_in() || !known) return nullptr;
   return eval::task_config(**known, wire::task_options(row.request())).value_or(nullptr);
 }
 

@@ -4,7 +4,7 @@
 
 #include "base/digest.h"
 #include "eval/tasks/task_group.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::results {
 namespace {
@@ -15,7 +15,7 @@ std::string series_id(const pb::JobRow& run, const CheckpointStep& step, const M
   const std::string& path = model.path();
   Hasher hasher;
   hasher.add_field(path.empty() ? model.name() : "");
-  hasher.add_field(path.empty() && !wire::is_upload(run.request()) ? "" : run.researcher());
+  hasher.add_field(path.empty() && !wire::route_of(run).is_upload() ? "" : run.researcher());
   // A folder that has a revision is a Hub model that was sent with --share_weights.
   hasher.add_field(model.revision().empty() ? path.substr(0, path.rfind('/') + 1) : path);
   hasher.add_field(step.pattern);
@@ -36,7 +36,7 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
     if (!step || run.state() != pb::JOB_STATE_DONE) return;
     for (MainScore& score : main_scores(run)) {
       // An upload must not pass for a built-in task. Reported scores are labelled as such.
-      const bool is_own_file = wire::is_upload(run.request()) && !score.task.reported();
+      const bool is_own_file = wire::route_of(run.request(), score.task).is_own_benchmark();
       if (is_own_file && eval::select_tasks({score.task.task()})) continue;
       const std::string id = series_id(run, *step, score);
       if (is_anchor && index_by_id.try_emplace(id, all.size()).second) {

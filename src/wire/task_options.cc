@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "wire/route.h"
+
 namespace muster::wire {
 namespace {
 
 template <typename Predicate>
 bool any_built_in_task(const pb::JobRequest& request, Predicate holds) {
-  return !is_upload(request) && !request.has_lm_eval() &&
+  return route_of(request).is_built_in() &&
          std::any_of(request.tasks().begin(), request.tasks().end(), [&](const std::string& name) {
            const auto task = eval::find_task(name);
            return task && holds(**task);
@@ -45,11 +47,11 @@ bool needs_data(const pb::JobRequest& request) {
 }
 
 bool needs_pages(const pb::JobRequest& request) {
-  return is_upload(request) || request.has_lm_eval() || needs_data(request);
+  return !route_of(request).is_built_in() || needs_data(request);
 }
 
 bool has_kind(const pb::JobRequest& request, pb::RequestKind kind) {
-  if (is_upload(request) || request.has_lm_eval()) {
+  if (!route_of(request).is_built_in()) {
     return std::find(request.kinds().begin(), request.kinds().end(), kind) != request.kinds().end();
   }
   return any_built_in_task(

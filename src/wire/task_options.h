@@ -11,14 +11,6 @@ namespace muster::wire {
 
 eval::TaskOptions task_options(const pb::JobRequest& request);
 
-// Whether the client built the job's requests.
-inline bool is_upload(const pb::JobRequest& request) { return !request.manifest().empty(); }
-
-// Whether lm-eval builds and scores the job on a coordinator. No task is then the built-in one.
-inline bool needs_lm_eval(const pb::JobRequest& request) {
-  return request.has_lm_eval() && !is_upload(request);
-}
-
 // enable_thinking among the arguments of the chat template, if it is given.
 std::optional<bool> enables_thinking(const pb::JobRequest& request);
 

@@ -13,6 +13,7 @@
 #include "cli/jobs/sweep.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
@@ -80,9 +81,9 @@ Status show_results(ResultsOptions options) {
   std::vector<pb::JobRow> rows;
   for (const std::string& job : options.jobs) {
     MUSTER_TRY(auto row, find_job_row(pool, job));
-    const auto& tasks = row.result().tasks();
-    if (client::is_built_locally(row.request()) && !options.score_locally &&
-        (tasks.empty() || !tasks[0].reported())) {
+    const wire::Route route = wire::route_of(row);
+    if (route.scored_by == wire::ScoredBy::kClient && !route.is_reported &&
+        !options.score_locally) {
       pool.on_news("warning: job " + row.job() +
                    " has no metrics until its owner adds --score_locally");
     }

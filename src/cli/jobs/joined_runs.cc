@@ -6,7 +6,7 @@
 #include "cli/jobs/run_tasks.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 
@@ -63,10 +63,10 @@ Json joined_results(client::PoolClient& pool, const std::vector<pb::JobRow>& run
   for (const pb::JobRow& run : runs) {
     configs.update(read_task_configs(pool, run));
     const auto& tasks = run.request().tasks();
-    has_upload |= wire::is_upload(run.request());
+    has_upload |= wire::route_of(run).is_upload();
     jobs.push_back({{"job", run.job()},
                     {"run", run.run()},
-                    {"uploaded", wire::is_upload(run.request())},
+                    {"uploaded", wire::route_of(run).is_upload()},
                     {"tasks", std::vector<std::string>(tasks.begin(), tasks.end())}});
   }
   Json json = results::results_json(joined_run(runs), names, configs);

@@ -17,6 +17,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
@@ -119,7 +120,7 @@ std::map<std::string, ScoredTask> scored_tasks(const pb::JobRow& row, const std:
     tasks[task.task()] = {
         wire::document_count(task), task.num_fewshot(),
         results::settings_id(results::score_settings(row.request(), task)),
-        row.request().has_lm_eval() ? task.documents_digest() : task.task_digest()};
+        wire::route_of(row).uses_lm_eval ? task.documents_digest() : task.task_digest()};
   };
   for (const pb::TaskResult& task : row.result().tasks()) add(task);
   for (const pb::TaskResult& group : wire::group_scores(row.result())) add(group);

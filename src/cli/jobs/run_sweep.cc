@@ -12,7 +12,7 @@
 #include "base/printable.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
@@ -48,7 +48,7 @@ Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPla
                                           const pb::JobRequest& pinned, bool detaches = false) {
   pb::SubmitReply reply;
   MUSTER_TRY_STATUS(submit_job(pool, plan, pinned, [&](const pb::JobRequest& request) -> Status {
-    if (detaches && client::is_built_locally(request)) {
+    if (detaches && wire::route_of(request).scored_by == wire::ScoredBy::kClient) {
       pool.on_news("to compute the metrics, add --score_locally to 'muster results'");
     }
     MUSTER_TRY(reply, pool.submit(request));

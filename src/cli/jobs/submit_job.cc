@@ -4,6 +4,7 @@
 #include "cli/local/local_run.h"
 #include "client/job_pages.h"
 #include "eval/tasks/task_group.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
@@ -54,7 +55,8 @@ Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan,
 Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::JobRequest& pinned,
                     const SubmitRequest& submit) {
   // A large file is copied only if its items change.
-  if (!pinned.has_lm_eval() && pinned.repeats() == 0 && pinned.think_end_token().empty()) {
+  if (!wire::route_of(pinned).uses_lm_eval && pinned.repeats() == 0 &&
+      pinned.think_end_token().empty()) {
     return client::upload_job_data(pool, pinned, plan.files, plan.share).and_then(submit);
   }
   MUSTER_TRY(const auto files, client::complete_files(plan.chat.local, pinned, plan.files));

@@ -16,6 +16,7 @@
 #include "eval/tasks/task.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/pages/item_requests.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
@@ -89,7 +90,7 @@ Result<roles::FrozenTasks> freeze_tasks(const pb::JobRow& row, eval::DataSource&
 
 std::vector<eval::Split> needed_splits(const pb::JobRequest& request) {
   std::vector<eval::Split> splits;
-  if (wire::is_upload(request) || request.has_lm_eval()) return splits;
+  if (!wire::route_of(request).is_built_in()) return splits;
   const eval::TaskOptions options = wire::task_options(request);
   const auto key = [](const eval::Split& split) {
     return std::tie(split.repository, split.folder, split.name);

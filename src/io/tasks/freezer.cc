@@ -5,7 +5,7 @@
 #include "host/tasks/evaluate_job.h"
 #include "io/tasks/frozen_run.h"
 #include "wire/failure.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::io {
 
@@ -15,7 +15,7 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
     if (error.code == Code::kInterrupted) error.code = Code::kTryLater;
     inbox_.post(owner, roles::RequestsFrozen{run, fail(std::move(error))});
   };
-  WorkPool& builds = wire::needs_lm_eval(freeze.row.request()) ? lm_eval_builds_ : with_data_sets_;
+  WorkPool& builds = wire::route_of(freeze.row).needs_lm_eval() ? lm_eval_builds_ : with_data_sets_;
   WorkPool& pool = needs_data_sets(freeze.row) ? builds : without_data_sets_;
   const bool is_queued = pool.put([this, owner, freeze, post_failure] {
     auto frozen =
@@ -27,7 +27,7 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 }
 
 void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
-  const bool by_lm_eval = wire::needs_lm_eval(evaluate.row.request());
+  const bool by_lm_eval = wire::route_of(evaluate.row).scored_by == wire::ScoredBy::kLmEval;
   WorkPool& pool = by_lm_eval ? lm_eval_scores_ : evaluations_;
   const bool is_queued = pool.put([this, owner, evaluate, by_lm_eval] {
     auto scores = wire::in_words(guarded([&] {

@@ -9,7 +9,7 @@
 #include "host/tasks/frozen_tasks.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -51,7 +51,7 @@ Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& 
     return std::move(*reply.mutable_packed());
   };
   MUSTER_TRY(roles::FrozenTasks tasks, wire::unpack_pages(wire::manifest_of(row), read));
-  if (!row.request().manifest().empty()) {
+  if (wire::route_of(row).is_upload()) {
     MUSTER_TRY_STATUS(check_upload_matches(row.request(), tasks));
   }
   return tasks;
@@ -59,7 +59,7 @@ Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& 
 
 Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& data,
                                            const host::LmEvalSettings& lm_eval) {
-  if (!wire::needs_lm_eval(row.request())) return host::freeze_tasks(row, data);
+  if (!wire::route_of(row).needs_lm_eval()) return host::freeze_tasks(row, data);
   auto tasks = host::build_lm_eval_tasks(lm_eval, row);
   if (!tasks) {
     if (tasks.error().cause == Cause::kNeedsClient)
@@ -117,7 +117,7 @@ std::vector<roles::ReusableAnswer> find_reusable(const pb::JobRow& row,
 
 bool needs_data_sets(const pb::JobRow& row) {
   return wire::manifest_of(row).empty() &&
-         (wire::needs_lm_eval(row.request()) || !host::needed_splits(row.request()).empty());
+         (wire::route_of(row).needs_lm_eval() || !host::needed_splits(row.request()).empty());
 }
 
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,

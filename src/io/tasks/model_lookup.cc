@@ -5,7 +5,7 @@
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
 #include "wire/failure.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -34,7 +34,7 @@ ModelLookup::ModelLookup(host::Inbox& inbox, const HubSettings& settings, const 
 ModelLookup::~ModelLookup() { stopped_ = true; }
 
 void ModelLookup::pin(pb::Role owner, const roles::PinModel& pin) {
-  WorkPool& pool = wire::needs_lm_eval(pin.request) ? with_lm_eval_ : plain_;
+  WorkPool& pool = wire::route_of(pin.request).needs_lm_eval() ? with_lm_eval_ : plain_;
   const bool is_queued =
       pool.put([this, work = Work{owner, pin, std::chrono::steady_clock::now()}] {
         roles::ModelPinned pinned{.call = work.pin.call};
@@ -53,7 +53,7 @@ Result<pb::ModelPin> ModelLookup::look_up(const Work& work,
     MUSTER_TRY(pb::ModelPin pin, hub_.pin(work.pin.request, [this] { return stopped_.load(); }));
     MUSTER_TRY_STATUS(host::check_bundle_for(work.pin.request));
     MUSTER_TRY_STATUS(check_job_data(data_, work.pin.request));
-    if (!wire::needs_lm_eval(work.pin.request)) return pin;
+    if (!wire::route_of(work.pin.request).needs_lm_eval()) return pin;
     pb::JobRow job;
     *job.mutable_request() = work.pin.request;
     *job.mutable_model() = pin;

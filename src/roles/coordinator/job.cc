@@ -14,8 +14,8 @@
 #include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/records/run_key.h"
+#include "wire/route.h"
 #include "wire/short_id.h"
-#include "wire/task_options.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -51,7 +51,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       standings_(key_),
       settling_(key_, redundancy(), row_.request().adaptive(),
                 {items_, leases_, machines_, owners_, standings_, journal_, leasing_,
-                 !row_.request().manifest().empty()}),
+                 wire::route_of(row_).is_upload()}),
       classes_(key_),
       failing_(redundancy(), quorum_wait(), situation(), items_, settling_, classes_),
       supervising_(key_, row_.assignments(),
@@ -84,7 +84,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   retry_ = {};
   bottlenecks_.note(
       now,
-      {needs_lm_eval(row_.request())
+      {route_of(row_).needs_lm_eval()
            ? "limited by building the requests with lm-eval"
            : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
@@ -396,7 +396,7 @@ void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects
 
 // The result says that all items are stored, so it follows their scores.
 void Job::wait_for_scores(Instant now, Effects& effects) {
-  if (needs_lm_eval(row_.request())) report(now, effects);  // Scoring can take minutes.
+  if (route_of(row_).scored_by == ScoredBy::kLmEval) report(now, effects);  // It can take minutes.
   if (!chunks_.has_scores()) return;
   chunks_.send_due(now, items_, effects);
   if (chunks_.all_kept()) send_finish(now);

@@ -23,7 +23,7 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -42,7 +42,7 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
 }
 
 Error unfit_coordinator(const pb::JobRequest& request) {
-  if (needs_lm_eval(request))
+  if (route_of(request).needs_lm_eval())
     return {Code::kUnsupported, "the pool's coordinator does not have lm-eval",
             Cause::kNeedsClient};
   return {Code::kUnsupported,

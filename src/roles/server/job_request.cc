@@ -16,6 +16,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
 #include "wire/most_asked.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {
@@ -82,8 +83,8 @@ Status check_tasks(const pb::JobRequest& request) {
     if (!names.insert(name).second) return refuse("task " + name + " is named twice");
   }
   MUSTER_TRY_STATUS(check_chat_options(request));
-  if (wire::is_upload(request)) return check_upload(request);
-  if (request.has_lm_eval()) return {};
+  if (wire::route_of(request).is_upload()) return check_upload(request);
+  if (wire::route_of(request).needs_lm_eval()) return {};
   const eval::TaskOptions options = wire::task_options(request);
   for (const std::string& name : request.tasks()) MUSTER_TRY_STATUS(check_built_in(name, options));
   return check_groups(request, names);
@@ -145,7 +146,7 @@ bool needs_look_up(const pb::JobRequest& request) {
   const pb::ModelOptions& options = request.directory_pin().options();
   return !request.has_directory_pin() || is_hub_part(options.tokenizer()) ||
          is_hub_part(options.adapter()) || wire::needs_data(request) ||
-         wire::needs_lm_eval(request);
+         wire::route_of(request).needs_lm_eval();
 }
 
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {

@@ -2,6 +2,7 @@
 
 #include "base/printable.h"
 #include "eval/generation_kwargs.h"
+#include "wire/route.h"
 #include "wire/score_limits.h"
 #include "wire/task_options.h"
 
@@ -37,7 +38,7 @@ Status check_chat_options(const pb::JobRequest& request) {
         Code::kUnsupported,
         "enable_thinking=True requires think_end_token, such as think_end_token='</think>'");
   }
-  if (!wire::needs_lm_eval(request)) return {};
+  if (!wire::route_of(request).needs_lm_eval()) return {};
   const auto generation =
       eval::parse_gen_kwargs(request.gen_kwargs()).and_then(eval::to_generation);
   if (!generation) return fail(generation.error().in("--gen_kwargs"));
@@ -45,7 +46,7 @@ Status check_chat_options(const pb::JobRequest& request) {
 }
 
 Result<pb::JobRequest> with_resolved_tasks(pb::JobRequest request, const pb::Pinned& found) {
-  if (!wire::needs_lm_eval(request)) return request;
+  if (!wire::route_of(request).needs_lm_eval()) return request;
   const pb::ResolvedTasks& resolved = found.tasks();
   if (resolved.tasks().empty())
     return fail(Code::kUnsupported, "--tasks selects no task of lm-eval");

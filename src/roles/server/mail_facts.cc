@@ -10,7 +10,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_table.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 #include "wire/task_selection.h"
 #include "wire/visibility.h"
 
@@ -37,7 +37,7 @@ Json data_of(const pb::JobRow& row) {
             {"run", row.run()},
             {"model", wire::public_model_name(row.model())},
             {"tasks", wire::selection_of(row.request())}};
-  if (wire::is_upload(row.request())) data["uploaded"] = true;
+  if (wire::route_of(row).is_upload()) data["uploaded"] = true;
   return data;
 }
 std::string run_id(const pb::JobRow& row) { return row.job() + "." + std::to_string(row.run()); }

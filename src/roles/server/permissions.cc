@@ -4,6 +4,7 @@
 
 #include "base/name_key.h"
 #include "wire/pool_role.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 namespace {
@@ -76,7 +77,8 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
 }
 
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {
-  const bool may = job.request().manifest().empty() || holder.role() == pb::POOL_ROLE_COORDINATOR ||
+  const bool may = wire::route_of(job).read_by != wire::ReadBy::kOwner ||
+                   holder.role() == pb::POOL_ROLE_COORDINATOR ||
                    may_cancel(holder, job).has_value();
   if (may) return {};
   return fail(Code::kPermission, "job " + job.job() +

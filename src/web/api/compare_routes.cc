@@ -12,7 +12,7 @@
 #include "web/request/parameters.h"
 #include "wire/results/document_count.h"
 #include "wire/results/item_marks.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -50,13 +50,6 @@ std::string marks_of_task(const RunItems& run, const std::string& task) {
     if (one.task() == task) return one.marks();
   }
   return "";
-}
-
-// Whether it is an upload with questions and expected answers of the submitter's own.
-bool is_own_benchmark(const pb::JobRow& run) {
-  const auto& tasks = run.result().tasks();
-  return wire::is_upload(run.request()) &&
-         std::none_of(tasks.begin(), tasks.end(), [](const auto& task) { return task.reported(); });
 }
 
 // `what`: null: the two have no items in common. The score is the run's own, as everywhere; where
@@ -235,12 +228,13 @@ Answer compare(const ApiSources& sources, const Request& request) {
   MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, viewer));
   MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, viewer));
   // An upload's task shares nothing with a built-in one, whatever it is called.
-  if (wire::is_upload(a.row.request()) != wire::is_upload(b.row.request()) &&
-      (is_own_benchmark(a.row) || is_own_benchmark(b.row))) {
+  const wire::Route of_a = wire::route_of(a.row), of_b = wire::route_of(b.row);
+  if (of_a.is_upload() != of_b.is_upload() &&
+      (of_a.is_own_benchmark() || of_b.is_own_benchmark())) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job can be compared only with another uploaded job.");
   }
-  const pb::JobRow& stricter = may_be_restricted(a.row) ? a.row : b.row;
+  const pb::JobRow& stricter = of_a.read_by != wire::ReadBy::kEveryone ? a.row : b.row;
   MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
   const auto all = results::compare_runs(a, b, are_our_questions, compare_sources(sources.archive));
   const TaskComparison* what = choose(all, query.task);

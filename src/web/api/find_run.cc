@@ -8,7 +8,7 @@
 #include "web/json/job_json.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -95,7 +95,7 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
                                                        const Request& request,
                                                        const pb::JobRow& run) {
-  if (!may_be_restricted(run)) return std::optional<Caller>();
+  if (wire::route_of(run).read_by == wire::ReadBy::kEveryone) return std::optional<Caller>();
   return sources.accounts.who(request);
 }
 
@@ -107,7 +107,7 @@ Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run) {
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
   set_tag(request, reply);
-  if (may_be_restricted(run)) make_private(reply);
+  if (wire::route_of(run).read_by != wire::ReadBy::kEveryone) make_private(reply);
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {

@@ -18,7 +18,7 @@
 #include "web/request/parameters.h"
 #include "wire/job_state.h"
 #include "wire/results/item_marks.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -303,7 +303,7 @@ Answer cite_run(const ApiSources& sources, const Request& request, const Capture
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_done(sources, captured, request));
-  if (wire::is_upload(job.row.request())) {
+  if (wire::route_of(job.row).is_upload()) {
     return problem(ProblemKind::kConflict,
                    "An uploaded job has no citation, because the pool cannot confirm what its "
                    "tasks are.");

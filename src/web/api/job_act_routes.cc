@@ -20,6 +20,7 @@
 #include "wire/job_state.h"
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -62,7 +63,7 @@ void choose_task_source(const ApiSources& sources, pb::JobRequest& request) {
 
 // Replaces groups and patterns with their tasks, as `muster run` does.
 Status expand_tasks(pb::JobRequest& request) {
-  if (request.has_lm_eval()) return {};  // The coordinator resolves the names.
+  if (wire::route_of(request).needs_lm_eval()) return {};  // The coordinator resolves the names.
   MUSTER_TRY(const eval::Selection selection,
              eval::select_tasks({request.tasks().begin(), request.tasks().end()}));
   request.mutable_tasks()->Assign(selection.tasks.begin(), selection.tasks.end());
@@ -266,14 +267,15 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   const auto are_equal = [](const auto& a, const auto& b) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end());
   };
-  if (wire::is_upload(other) || other.has_fewshot_seed() || other.has_sampling_seed()) return false;
+  if (wire::route_of(other).is_upload() || other.has_fewshot_seed() || other.has_sampling_seed())
+    return false;
   Json settings = results::run_settings(other);
   settings.erase("lm_eval_version");
-  const bool same_tasks = request.has_lm_eval()
-                              ? are_equal(other.lm_eval().selection(), request.tasks())
-                              : !other.has_lm_eval() && are_equal(other.tasks(), request.tasks()) &&
-                                    are_equal(other.groups(), request.groups()) &&
-                                    shots_of(other) == shots_of(request);
+  const bool same_tasks =
+      wire::route_of(request).needs_lm_eval()
+          ? are_equal(other.lm_eval().selection(), request.tasks())
+          : wire::route_of(other).is_built_in() && are_equal(other.tasks(), request.tasks()) &&
+                are_equal(other.groups(), request.groups()) && shots_of(other) == shots_of(request);
   return same_tasks && settings == results::run_settings(request) &&
          other.is_private() == request.is_private() && other.has_limit() == request.has_limit() &&
          other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
@@ -292,8 +294,7 @@ double votes_for(int64_t items, const pb::JobRequest& request) {
 // Whether the run's items a second say something about the request. An item that generates text
 // takes far longer than a multiple-choice item, and a reused one takes no time.
 bool shows_speed_of(const pb::JobRequest& request, const pb::JobRow& run) {
-  if (wire::is_upload(run.request())) return false;
-  if (run.request().has_lm_eval() || run.request().gen_kwargs() != request.gen_kwargs())
+  if (!wire::route_of(run).is_built_in() || run.request().gen_kwargs() != request.gen_kwargs())
     return false;
   for (const pb::TaskResult& task : run.result().tasks()) {
     if (task.reused() > 0) return false;
@@ -352,8 +353,9 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
   check_settings(asked, body);
   choose_task_source(sources, asked);
   // Only a coordinator can check and count lm-eval's tasks.
-  const Work work = !asked.has_lm_eval() && check_tasks(asked, body) ? work_of(asked) : Work();
-  if (!asked.has_lm_eval()) check_shots(asked, body);
+  const bool is_built_in = wire::route_of(asked).is_built_in();
+  const Work work = is_built_in && check_tasks(asked, body) ? work_of(asked) : Work();
+  if (is_built_in) check_shots(asked, body);
   MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model(), caller));
   const pb::ModelPin* model = runs.empty() ? nullptr : &runs.front().model();
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {

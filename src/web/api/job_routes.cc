@@ -14,7 +14,7 @@
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -251,7 +251,7 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
   if (viewer_of(caller, job.row) == Viewer::kOwnerOrOperator) json["is_readable"] = true;
-  if (wire::is_upload(job.row.request())) {
+  if (wire::route_of(job.row).is_upload()) {
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);
   }

@@ -8,7 +8,7 @@
 #include "results/run_comparison.h"
 #include "web/api/find_run.h"
 #include "web/json/job_json.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -48,7 +48,7 @@ tl::expected<void, Problem> test_against(const ApiSources& sources, const std::s
                                          Json& board) {
   const auto pinned = find_run_items(sources, run);
   if (!pinned) return tl::make_unexpected(pinned.error());
-  if (wire::is_upload(pinned->row.request())) {
+  if (!wire::route_of(pinned->row).is_rankable) {
     return problem(ProblemKind::kUnprocessable, "An uploaded job cannot be the baseline.");
   }
   const Json& column = board["columns"][0];

@@ -9,6 +9,7 @@
 #include "eval/tasks/task.h"
 #include "wire/pages/pages.h"
 #include "wire/results/item_marks.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -191,7 +192,7 @@ Json run_task_json(const pb::JobRow& run, const RunTask& task) {
           {"run", run.run()},
           {"model", model_json(run.model())},
           {"task", task.name()},
-          {"uploaded", wire::is_upload(run.request())},
+          {"uploaded", wire::route_of(run).is_upload()},
           {"items", task.marks.size()}};
 }
 

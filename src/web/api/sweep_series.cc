@@ -11,6 +11,7 @@
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -70,8 +71,9 @@ Json step_series_json(const results::StepSeries& series) {
           {"settings_label", first.score.settings},
           {"note", task.reported()
                        ? "The submitter reported these scores, and the pool has not checked them."
-                   : task.uploaded() ? "This task is from a researcher's own file."
-                                     : why_not_default(first.run->request(), task)},
+                   : wire::route_of(first.run->request(), task).is_own_benchmark()
+                       ? "This task is from a researcher's own file."
+                       : why_not_default(first.run->request(), task)},
           {"task", task.task()},
           {"metric", metric.metric},
           {"filter", metric.filter},

@@ -14,6 +14,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/visibility.h"
 
@@ -52,12 +53,14 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
 }  // namespace
 
 bool is_of_plain_model(const pb::JobRow& run) {
-  return !wire::is_upload(run.request()) && !wire::has_options(run.model().options());
+  return wire::route_of(run.request()).is_rankable && !wire::has_options(run.model().options());
 }
 
 std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
-  if (task.reported()) return "The submitter reported this score.";
-  if (wire::is_upload(run.request())) return "The submitter uploaded this task.";
+  if (const wire::Route route = wire::route_of(run.request(), task); !route.is_rankable) {
+    return route.is_reported ? "The submitter reported this score."
+                             : "The submitter uploaded this task.";
+  }
   if (!is_of_plain_model(run)) return "The model ran with options, such as an adapter.";
   if (run.request().is_private()) return "The run is private.";
   if (task.items_revoked() > 0 && task.least_votes() == 0) {
@@ -114,7 +117,7 @@ void Board::add(const pb::JobRow& job) {
     const Json settings = results::score_settings(job.request(), task);
     const std::string id = results::settings_id(settings);
     if (!settings_labels_.contains(id)) settings_labels_[id] = results::describe_settings(settings);
-    if (job.request().has_lm_eval() && first_task_of(task.task()) == nullptr)
+    if (!wire::route_of(job).is_built_in() && first_task_of(task.task()) == nullptr)
       other_tasks_[task.task()].documents = task.documents();
     for (const pb::Metric& metric : task.metrics()) {
       if (!std::isfinite(metric.value())) continue;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 
@@ -45,7 +45,7 @@ Status SharedBoard::refresh(io::Archive& archive) {
       const bool is_new = recent_.emplace(std::pair(row.job(), row.run()), place.ms).second;
       if (!is_new) continue;
       changeable().add(row);
-      if (is_read_ && !wire::is_upload(row.request()) && news_.size() < kMostNews)
+      if (is_read_ && wire::route_of(row).is_rankable && news_.size() < kMostNews)
         news_.push_back(row);
     }
     latest_ms_ = std::max(latest_ms_, place.ms);

@@ -6,6 +6,7 @@
 #include "wire/pages/pages.h"
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -39,9 +40,10 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
   out.documents = result.documents();
   out.result = result;
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
-  out.is_restricted = wire::is_upload(request) || result.gated();
+  const wire::Route route = wire::route_of(request, result);
+  out.is_restricted = route.read_by == wire::ReadBy::kOwner;
   if (!out.scoring.metrics.empty()) return;
-  if (request.has_lm_eval() || result.reported()) {
+  if (route.uses_lm_eval || route.is_reported) {
     out.scoring.external = output_of(result);
   } else {
     out.scoring.output = output_of(result);
@@ -56,10 +58,11 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   out.version = listed.version();
   out.shots = listed.num_fewshot();
   out.documents = listed.documents();
-  if (out.result.reported() && !scoring->external) scoring->external = out.scoring.external;
+  const wire::Route route = wire::route_of(request, out.result);
+  if (route.is_reported && !scoring->external) scoring->external = out.scoring.external;
   out.scoring = std::move(*scoring);
   out.samples = std::max(out.samples, samples_asked(request, out.scoring));
-  out.is_restricted = wire::is_upload(request) || listed.gated() || out.result.gated();
+  out.is_restricted = route.read_by == wire::ReadBy::kOwner || listed.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.items = 0;
@@ -69,9 +72,7 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
 }  // namespace
 
 const eval::Task* built_in_task(const pb::JobRequest& request, const std::string& name) {
-  return wire::is_upload(request) || request.has_lm_eval()
-             ? nullptr
-             : eval::find_task(name).value_or(nullptr);
+  return wire::route_of(request).is_built_in() ? eval::find_task(name).value_or(nullptr) : nullptr;
 }
 
 int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
@@ -85,7 +86,8 @@ int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
 TaskOutline outline_of(const pb::JobRow& run, const std::string& task) {
   TaskOutline outline{.task = task};
   // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
-  outline.is_restricted = may_be_restricted(run) && !wire::manifest_of(run).empty();
+  outline.is_restricted =
+      wire::route_of(run).read_by != wire::ReadBy::kEveryone && !wire::manifest_of(run).empty();
   if (const eval::Task* known = built_in_task(run.request(), task)) {
     take_from_catalog(*known, run.request(), outline);
   }
@@ -112,10 +114,6 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
     if (outline != outlines.end()) take_from_manifest(run.request(), listed, *outline);
   }
   return outlines;
-}
-
-bool may_be_restricted(const pb::JobRow& run) {
-  return wire::is_upload(run.request()) || run.request().has_lm_eval();
 }
 
 bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {

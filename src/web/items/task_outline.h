@@ -43,9 +43,6 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
 // For a task that lm-eval scores, only the result tells.
 bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result);
 
-// Whether a task of the run can be restricted: it is an upload, or it may have gated data.
-bool may_be_restricted(const pb::JobRow& run);
-
 // The task's output type, whoever scores it.
 inline eval::Output output_type(const eval::Scoring& scoring) {
   return scoring.external.value_or(scoring.output);

@@ -16,6 +16,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/seconds_taken.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
 
@@ -313,7 +314,7 @@ Json job_ref_json(const pb::JobRow& row) {
             {"model", model.name()},
             {"tasks", row.request().tasks()},
             {"selection", wire::selection_of(row.request())},
-            {"uploaded", wire::is_upload(row.request())}};
+            {"uploaded", wire::route_of(row).is_upload()}};
   if (!model.path().empty()) json["label"] = wire::folder_label(model.name(), model.commit());
   return json;
 }
@@ -333,7 +334,7 @@ Json job_json(const JobNow& job) {
             {"model", model_json(row.model())},
             {"tasks", request.tasks()},
             {"selection", wire::selection_of(request)},
-            {"uploaded", wire::is_upload(request)},
+            {"uploaded", wire::route_of(request).is_upload()},
             {"limit", request.has_limit() ? Json(request.limit()) : Json(nullptr)},
             {"settled", row.settled_items()},
             {"total", total_of(row)},
@@ -350,9 +351,7 @@ Json job_json(const JobNow& job) {
   if (request.is_private()) json["private"] = true;
   if (const Json settings = results::public_settings(request); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
-  const auto& tasks = row.result().tasks();
-  if (std::any_of(tasks.begin(), tasks.end(), [](const auto& task) { return task.reported(); }))
-    json["reported"] = true;
+  if (wire::route_of(row).is_reported) json["reported"] = true;
   return json;
 }
 
@@ -409,7 +408,8 @@ Json report_json(const wire::Report& report, int64_t at_ms) {
 
 std::string command_of(const pb::JobRow& row) {
   const pb::JobRequest& request = row.request();
-  if (wire::is_upload(request) && request.lm_eval().selection().empty()) return "";
+  const wire::Route route = wire::route_of(row);
+  if (route.is_upload() && route.scored_by != wire::ScoredBy::kClient) return "";
   std::string tasks;
   for (const std::string& task : wire::selection_of(request))
     tasks += (tasks.empty() ? "" : ",") + task;
@@ -422,7 +422,7 @@ std::string command_of(const pb::JobRow& row) {
   if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
     command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);
   }
-  if (wire::is_upload(request)) command += " --score_locally";
+  if (route.scored_by == wire::ScoredBy::kClient) command += " --score_locally";
   if (request.is_private()) command += " --private";
   if (request.adaptive()) return command + " --redundancy auto";
   // Two votes are named too, because the pool's default may be another.

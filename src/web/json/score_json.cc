@@ -12,7 +12,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::web {
 namespace {
@@ -29,7 +29,7 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
   const pb::Metric& value = task.metrics(metric);
   const pb::MetricTraits traits = wire::traits_of(task.task(), value);
   const wire::MetricName name = wire::split_metric_name(value.name());
-  const bool is_upload = wire::is_upload(run.request());
+  const wire::Route route = wire::route_of(run.request(), task);
   Json score{{"task", task.task()},
              {"metric", name.metric},
              {"filter", name.filter},
@@ -40,7 +40,7 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
              {"value", finite(value.value())},
              {"stderr", value.has_stderr() ? finite(value.stderr()) : Json(nullptr)},
              {"interval", interval_json(interval_of(traits, value, wire::document_count(task)))},
-             {"chance", is_upload ? Json(nullptr) : chance_json(task.task(), traits)},
+             {"chance", route.is_upload() ? Json(nullptr) : chance_json(task.task(), traits)},
              {"n", wire::document_count(task)},
              {"documents", task.documents()},
              {"votes", task.least_votes()},
@@ -49,8 +49,8 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
              {"classes", task.numeric_classes()},
              {"rank", nullptr},
              {"note", task.note()}};
-  if (is_upload) score["uploaded"] = true;
-  if (task.reported()) score["reported"] = true;
+  if (route.is_upload()) score["uploaded"] = true;
+  if (route.is_reported) score["reported"] = true;
   if (const Json settings = results::score_settings(run.request(), task); !settings.empty()) {
     score["settings"] = {{"id", results::settings_id(settings)},
                          {"label", results::describe_settings(settings)}};
@@ -135,7 +135,7 @@ Json main_score_json(const pb::JobRow& run, pb::TaskResult task, const std::stri
 
 Json main_scores_json(const pb::JobRow& run) {
   Json scores = Json::array();
-  if (wire::is_upload(run.request())) return scores;
+  if (!wire::route_of(run).is_rankable) return scores;
   for (const pb::TaskResult& task : wire::outermost_scores(run.result())) {
     scores.push_back(main_score_json(run, task));
   }

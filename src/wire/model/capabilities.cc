@@ -8,6 +8,7 @@
 #include "wire/model/generation_needs.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/option_values.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::wire {
@@ -25,8 +26,9 @@ void require_options(const pb::ModelOptions& options, const std::string& dtype, 
 
 void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
-  require(pb::FEATURE_DOCUMENT_SCORES, request.has_lm_eval() || request.repeats() > 1, needs);
-  require(pb::FEATURE_LM_EVAL, needs_lm_eval(request), needs);
+  require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
+          needs);
+  require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);
 }
 
 bool is_one_word(std::string_view name) {

@@ -4,6 +4,7 @@
 
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/token_limit.h"
 
@@ -16,7 +17,7 @@ Json gen_kwargs_of(const pb::JobRequest& request) {
 
 // Built-in tasks are greedy unless the user asks otherwise. Other requests are not known here.
 bool may_use_default_min_p(const pb::JobRequest& request) {
-  if (is_upload(request) || request.has_lm_eval()) return true;
+  if (!route_of(request).is_built_in()) return true;
   const Json kwargs = gen_kwargs_of(request);
   return kwargs.contains("do_sample") && kwargs["do_sample"] != false && !kwargs.contains("min_p");
 }

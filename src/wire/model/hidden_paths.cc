@@ -7,7 +7,7 @@
 #include "base/name_key.h"
 #include "eval/text.h"
 #include "wire/model/model_label.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::wire {
 namespace {
@@ -54,7 +54,8 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
 
 void hide_paths(pb::JobRow& job) {
   // The system prompt of an upload is as private as its other prompts.
-  if (is_upload(job.request()) && !job.request().lm_eval().system_instruction().empty()) {
+  if (route_of(job).read_by == ReadBy::kOwner &&
+      !job.request().lm_eval().system_instruction().empty()) {
     job.mutable_request()->mutable_lm_eval()->set_system_instruction("(private)");
   }
   if (!has_paths(job.model())) return;

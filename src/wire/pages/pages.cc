@@ -9,6 +9,7 @@
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/compression.h"
 #include "wire/pages/page_item.h"
+#include "wire/route.h"
 
 namespace muster::wire {
 namespace {
@@ -274,11 +275,11 @@ std::vector<pb::RequestKind> kinds_in(const std::vector<eval::TaskData>& tasks) 
 }
 
 std::string page_owner(const pb::JobRow& row) {
-  return row.request().manifest().empty() ? "" : key_of(row.researcher());
+  return route_of(row).is_upload() ? key_of(row.researcher()) : "";
 }
 
 const std::string& manifest_of(const pb::JobRow& row) {
-  return row.request().manifest().empty() ? row.manifest() : row.request().manifest();
+  return route_of(row).is_upload() ? row.request().manifest() : row.manifest();
 }
 
 }  // namespace muster::wire

@@ -18,6 +18,7 @@
 #include "roles/server/permissions.h"
 #include "wire/job_state.h"
 #include "wire/pages/pages.h"
+#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -129,7 +130,7 @@ Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
     return fail(Code::kPermission,
                 "job " + row.job() + " is another user's; only its owner may report its metrics");
   }
-  if (row.request().manifest().empty()) {
+  if (!wire::route_of(row).is_upload()) {
     return fail(Code::kUnsupported, "job " + row.job() +
                                         " has built-in tasks, whose metrics the pool computes; "
                                         "only a job from 'muster ask' takes a report");
@@ -242,7 +243,7 @@ Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::Ge
     if (wire::manifest_of(row).empty()) {
       return fail(Code::kNotFound, "job " + row.job() + " has no pages");
     }
-    if (caller.role() == pb::POOL_ROLE_RESEARCHER && row.request().manifest().empty()) {
+    if (caller.role() == pb::POOL_ROLE_RESEARCHER && !wire::route_of(row).is_upload()) {
       MUSTER_TRY_STATUS(check_page_is_listed(sql, row, asked.digest()));
     }
     pb::GetPageReply reply;

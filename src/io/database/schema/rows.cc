@@ -14,7 +14,7 @@
 #include "wire/pool_role.h"
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
-#include "wire/task_options.h"
+#include "wire/route.h"
 
 namespace muster::io {
 namespace {
@@ -79,7 +79,7 @@ void JobRows::add(const pb::JobRow& row) {
   bytes_ += columns.text.size();
   if (waiting_.size() == kMostRows || bytes_ >= kMostBytes) flush();
   // An upload may call its tasks anything, so its scores stay out of the table of results.
-  if (wire::is_upload(row.request())) return;
+  if (!wire::route_of(row).is_rankable) return;
   const auto write_results = [&](const pb::TaskResult& task) {
     for (const pb::Metric& metric : task.metrics()) write_result(sql_, row, task, metric);
   };

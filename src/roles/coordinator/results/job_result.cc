@@ -10,6 +10,7 @@
 #include "wire/records/run_key.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/task_notes.h"
+#include "wire/route.h"
 #include "wire/segments.h"
 
 namespace muster::roles::coordinator {
@@ -224,7 +225,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     first += static_cast<std::ptrdiff_t>(own.size());
     pb::TaskResult& added = *out.add_tasks() = describe_task(task);
     added.set_task_digest(items.task_digest(index));
-    added.set_uploaded(!row.request().manifest().empty());
+    added.set_uploaded(wire::route_of(row).is_upload());
     add_votes(own, row.request().redundancy(), added);
     add_classes(own, items.rules(), added);
     add_cuts(own, row.model(), added);

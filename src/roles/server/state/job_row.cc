@@ -10,6 +10,7 @@
 #include "eval/tasks/task.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {
@@ -58,7 +59,7 @@ void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
     if (request.repeats() > 1) hasher.add_field("repeats " + text_of(request.repeats()));
     if (!request.think_end_token().empty()) hasher.add_field("think " + request.think_end_token());
   }
-  if (!request.has_lm_eval()) return;
+  if (!wire::route_of(request).uses_lm_eval) return;
   const eval::TaskOptions options = wire::task_options(request);
   hasher.add_field("lm-eval " + request.lm_eval().SerializeAsString());
   for (const std::string& field :
@@ -70,8 +71,8 @@ void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
 
 Status hash_tasks(const pb::JobRequest& request, const std::string& researcher, Hasher& hasher) {
   hash_chat_options(request, hasher);
-  if (wire::needs_lm_eval(request)) return {};
-  if (wire::is_upload(request)) {
+  if (wire::route_of(request).needs_lm_eval()) return {};
+  if (wire::route_of(request).is_upload()) {
     hasher.add_field("upload");
     hasher.add_field(key_of(researcher));
     hasher.add_field(request.manifest());
@@ -103,7 +104,7 @@ Result<std::string> job_id(const pb::JobRequest& request, const pb::ModelPin& pi
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
     pb::Generation defaults = pin.generation();
     // Greedy uploads had their ids before the pin had min_p. A Hub commit determines it.
-    if (wire::is_upload(request) && pin.path().empty()) defaults.clear_min_p();
+    if (wire::route_of(request).is_upload() && pin.path().empty()) defaults.clear_min_p();
     hasher.add_field(defaults.SerializeAsString());
   }
   if (pin.has_shared()) {

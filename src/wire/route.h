@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+
+#include "wire/pb.h"
+
+namespace muster::wire {
+
+// Who turns a job's tasks into items.
+enum class BuiltBy : uint8_t {
+  kCatalog,    // The coordinator, from the built-in tasks.
+  kLmEval,     // lm-eval on the coordinator.
+  kSubmitter,  // The client, which uploads them. Task names are then the submitter's own.
+};
+
+// Who turns the answers into scores.
+enum class ScoredBy : uint8_t {
+  kPool,      // The coordinator, with each task's eval::Scoring. That of `ask` has no metrics.
+  kLmEval,    // lm-eval on the coordinator.
+  kClient,    // lm-eval on the submitter's machine, which `muster run` starts.
+  kReporter,  // Another program, such as the plugin. This is known only once it has reported.
+};
+
+// Who may read the prompts and answers of a job that they may see (wire/visibility.h).
+enum class ReadBy : uint8_t {
+  kEveryone,
+  kEveryoneUnlessGated,  // It depends on each task's data set.
+  kOwner,                // And operators.
+};
+
+// The path that a job takes from its tasks to its scores. ARCHITECTURE.md lists the routes. Ask
+// this value for the property that matters, and do not test the stored fields.
+struct Route {
+  BuiltBy built_by = BuiltBy::kCatalog;
+  ScoredBy scored_by = ScoredBy::kPool;
+  ReadBy read_by = ReadBy::kEveryone;
+  bool is_rankable = true;  // The pool vouches for tasks and scores. Options may still bar a rank.
+  bool uses_lm_eval = false;  // lm-eval made the prompts, or applied the chat template to them.
+  bool is_reported = false;   // The scores that the submitter computed have arrived.
+
+  [[nodiscard]] bool is_built_in() const { return built_by == BuiltBy::kCatalog; }
+  [[nodiscard]] bool is_upload() const { return built_by == BuiltBy::kSubmitter; }
+  // Whether the job's coordinator must have lm-eval.
+  [[nodiscard]] bool needs_lm_eval() const { return built_by == BuiltBy::kLmEval; }
+  // Whether both the questions and the expected answers are the submitter's own.
+  [[nodiscard]] bool is_own_benchmark() const { return is_upload() && !is_reported; }
+
+  bool operator==(const Route&) const = default;
+};
+
+// The route as the request tells it, before any result.
+Route route_of(const pb::JobRequest& request);
+
+// The route of a run. It counts as reported if any of its tasks is.
+Route route_of(const pb::JobRow& run);
+
+// The route of one task of a finished run. Its `read_by` is never kEveryoneUnlessGated.
+Route route_of(const pb::JobRequest& request, const pb::TaskResult& task);
+
+}  // namespace muster::wire
