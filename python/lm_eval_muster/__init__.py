@@ -2,9 +2,9 @@
 
 import lm_eval_muster_hook
 from lm_eval_muster.errors import MusterError, exit_without_traceback
-from muster import versions
+from muster import lm_eval_adapter
 
-if _problem := versions.unmet(versions.PLUGIN, "lm-eval"):
+if _problem := lm_eval_adapter.problem():
     exit_without_traceback()
     raise MusterError(f"cannot load the lm-eval plugin: {_problem}")
 

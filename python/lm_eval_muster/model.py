@@ -19,9 +19,10 @@ from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import pool_settings, sets_token_limit
 from lm_eval_muster.items import Instance, Item
-from lm_eval_muster.report import Evaluation, observe_evaluations
+from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
 from lm_eval_muster.source import ModelSource
+from muster.lm_eval_adapter import Evaluation, observe_evaluations, runs_as_command
 
 _DEFAULT_SEED = 1234
 # Arguments that become flags of the same name.
@@ -183,7 +184,7 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def begin(self, evaluation: Evaluation) -> None:
         self._builder = dataclasses.replace(self._builder, tasks=evaluation.tasks)
-        self._omits_template = not evaluation.settings["apply_chat_template"]
+        self._omits_template = not evaluation.arguments.get("apply_chat_template")
 
     def report(self, evaluation: Evaluation, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
@@ -191,10 +192,11 @@ class MusterLM(LM):  # type: ignore[misc]
             return  # Each job had a pool of its own, which is gone.
         jobs, self._reported_jobs = self._jobs[self._reported_jobs :], len(self._jobs)
         own = {"template_args": self._chat_template_args, "think_end_token": self._think_end_token}
-        settings = {name: value for name, value in (evaluation.settings | own).items() if value is not None}
+        given = reported_settings(evaluation.arguments) | own
+        settings = {name: value for name, value in given.items() if value is not None}
         for job in jobs:
             try:
-                if report := evaluation.report(results, job.documents, self._seed):
+                if report := job_report(evaluation, results, job.documents, self._seed):
                     self._client.report(job, report | {"settings": settings})
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
@@ -260,7 +262,7 @@ def _take_flags(arguments: dict[str, Any], names: tuple[str, ...]) -> list[str]:
 def _user_chose_first_card() -> bool:
     """cuda:0 is also the default of lm-eval's command, even without a GPU. Its Python API has no default."""
     has_gpu = any(map(os.path.exists, _GPU_DRIVERS))
-    return has_gpu and ("lm_eval._cli" not in sys.modules or any("cuda:0" in word for word in sys.argv))
+    return has_gpu and (not runs_as_command() or any("cuda:0" in word for word in sys.argv))
 
 
 def _seed_of_lm_eval() -> int:

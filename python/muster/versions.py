@@ -8,18 +8,21 @@ from typing import NamedTuple
 
 
 class Range(NamedTuple):
-    """From `oldest` up to, but excluding, `below`."""
+    """From `oldest` up to, but excluding, `below`. With `is_exact`, only `oldest`."""
 
     package: str
     oldest: str
     below: str = ""
+    is_exact: bool = False
 
     def __str__(self) -> str:
-        return f"{self.package}>={self.oldest}" + (self.below and f",<{self.below}")
+        return f"{self.package}{'==' if self.is_exact else '>='}{self.oldest}" + (self.below and f",<{self.below}")
 
     def allows(self, version: str) -> bool:
         """Suffixes do not count, so a vendor's build such as 2.6.0a0+ecf3bae is version 2.6.0."""
         release = _release(version)
+        if self.is_exact:
+            return release == _release(self.oldest)
         return _release(self.oldest) <= release and (not self.below or release < _release(self.below))
 
 
@@ -41,7 +44,8 @@ ENGINE = (
 VLLM = (Range("vllm", "0.33", "0.34"), Range("transformers", "5.20"), Range("accelerate", "1.3"))
 # The plugin uses transformers only for tokenizers, and the callback only for its Trainer.
 _CLIENT_TRANSFORMERS = Range("transformers", "4.50")
-PLUGIN = (Range("lm_eval", "0.4.13", "0.5"), _CLIENT_TRANSFORMERS)
+LM_EVAL = Range("lm_eval", "0.4.13", is_exact=True)  # lm_eval_adapter.py uses its private parts.
+PLUGIN = (LM_EVAL, _CLIENT_TRANSFORMERS)
 CALLBACK = (_CLIENT_TRANSFORMERS,)
 
 

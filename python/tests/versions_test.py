@@ -1,6 +1,9 @@
 """A package of an unsupported version gives one line that names the versions needed."""
 
+import importlib.util
+import json
 import os
+import re
 import subprocess
 import sys
 import tomllib
@@ -59,7 +62,47 @@ def test_engine(tmp_path, package, version, is_supported):
         "lm_eval_muster_hook.register(); models['muster'].create_from_arg_string('')",
     ],
 )
-def test_plugin(tmp_path, script):
-    done = run_beside(tmp_path, "lm_eval", "0.4.9.2", "-c", script)
+@pytest.mark.parametrize("version", ["0.4.9.2", "0.4.13.1", "0.4.14"])
+def test_plugin(tmp_path, script, version):
+    done = run_beside(tmp_path, "lm_eval", version, "-c", script)
     (line,) = done.stderr.splitlines()
-    assert done.returncode == 78 and "lm_eval 0.4.9.2; run: pip install 'lm_eval>=0.4.13,<0.5'" in line
+    assert done.returncode == 78 and f"lm_eval {version}; run: pip install lm_eval==0.4.13" in line
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new"),
+    [
+        ("tasks/_factory.py", "_build_task", "_make_task"),
+        ("tasks/_yaml_loader.py", "resolve_func", "resolve"),
+        ("evaluator.py", "task.doc_iterator(", "task.documents("),
+        ("tasks/_index.py", None, None),
+    ],
+)
+def test_an_lm_eval_with_other_private_parts_is_refused_at_startup(tmp_path, file, old, new):
+    def run(*arguments):
+        return run_beside(tmp_path, "lm_eval", "0.4.13", *arguments)
+
+    installed, copy = Path(importlib.util.find_spec("lm_eval").origin).parent, tmp_path / "lm_eval"
+    for path in [*installed.glob("*.py"), *installed.glob("*/*.py")]:
+        (target := copy / path.relative_to(installed)).parent.mkdir(exist_ok=True)
+        target.write_bytes(path.read_bytes() + b"\n# A harmless edit.\n")
+    assert run("-m", "muster.tasks", "check").returncode == 0
+    if old:
+        (copy / file).write_text((copy / file).read_text().replace(old, new))
+    else:
+        (copy / file).unlink()
+
+    advice = "pip install --force-reinstall --no-deps lm_eval==0.4.13"
+    message = f"lm_eval/{file} differs from the supported version; run: {advice}"
+    check, plugin = run("-m", "muster.tasks", "check"), run("-c", "import lm_eval_muster")
+    assert (check.returncode, check.stdout) == (78, f"{message}\n")
+    assert (plugin.returncode, plugin.stderr) == (78, f"muster: cannot load the lm-eval plugin: {message}\n")
+    (tmp_path / "request.json").write_text("{}")
+    run("-m", "muster.tasks", "list", tmp_path)
+    assert json.loads((tmp_path / "reply.json").read_text())["error"]["message"] == f"cannot run lm-eval: {message}"
+
+
+def test_only_the_adapter_imports_private_parts_of_lm_eval():
+    private = re.compile(r"\blm_eval(\.\w+)*(\.| import (.*, )?)_[a-z]")
+    users = [path.name for path in PROJECT.glob("*muster/**/*.py") if private.search(path.read_text())]
+    assert users == ["lm_eval_adapter.py"]

@@ -9,7 +9,7 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-from muster import versions
+from muster import lm_eval_adapter, versions
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.request import read_request
@@ -19,8 +19,7 @@ _EXIT_UNSUPPORTED = 78
 
 def main() -> int:
     if sys.argv[1:] == ["check"]:  # The wheel installs this script even without the extra.
-        print(conflict := versions.conflict(versions.PLUGIN), end="\n" if conflict else "")
-        return _EXIT_UNSUPPORTED if versions.unmet(versions.PLUGIN, "lm-eval") else 0
+        return _check()
     parser = argparse.ArgumentParser("muster-lm-eval", description="Builds and scores lm-eval's tasks for muster.")
     parser.add_argument("step", choices=("list", "resolve", "build", "score", "render"))
     parser.add_argument("folder", type=Path, help="holds request.json and receives reply.json")
@@ -33,6 +32,14 @@ def main() -> int:
     return run(arguments.step, arguments.folder.absolute())
 
 
+def _check() -> int:
+    """A missing package is not worth a message, because lm-eval is optional."""
+    problem = lm_eval_adapter.problem()
+    if shown := versions.conflict(versions.PLUGIN) if versions.unmet(versions.PLUGIN, "lm-eval") else problem:
+        print(shown)
+    return _EXIT_UNSUPPORTED if problem else 0
+
+
 def run(step: str, folder: Path) -> int:
     """Writes the reply and returns the exit code. A step changes the state of the process, so it can run only one."""
     reply: dict[str, Any]
@@ -40,7 +47,7 @@ def run(step: str, folder: Path) -> int:
     try:
         request = read_request(folder / "request.json")
         stock_only = request.stock_only
-        if problem := versions.unmet(versions.PLUGIN, "lm-eval"):
+        if problem := lm_eval_adapter.problem():
             raise TaskError(Code.UNSUPPORTED, f"cannot run lm-eval: {problem}", needs_client=True)
         with (
             tempfile.TemporaryDirectory(dir=folder, ignore_cleanup_errors=True) as scratch,

@@ -1,49 +1,37 @@
 """Caches lm-eval's index of its own tasks. Building it means parsing more than 10,000 files."""
 
 import contextlib
-import functools
 import hashlib
 import importlib.metadata
 import json
 import os
 import tempfile
 from pathlib import Path
-from typing import Any
-from unittest import mock
 
 import lm_eval.tasks
-from lm_eval.tasks import _yaml_loader
-from lm_eval.tasks._index import Entry, Kind, TaskIndex
+
+from muster.lm_eval_adapter import IndexEntry, caching_includes, index_folder
 
 STOCK_FOLDER = Path(lm_eval.tasks.__file__).resolve().parent
 
 
-def stock_index() -> dict[str, Any]:
+def stock_index() -> dict[str, IndexEntry]:
     """lm-eval's entries by name."""
     path = _cache_file()
     if path:
-        with contextlib.suppress(OSError, ValueError, TypeError, KeyError):
+        with contextlib.suppress(OSError, ValueError, TypeError):
             rows = json.loads(path.read_bytes())
-            return {name: Entry(name, Kind[kind], file, tags=set(tags)) for name, kind, file, tags in rows}
-    index = _build()
+            return {name: IndexEntry(*entry) for name, *entry in rows}
+    with caching_includes():
+        index = index_folder(STOCK_FOLDER)
     if path:
-        rows = [(e.name, e.kind.name, e.yaml_path and str(e.yaml_path), sorted(e.tags)) for e in index.values()]
+        rows = [(name, *entry) for name, entry in index.items()]
         with contextlib.suppress(OSError):
             path.parent.mkdir(parents=True, exist_ok=True)
             with tempfile.NamedTemporaryFile("w", dir=path.parent, delete=False) as written:
                 json.dump(rows, written)
             os.replace(written.name, path)
     return index
-
-
-def _build() -> dict[str, Any]:
-    """Parses each included file once. lm-eval would parse it again for every task that includes it."""
-    included = functools.cache(functools.partial(_yaml_loader.load_yaml, resolve_func=False))
-    with (
-        mock.patch.object(_yaml_loader, "load_yaml", lambda path, **_: included(path)),
-        mock.patch.object(_yaml_loader, "_make_loader", functools.cache(_yaml_loader._make_loader)),
-    ):
-        return dict(TaskIndex.build([STOCK_FOLDER]))
 
 
 def _cache_file() -> Path | None:

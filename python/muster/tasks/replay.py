@@ -12,9 +12,9 @@ from typing import Any
 import dill
 from lm_eval.api.model import LM
 from lm_eval.evaluator import evaluate
-from lm_eval.tasks._yaml_loader import load_yaml
 
 from lm_eval_muster.scores import task_scores
+from muster import lm_eval_adapter
 from muster.tasks import code_eval, sandbox
 from muster.tasks.answers import Round
 from muster.tasks.errors import Code, TaskError, failures_of
@@ -39,16 +39,11 @@ class _Replay(LM):  # type: ignore[misc]
 
 def score_task(task: Any, rounds: list[Round]) -> dict[str, Any]:
     """The task's entry in a report. Its requests must have been built."""
-    task.build_all_requests = lambda **_: None
-    # lm-eval would process the documents again. gpqa_*_n_shot then shuffles the choices into another order.
-    documents = {instance.doc_id: instance.doc for instance in task.instances}
-    task.doc_iterator = lambda **_: documents.items()
     if langdetect := sys.modules.get("langdetect"):  # IFEval's checks of the language are otherwise random.
         langdetect.DetectorFactory.seed = 0
 
     def evaluate_round(results: Round) -> Any:
-        for instance in task.instances:
-            instance.resps, instance.filtered_resps = [], {}
+        lm_eval_adapter.keep_requests(task)
         return evaluate(
             lm=_Replay(task.instances, results),
             task_dict={"tasks": {task.config.task: task}},
@@ -90,7 +85,7 @@ def _main() -> None:
                 if uses_code_eval:
                     code_eval.install()
                 if Path(source).is_file():
-                    load_yaml(source, resolve_func=True)  # Imports the modules to which the pickle refers.
+                    lm_eval_adapter.import_task_code(source)  # The pickle refers to it.
                 reply = score_task(*dill.load(sys.stdin.buffer))
         except TaskError as error:
             reply = {"error": str(error)}

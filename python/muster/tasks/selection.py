@@ -1,20 +1,18 @@
 """The tasks of a request: decides whether they may run here, and loads them as `lm_eval.simple_evaluate` does."""
 
 import contextlib
-import functools
 import os
 import random
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import lm_eval.utils
 import numpy as np
 from lm_eval.evaluator_utils import get_sample_size
-from lm_eval.tasks._yaml_loader import load_yaml
 
 from lm_eval_muster.generation import TOKEN_LIMITS, pool_settings
 from lm_eval_muster.items import pool_task_name
+from muster import lm_eval_adapter
 from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
 from muster.tasks.data import DataSets, is_offline
@@ -49,7 +47,7 @@ class Selection:
                 self.data.check_access(task.settings.get("dataset_path") or "")
             if os.path.isfile(source := task.settings["metadata"].get("config_source", "")):
                 with failures_of(f"task {name}"):
-                    load_yaml(source, resolve_func=True)
+                    lm_eval_adapter.import_task_code(source)
 
     def build(self, template: Callable[..., str] | None) -> tuple[dict[str, Any], list[Any]]:
         """Returns lm-eval's tasks with their `instances`, and its groups.
@@ -131,7 +129,7 @@ class Selection:
         if any(code.may_need_torch for code in self.code.values()):
             process.allow_torch()
         self.data.install()
-        lm_eval.utils.env.from_string = functools.cache(lm_eval.utils.env.from_string)  # It is called per document.
+        lm_eval_adapter.cache_prompt_templates()
         if any(map(tiny.is_tiny, self.tasks)):
             tiny.replace_package()
         if self._request.stock_only:
