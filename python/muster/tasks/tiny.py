@@ -11,6 +11,10 @@ from pathlib import Path
 from typing import Any
 
 import datasets
+from lm_eval.utils import apply_template
+
+from muster import lm_eval_adapter
+from muster.tasks.index_cache import STOCK_FOLDER
 
 NOTE = "no gp-IRT estimate: only the built-in task has one"
 MMLU, HELLASWAG = "tinyBenchmarks/tinyMMLU", "tinyBenchmarks/tinyHellaswag"
@@ -65,14 +69,11 @@ def _hellaswag_row(row: Row) -> Row:
 
 
 def _mmlu_row(row: Row, examples: list[Row]) -> Row:
-    prompt = f"The following are multiple choice questions (with answers) about {row['subject'].replace('_', ' ')}.\n\n"
-    for example in examples:
-        if example["subject"] == row["subject"]:
-            prompt += f"{_mmlu_question(example)} {'ABCD'[example['gold']]}\n\n"
+    """The Hub's column `input_formatted` is the 5-shot prompt of lm-eval's MMLU task for the row's subject."""
+    task = lm_eval_adapter.read_settings(STOCK_FOLDER / "mmlu" / "default" / f"mmlu_{row['subject']}.yaml")
+    question, letters = task["doc_to_text"], task["doc_to_choice"]
+    own = [example for example in examples if example["subject"] == row["subject"]]
+    shots = [f"{apply_template(question, example)} {letters[example['gold']]}" for example in own]
+    prompt = task["description"] + "\n\n".join([*shots, apply_template(question, row)])
     columns = {key: row[key] for key in ("question", "subject", "choices")}
-    return columns | {"answer": row["gold"], "input_formatted": prompt + _mmlu_question(row)}
-
-
-def _mmlu_question(row: Row) -> str:
-    choices = "".join(f"\n{letter}. {choice}" for letter, choice in zip("ABCD", row["choices"], strict=True))
-    return f"{row['question'].strip()}{choices}\nAnswer:"
+    return columns | {"answer": row["gold"], "input_formatted": prompt}
