@@ -1,6 +1,5 @@
 """Through a real pool, `muster run` equals `lm_eval --model hf` on lm-eval's tasks, document by document."""
 
-import hashlib
 import json
 import os
 import shutil
@@ -13,7 +12,7 @@ from lm_eval.models.huggingface import HFLM
 os.environ.setdefault("MUSTER_BIN", str(tiny.ROOT / "build/release/bin"))
 os.environ.setdefault("MUSTER_MODELS", str(tiny.MODELS))
 
-from tests.support.fake_hub import COMMIT, FakeHub
+from tests.support.fake_hub import FakeHub
 from tests.support.processes import Pool
 from tests.support.programs import WITH_LM_EVAL
 
@@ -31,20 +30,8 @@ def model(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def hub(model):
-    def describe_file(request):
-        """huggingface_hub asks for this before a download."""
-        content = hub.others[NAME].get(request.path.rpartition("/")[2], b"")
-        request.send_response(200 if content else 404)
-        request.send_header(
-            *(("ETag", hashlib.sha1(content).hexdigest()) if content else ("X-Error-Code", "EntryNotFound"))
-        )
-        request.send_header("X-Repo-Commit", COMMIT)
-        request.send_header("Content-Length", str(len(content)))
-        request.end_headers()
-
     hub = FakeHub()
     hub.others[NAME] = {path.name: path.read_bytes() for path in model.iterdir()}
-    hub.server.RequestHandlerClass.do_HEAD = describe_file
     yield hub
     hub.stop()
 

@@ -10,6 +10,8 @@
     namespaces       another machine, in a network namespace of its own
     stand_in_engine  an engine that does what a test says
     formula_engine   an engine for every kind of request, whose answers a test can compute
+    thinking_engine  the same, with samples that differ and texts that think
+    chat_pool        a pool with the real lm-eval child, a tiny chat model and invented rows
     fake_hub         a Hugging Face Hub with one small model
     status           what a daemon says on its --status_port
     evaluation       what a task asks, and what one engine alone answers

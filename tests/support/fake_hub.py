@@ -56,6 +56,9 @@ class FakeHub:
             def do_GET(self):
                 hub.answer(self)
 
+            def do_HEAD(self):
+                hub.describe_file(self)
+
             def log_message(self, *_):
                 pass
 
@@ -105,6 +108,15 @@ class FakeHub:
         if kind == "resolve" and is_large(path):
             return self.reply(request, 302, headers={"Location": self.url + url.path.replace("/resolve/", "/cdn/")})
         return self.send_file(request, path, files[path], self.trouble if path == LARGE else None)
+
+    def describe_file(self, request):
+        """huggingface_hub asks for this before it downloads a file. Only `others` are known."""
+        path = request.path.replace("/resolve/main/", f"/resolve/{COMMIT}/")
+        asked = RESOLVE.fullmatch(path)
+        content = self.others.get(asked["name"], {}).get(asked["path"], b"") if asked else b""
+        headers = {"ETag": hashlib.sha1(content).hexdigest()} if content else {"X-Error-Code": "EntryNotFound"}
+        headers |= {"X-Repo-Commit": COMMIT, "Location": self.url + path}
+        self.reply(request, 200 if content else 404, content, headers, sent=0)
 
     def answer_for_data_set(self, request, asked, url):
         kind, files = asked["kind"], self.data_sets.get(asked["name"])

@@ -37,7 +37,7 @@ def result_of(request):
     return {"text": generated(request["context"]), "ending": "stop_string", **tokens}
 
 
-def main():
+def serve(answer):
     # A worker starts this file as a script, which can import only from its own folder.
     from stand_in_engine import receive, send
 
@@ -48,9 +48,9 @@ def main():
         if message["type"] == "load":
             send(worker, {**ready, "id": message["id"], "kinds": ["loglikelihood", "rolling", "generate"]})
         for item in message.get("items", []):
-            results = [result_of(request) for request in item["requests"]]
+            results = [answer(request) for request in item["requests"]]
             send(worker, {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results})
 
 
 if __name__ == "__main__":
-    main()
+    serve(result_of)
