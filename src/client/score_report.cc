@@ -5,7 +5,8 @@
 
 #include "client/job_pages.h"
 #include "client/outage.h"
-#include "host/lm_eval/lm_eval.h"
+#include "host/scores/lm_eval_scorer.h"
+#include "host/scores/score_job.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/results/report.h"
 
@@ -84,19 +85,17 @@ Result<std::vector<std::vector<pb::Response>>> read_settled(PoolClient& pool, co
 }  // namespace
 
 Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
-                     host::JobScores scores) {
+                     host::ScoreReport report) {
   MUSTER_TRY(const pb::ItemsReply found, pool.items(job, run));
   const pb::JobRow& row = found.row();
   MUSTER_TRY(const auto tasks, read_job_tasks(pool, row, ""));
-  const std::string source = scores.source;
-  const pb::JobRequest settings = scores.settings;
   MUSTER_TRY(auto evaluation,
-             host::evaluation_from_scores(tasks, std::move(scores), row.request().repeats()));
+             host::summarize_verdicts(tasks, std::move(report.scores), row.request().repeats()));
   if (Status able = pool.require_feature(pb::FEATURE_DOCUMENT_SCORES, "store scores"); !able) {
     if (able.error().code != Code::kUnsupported) return able;
     evaluation.items.clear();
   }
-  return send_evaluation(pool, row, evaluation, source, settings);
+  return send_evaluation(pool, row, evaluation, report.source, report.settings);
 }
 
 Result<pb::JobRow> score_and_report(PoolClient& pool, const host::LmEvalSettings& lm_eval,
@@ -107,9 +106,9 @@ Result<pb::JobRow> score_and_report(PoolClient& pool, const host::LmEvalSettings
   for (const eval::TaskData& task : *tasks) {
     MUSTER_TRY(responses->emplace_back(), read_settled(pool, row, task));
   }
-  MUSTER_TRY(
-      const auto evaluation,
-      host::score_lm_eval_tasks(lm_eval, {.tasks = tasks, .responses = responses, .row = row}));
+  MUSTER_TRY(const auto evaluation,
+             host::score_job({.tasks = tasks, .responses = responses, .row = row},
+                             host::lm_eval_scorer(lm_eval, row)));
   MUSTER_TRY_STATUS(
       send_evaluation(pool, row, evaluation, "lm-eval " + row.request().lm_eval().version(), {}));
   MUSTER_TRY(const pb::ItemsReply scored,

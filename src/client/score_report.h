@@ -6,14 +6,14 @@
 #include "base/result.h"
 #include "client/pool_client.h"
 #include "host/lm_eval/task_process.h"
-#include "host/scores/sample_scores.h"
+#include "host/scores/score_report.h"
 
 // Attaches scores that were computed on this machine to a finished upload.
 namespace muster::client {
 
 // Run 0 is the latest. A server before release 3 gets only the metrics of tasks and groups.
 Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
-                     host::JobScores scores);
+                     host::ScoreReport report);
 
 // Has lm-eval score the run's answers, reports the scores, and returns the run with them.
 Result<pb::JobRow> score_and_report(PoolClient& pool, const host::LmEvalSettings& lm_eval,

@@ -180,10 +180,10 @@ TEST(Evaluate, ItemsThatCannotBeJudgedAreRefused) {
 }
 
 TEST(Evaluate, ProbabilityMassDoesNotUnderflow) {
-  const auto values = judge(mass_scoring(), two_choices(), {{-2000}, {-2000 - std::log(3.0)}});
-  EXPECT_THAT(values, ElementsAre(testing::DoubleNear(0.75, 1e-12)));
-  EXPECT_TRUE(is_right(mass_scoring(), values));
-  EXPECT_FALSE(is_right(mass_scoring(), {0.5}));
+  const Verdict verdict = judge(mass_scoring(), two_choices(), {{-2000}, {-2000 - std::log(3.0)}});
+  EXPECT_THAT(verdict.values, ElementsAre(testing::DoubleNear(0.75, 1e-12)));
+  EXPECT_TRUE(verdict.is_right());
+  EXPECT_FALSE(judge(mass_scoring(), two_choices(), {{-1}, {-1}}).is_right());
 }
 
 TEST(Evaluate, AnAnswerThatAPatternGivesUpOnIsWrongWithANote) {

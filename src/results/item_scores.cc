@@ -7,6 +7,7 @@
 #include "eval/exact_match.h"
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
+#include "wire/pages/item_requests.h"
 
 namespace muster::results {
 
@@ -35,9 +36,11 @@ std::optional<std::string> filter_answer(const eval::Scoring& scoring, const pb:
   return std::nullopt;
 }
 
-std::string thinking_text(const pb::Response& response) {
-  return response.text().substr(
-      0, response.has_answer_offset() ? response.answer_offset() : std::string::npos);
+std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& asked,
+                                const pb::ItemResult& item) {
+  if (item.values_size() == std::ssize(scoring.metrics))
+    return {item.values().begin(), item.values().end()};
+  return eval::judge(scoring, asked, wire::to_responses(item.responses())).values;
 }
 
 Digest first_documents_digest(const pb::TaskResult& task, const std::vector<eval::Item>& items) {

@@ -18,7 +18,7 @@ namespace muster::results {
 using ChunkReader = std::function<Result<pb::ItemChunk>(uint32_t item)>;
 
 // Whether the task's result defines its metrics, because lm-eval scored it or it has repeats.
-// Otherwise `scoring` does, and eval::judge() gives an item's values.
+// Otherwise `scoring` does, and item_values() gives an item's values.
 bool has_stored_metrics(const eval::Scoring& scoring, const pb::TaskResult& task);
 
 // None if the metric has no number for this item.
@@ -30,8 +30,10 @@ std::optional<std::string> filter_answer(const eval::Scoring& scoring, const pb:
                                          const pb::ItemResult& item, const std::string& filter,
                                          const std::string& text);
 
-// The thinking with its end marker, or the whole text if that never came.
-std::string thinking_text(const pb::Response& response);
+// A settled item's value under each metric of `scoring`. Runs of release 1 stored none, so `asked`
+// is judged again for them.
+std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& asked,
+                                const pb::ItemResult& item);
 
 // TaskResult.documents_digest as it would be if the task had only `items`, its first ones.
 Digest first_documents_digest(const pb::TaskResult& task, const std::vector<eval::Item>& items);

@@ -114,10 +114,9 @@ class SampleLine {
       const eval::Request& request = item.requests[i];
       add_response(first + i, request, response_json(request, responses[i]), answered);
       if (!request.generation.thinks()) continue;
-      line_["thinking"][first + i].push_back(
-          thinking_text(answered.responses(static_cast<int>(i))));
+      line_["thinking"][first + i].push_back(eval::split_thinking(true, responses[i]).thinking);
     }
-    if (!has_stored_metrics(task_.scoring, result_)) return add_judged_metrics(item, responses);
+    if (!has_stored_metrics(task_.scoring, result_)) return add_judged_metrics(item, answered);
     for (size_t i = 0; i < values_.size(); ++i) {
       if (const auto value = stored_value(result_.metrics(static_cast<int>(i)), answered))
         values_[i].push_back(*value);
@@ -152,8 +151,8 @@ class SampleLine {
     }
   }
 
-  void add_judged_metrics(const eval::Item& item, const std::vector<eval::Response>& responses) {
-    const std::vector<double> values = eval::judge(task_.scoring, item, responses);
+  void add_judged_metrics(const eval::Item& item, const pb::ItemResult& answered) {
+    const std::vector<double> values = item_values(task_.scoring, item, answered);
     for (size_t i = 0; i < values.size(); ++i) {
       const eval::Metric& metric = task_.scoring.metrics[i];
       if (metric.filter.name != filter_) continue;

@@ -1,7 +1,8 @@
-// The scores of lm-eval's child and of `muster report` (host/scores/sample_scores.h). Accepted
+// The scores of lm-eval's child and of `muster report` (host/scores/score_report.h). Accepted
 // scores have every value and answer that their metrics and filters refer to.
 #include "base/check.h"
-#include "host/tasks/job_evaluation.h"
+#include "host/scores/score_job.h"
+#include "host/scores/score_report.h"
 #include "target.h"
 
 namespace muster::fuzz {
@@ -10,7 +11,7 @@ namespace {
 void check_evaluation(const host::JobScores& scores, uint32_t repeats) {
   const eval::Item item{.requests = {{.kind = eval::Kind::kGenerate}}};
   const auto job =
-      host::evaluation_from_scores({{.task = "t", .items = {item, item}}}, scores, repeats);
+      host::summarize_verdicts({{.task = "t", .items = {item, item}}}, scores, repeats);
   if (!job || job->items.empty()) return;
   const pb::TaskResult& task = job->result.tasks(0);
   MUSTER_CHECK(job->items[0].items_size() == 2);
@@ -24,9 +25,9 @@ void check_evaluation(const host::JobScores& scores, uint32_t repeats) {
 }  // namespace
 
 void run(std::string_view input) {
-  const auto scores = parse_json(input, input.size()).and_then(host::read_job_scores);
-  if (!scores) return;
-  for (const uint32_t repeats : {1u, 2u}) check_evaluation(*scores, repeats);
+  const auto report = parse_json(input, input.size()).and_then(host::read_score_report);
+  if (!report) return;
+  for (const uint32_t repeats : {1u, 2u}) check_evaluation(report->scores, repeats);
 }
 
 std::vector<std::string> seeds() {

@@ -89,7 +89,7 @@ void check_job(const Pages& pages, const std::string& manifest) {
   for (const eval::TaskData& task : *tasks) {
     for (const eval::Item& item : task.items) {
       const std::vector<eval::Response> responses(item.requests.size());
-      MUSTER_CHECK(eval::judge(task.scoring, item, responses).size() ==
+      MUSTER_CHECK(eval::judge(task.scoring, item, responses).values.size() ==
                    task.scoring.metrics.size());
     }
   }

@@ -42,7 +42,7 @@ void run(std::string_view input) {
     const eval::Item item{
         .requests = {{.kind = kind}}, .lengths = {1}, .target = text, .labels = {1}};
     if (!eval::check_item(*scoring, item)) continue;
-    const std::vector<double> values = eval::judge(*scoring, item, {{-1, true, text}});
+    const std::vector<double> values = eval::judge(*scoring, item, {{-1, true, text}}).values;
     MUSTER_CHECK(values.size() == scoring->metrics.size());
     for (const double value : values) MUSTER_CHECK(std::isfinite(value));
   }

@@ -9,7 +9,8 @@
 #include <sstream>
 
 #include "eval/tasks/task.h"
-#include "host/tasks/evaluate_job.h"
+#include "host/scores/built_in_scorer.h"
+#include "host/scores/score_job.h"
 #include "results/results_file.h"
 #include "results/samples_file.h"
 #include "wire/results/metric_traits.h"
@@ -68,11 +69,14 @@ roles::Evaluate reference_command() {
   return {{}, tasks, responses, {"mmlu_stem", "mmlu"}};
 }
 
+Result<host::JobEvaluation> score(const roles::Evaluate& command) {
+  return host::score_job(command, host::built_in_scorer(command.groups));
+}
+
 // Adds to the metrics what a coordinator adds.
 ReferenceJob evaluated_job() {
   ReferenceJob job{reference_command(), {}};
-  pb::JobResult& result = *job.row.mutable_result() =
-      host::evaluate_job(job.command).value().result;
+  pb::JobResult& result = *job.row.mutable_result() = score(job.command).value().result;
   for (int i = 0; i < result.tasks_size(); ++i) {
     const eval::TaskData& data = job.command.tasks->at(static_cast<size_t>(i));
     pb::TaskResult& task = *result.mutable_tasks(i);
@@ -171,12 +175,12 @@ TEST(EvaluateJob, RefusesMissingAnswersAndUnknownGroups) {
   auto responses = std::make_shared<roles::SettledResponses>(*command.responses);
   responses->front().front().pop_back();
   command.responses = responses;
-  EXPECT_EQ(host::evaluate_job(command).error().code, Code::kDataLoss);
+  EXPECT_EQ(score(command).error().code, Code::kDataLoss);
   command.tasks = std::make_shared<roles::FrozenTasks>();
   command.responses = std::make_shared<roles::SettledResponses>();
   for (const char* group : {"unknown", "mmlu"}) {
     command.groups = {group};
-    EXPECT_EQ(host::evaluate_job(command).error().code, Code::kUnsupported);
+    EXPECT_EQ(score(command).error().code, Code::kUnsupported);
   }
 }
 
@@ -186,7 +190,7 @@ TEST(EvaluateJob, TraitsLocateTheValuesOfAMetricThatFollowsAnOmittedOne) {
       .metrics = {{.name = "estimate", .aggregation = eval::Aggregation::kGpIrt},
                   {.name = "acc", .is_main = true}}};
   const eval::TaskData task{.items = {{.requests = {{}}, .lengths = {1}}}, .scoring = scoring};
-  const auto result = host::evaluate_job(
+  const auto result = score(
       {{},
        std::make_shared<roles::FrozenTasks>(1, task),
        std::make_shared<roles::SettledResponses>(1, std::vector(1, std::vector<pb::Response>(1)))});

@@ -20,6 +20,7 @@
 #include "muster/v1/pages.pb.h"
 #include "wire/pages/asked_items.h"
 #include "wire/results/report.h"
+#include "wire/score_limits.h"
 
 namespace muster::cli {
 namespace {
@@ -130,9 +131,9 @@ Result<std::string> read_report_file(const std::string& file) {
   std::string text;
   MUSTER_TRY_STATUS(read_input_pieces(expanded(file), [&](std::string_view piece) -> Status {
     text += piece;
-    if (text.size() <= host::kMaxScoresBytes) return {};
+    if (text.size() <= wire::kMaxScoresBytes) return {};
     return fail(Code::kDataLoss,
-                "the report is longer than " + std::to_string(host::kMaxScoresBytes) + " bytes");
+                "the report is longer than " + std::to_string(wire::kMaxScoresBytes) + " bytes");
   }));
   return text;
 }
@@ -143,7 +144,7 @@ Status report_metrics(const ReportOptions& options) {
   if (!text) return fail(in_input_file(text.error(), options.file));
   client::PoolClient pool(server);
   if (const auto json = parse_json(*text, text->size()); json && json->contains("tasks")) {
-    auto scores = host::read_job_scores(*json);
+    auto scores = host::read_score_report(*json);
     if (!scores) return fail(in_input_file(scores.error(), options.file));
     return client::report_scores(pool, options.job, options.run, *std::move(scores));
   }

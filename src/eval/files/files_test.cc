@@ -304,7 +304,7 @@ TEST(BenchmarkFile, ARightAnswerScoresOrTheResultHasANote) {
     EXPECT_EQ(result.scores.at(0).value, c.note.empty() ? 1 : 0);
     EXPECT_EQ(result.note.empty(), c.note.empty()) << result.note;
     EXPECT_THAT(result.note, HasSubstr(c.note));
-    EXPECT_THAT(judge(task.scoring, task.items.at(0), {{.text = "71"}}), ElementsAre(0));
+    EXPECT_THAT(judge(task.scoring, task.items.at(0), {{.text = "71"}}).values, ElementsAre(0));
   }
   const TaskData equal = task_of("question,A,B,answer\nq,x,x,B").value();
   EXPECT_THAT(evaluate(equal, {{Response{-1}, Response{-1}}}).note,
@@ -441,7 +441,7 @@ TEST(BenchmarkFile, MultipleChoiceWithAPromptAndExamples) {
   ASSERT_EQ(task.items.size(), 1u);
   const std::string context = "Quiz\n{e} A. 1 B. 2: B\n\n{q} A. x B. y:";
   EXPECT_THAT(task.items[0].requests, ElementsAre(Request{context, " A"}, Request{context, " B"}));
-  EXPECT_THAT(judge(task.scoring, task.items[0], {{-2}, {-1}}), ElementsAre(1, 1));
+  EXPECT_THAT(judge(task.scoring, task.items[0], {{-2}, {-1}}).values, ElementsAre(1, 1));
 }
 
 TEST(BenchmarkFile, AnItemIsNeverItsOwnExample) {
@@ -456,7 +456,7 @@ TEST(BenchmarkFile, AnItemIsNeverItsOwnExample) {
 TEST(BenchmarkFile, ExactMatchStopsAndExtracts) {
   const char* bytes = "question,answer\n6 x 7 =,42";
   const auto score = [](const TaskData& task, const std::string& text) {
-    return judge(task.scoring, task.items.at(0), {{.text = text}}).at(0);
+    return judge(task.scoring, task.items.at(0), {{.text = text}}).values.at(0);
   };
   const TaskData plain = task_of(bytes).value();
   EXPECT_EQ(score(plain, " 42\n\n6 x 8"), 1);

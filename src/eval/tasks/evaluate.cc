@@ -71,12 +71,15 @@ double true_mass(const Item& item, const std::vector<Response>& responses) {
   return of_true / of_all;
 }
 
+// `answer` is set to what the filter extracts, as it is compared, unless that finds nothing.
 Result<double> exact_match_value(const Scoring& scoring, const Metric& metric, const Item& item,
-                                 const Response& response) {
+                                 const Response& response, std::string& answer) {
   const std::string text = answer_text(item.requests.front().generation, response);
-  MUSTER_TRY(const std::string answer, apply_filter(metric.filter, text));
+  MUSTER_TRY(const std::string found, apply_filter(metric.filter, text));
+  if (found != kNoFilterMatch)
+    answer = normalized_answer(scoring.exact_match, found).value_or(found);
   for (const std::string& target : accepted_answers(metric.measure, item.target)) {
-    MUSTER_TRY(const bool matches, is_exact_match(scoring.exact_match, answer, target));
+    MUSTER_TRY(const bool matches, is_exact_match(scoring.exact_match, found, target));
     if (matches) return 1.0;
   }
   return 0.0;
@@ -84,7 +87,7 @@ Result<double> exact_match_value(const Scoring& scoring, const Metric& metric, c
 
 // Fails only if a pattern gives up.
 Result<double> measured_value(const Scoring& scoring, const Metric& metric, const Item& item,
-                              const std::vector<Response>& responses) {
+                              const std::vector<Response>& responses, std::string& answer) {
   MUSTER_CHECK(!responses.empty() && responses.size() == item.requests.size());
   const auto gold = static_cast<size_t>(item.gold);
   switch (metric.measure) {
@@ -102,14 +105,38 @@ Result<double> measured_value(const Scoring& scoring, const Metric& metric, cons
     case Measure::kExactMatchAny:
       break;
   }
-  return exact_match_value(scoring, metric, item, responses.front());
+  return exact_match_value(scoring, metric, item, responses.front(), answer);
+}
+
+// `abandoned` counts, for each metric, the answers on which a pattern gave up.
+Verdict verdict_on(const Scoring& scoring, const Item& item, const std::vector<Response>& responses,
+                   std::vector<size_t>& abandoned) {
+  const std::vector<std::string> filters = extracting_filters(scoring);
+  Verdict verdict{.doc_id = item.doc_id};
+  for (const Metric& metric : scoring.metrics) {
+    std::string answer;
+    const Result<double> value = measured_value(scoring, metric, item, responses, answer);
+    if (!value) ++abandoned[verdict.values.size()];
+    verdict.values.push_back(value.value_or(0));
+    const bool extracts = !metric.filter.pattern.empty();
+    if (&metric == scoring.main() && metric.measure != Measure::kLoglikelihood)
+      verdict.reason = reason_for(verdict.values.back() > 0.5, !extracts || !answer.empty());
+    const size_t next = verdict.answers.size();
+    if (extracts && next < filters.size() && filters[next] == metric.filter.name)
+      verdict.answers.push_back(std::move(answer));
+  }
+  return verdict;
 }
 
 // Computes the metrics of one task, one after the other.
 class TaskEvaluator {
  public:
   TaskEvaluator(const TaskData& task, const std::vector<std::vector<Response>>& responses)
-      : task_(task), responses_(responses) {}
+      : task_(task), abandoned_(task.scoring.metrics.size()) {
+    for (size_t i = 0; i < responses.size(); ++i)
+      evaluation_.verdicts.push_back(
+          verdict_on(task.scoring, task.items[i], responses[i], abandoned_));
+  }
 
   Evaluation run() && {
     for (const Metric& metric : task_.scoring.metrics) {
@@ -133,15 +160,10 @@ class TaskEvaluator {
   }
 
   std::vector<double> values_of(const Metric& metric) {
+    const auto index = static_cast<size_t>(&metric - task_.scoring.metrics.data());
     std::vector<double> values;
-    values.reserve(responses_.size());
-    size_t abandoned = 0;
-    for (size_t i = 0; i < responses_.size(); ++i) {
-      const auto value = measured_value(task_.scoring, metric, task_.items[i], responses_[i]);
-      values.push_back(value.value_or(0));
-      if (!value) ++abandoned;
-    }
-    if (abandoned > 0) {
+    for (const Verdict& verdict : evaluation_.verdicts) values.push_back(verdict.values[index]);
+    if (const size_t abandoned = abandoned_[index]; abandoned > 0) {
       note(metric.key() + " counts " + std::to_string(abandoned) + " of " +
            std::to_string(values.size()) +
            " answers as wrong because a pattern exceeded its backtracking limit");
@@ -218,7 +240,7 @@ class TaskEvaluator {
   }
 
   const TaskData& task_;
-  const std::vector<std::vector<Response>>& responses_;
+  std::vector<size_t> abandoned_;
   Evaluation evaluation_;
 };
 
@@ -237,33 +259,34 @@ std::string cut_at_stops(std::string text, const std::vector<std::string>& until
   return text;
 }
 
+ThinkingAndAnswer split_thinking(bool thinks, const Response& response) {
+  const std::string& text = response.text;
+  if (!thinks) return {"", text};
+  const size_t end = response.answer_offset ? *response.answer_offset : text.size();
+  const size_t first = std::min(text.find_first_not_of(" \t\n\r\f\v", end), text.size());
+  return {text.substr(0, end), text.substr(first)};
+}
+
 std::string answer_text(const Generation& generation, const Response& response) {
-  if (!generation.thinks()) return cut_at_stops(response.text, generation.until);
-  if (!response.answer_offset) return "";
-  const size_t first = response.text.find_first_not_of(" \t\n\r\f\v", *response.answer_offset);
-  if (first == std::string::npos) return "";
-  return cut_at_stops(response.text.substr(first), generation.until);
+  return cut_at_stops(split_thinking(generation.thinks(), response).answer, generation.until);
 }
 
 std::string filtered(const Filter& filter, const std::string& text) {
   return apply_filter(filter, text).value_or(kNoFilterMatch);
 }
 
-std::vector<double> judge(const Scoring& scoring, const Item& item,
-                          const std::vector<Response>& responses) {
-  std::vector<double> values;
-  values.reserve(scoring.metrics.size());
+std::vector<std::string> extracting_filters(const Scoring& scoring) {
+  std::vector<std::string> names;
   for (const Metric& metric : scoring.metrics) {
-    values.push_back(measured_value(scoring, metric, item, responses).value_or(0));
+    if (!metric.filter.pattern.empty() && std::ranges::count(names, metric.filter.name) == 0)
+      names.push_back(metric.filter.name);
   }
-  return values;
+  return names;
 }
 
-bool is_right(const Scoring& scoring, const std::vector<double>& values) {
-  const Metric* main = scoring.main();
-  if (main == nullptr || main->measure == Measure::kLoglikelihood) return false;
-  const auto index = static_cast<size_t>(main - scoring.metrics.data());
-  return index < values.size() && values[index] > 0.5;
+Verdict judge(const Scoring& scoring, const Item& item, const std::vector<Response>& responses) {
+  std::vector<size_t> abandoned(scoring.metrics.size());
+  return verdict_on(scoring, item, responses, abandoned);
 }
 
 Evaluation evaluate(const TaskData& task, const std::vector<std::vector<Response>>& responses) {

@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "eval/verdict.h"
 
 namespace muster::eval {
 
@@ -15,6 +16,13 @@ Status check_item(const Scoring& scoring, const Item& item);
 // The generated text up to the first stop string, as lm-eval cuts it.
 std::string cut_at_stops(std::string text, const std::vector<std::string>& until);
 
+// A generated text in two parts. `thinking` includes its end marker, and is the whole text if that
+// never came. `answer` omits the white space after the marker, and includes any stop string.
+struct ThinkingAndAnswer {
+  std::string thinking, answer;
+};
+ThinkingAndAnswer split_thinking(bool thinks, const Response& response);
+
 // The part of a generated text that is scored: what follows the thinking, up to the first stop
 // string. It is empty if the thinking never ended.
 std::string answer_text(const Generation& generation, const Response& response);
@@ -22,14 +30,13 @@ std::string answer_text(const Generation& generation, const Response& response);
 // What the filter takes from text that was cut at the stop strings; "[invalid]" without a match.
 std::string filtered(const Filter& filter, const std::string& text);
 
-// The item's value under each metric, in the order of `scoring.metrics`. The item passed
-// check_item(), and there is one response per request. Cheap enough to call in a role.
-std::vector<double> judge(const Scoring& scoring, const Item& item,
-                          const std::vector<Response>& responses);
+// The names of the filters that have a pattern, in the order of Verdict::answers.
+std::vector<std::string> extracting_filters(const Scoring& scoring);
 
-// Whether the item counts as answered correctly, given the result of judge(). For a probability
-// mass that is more than half. A perplexity has no right answers.
-bool is_right(const Scoring& scoring, const std::vector<double>& values);
+// The verdict on an item, with values in the order of `scoring.metrics`. A probability mass is
+// right if it is more than half. The item passed check_item(), and there is one response per
+// request. Cheap enough to call in a role.
+Verdict judge(const Scoring& scoring, const Item& item, const std::vector<Response>& responses);
 
 struct Score {
   Metric metric;
@@ -41,6 +48,7 @@ struct Evaluation {
   std::vector<Score> scores;  // In the order of the metrics; one that cannot be had is left out.
   std::string note;           // Why one is left out; else empty.
   std::string estimate_note;  // The same for the gp-IRT estimate.
+  std::vector<Verdict> verdicts;  // By item.
 };
 
 // The task's metrics from the responses to each of its items. A bootstrap can take seconds, so a

@@ -5,37 +5,16 @@
 #include "base/printable.h"
 #include "base/python_program.h"
 #include "eval/documents_digest.h"
-#include "eval/repeats.h"
-#include "eval/tasks/evaluate.h"
 #include "host/lm_eval/step_request.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/bounds.h"
 #include "wire/pages/asked_items.h"
-#include "wire/pages/item_requests.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
 
 constexpr std::chrono::seconds kResolveTimeout{55};  // The server waits 60 s for a look-up.
-constexpr std::chrono::hours kStepTimeout{2};
-
-// A task may run each generated text as a program, or simplify it with SymPy.
-std::chrono::seconds scoring_timeout(const roles::FrozenTasks& tasks) {
-  std::chrono::seconds timeout = kStepTimeout;
-  for (const eval::TaskData& task : tasks) {
-    if (task.scoring.external == eval::Output::kGenerate)
-      timeout += std::chrono::seconds(3) * std::ssize(task.items);
-  }
-  return timeout;
-}
-
-Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed) {
-  const std::string& wanted = job.request().lm_eval().version();
-  if (wanted.empty() || wanted == installed) return {};
-  return fail(Code::kUnsupported, "the job began with lm-eval " + wanted + ", but " +
-                                      printable(installed) + " is installed here; submit it again");
-}
 
 std::vector<std::string> strings_in_reply(const Json& reply, const char* key) {
   std::vector<std::string> names;
@@ -69,34 +48,6 @@ Result<std::vector<eval::TaskData>> read_built_items(const Path& file) {
   if (asked) return std::move(asked->tasks);
   return fail(Code::kUnsupported,
               "the pool cannot take lm-eval's requests: " + asked.error().message);
-}
-
-Json answered_round(const eval::Item& item, const std::vector<pb::Response>& settled) {
-  const eval::Request& request = item.requests.front();
-  Json round = Json::array();
-  for (const eval::Response& response : wire::to_responses(settled)) {
-    round.push_back(
-        request.kind == eval::Kind::kGenerate
-            ? Json{{"text", eval::answer_text(request.generation, response)}}
-            : Json{{"loglikelihood", response.loglikelihood}, {"is_greedy", response.is_greedy}});
-  }
-  return round;
-}
-
-Status write_answer_lines(const roles::Evaluate& command, const Sink& sink) {
-  for (size_t index = 0; index < command.tasks->size(); ++index) {
-    const eval::TaskData& task = (*command.tasks)[index];
-    const uint32_t rounds = eval::samples_per_document(task, command.row.request().repeats());
-    for (size_t first = 0; first + rounds <= task.items.size(); first += rounds) {
-      const eval::Item& item = task.items[first];
-      Json line{{"task", task.task}, {"doc_id", item.doc_id}, {"doc", item.doc}};
-      for (size_t i = first; i < first + rounds; ++i) {
-        line["rounds"].push_back(answered_round(item, command.responses->at(index).at(i)));
-      }
-      MUSTER_TRY_STATUS(sink(line.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"));
-    }
-  }
-  return {};
 }
 
 // As in lm-eval, no space separates a template's prompt from a choice.
@@ -159,22 +110,11 @@ Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& se
   return tasks;
 }
 
-Result<JobEvaluation> score_lm_eval_tasks(const LmEvalSettings& settings,
-                                          const roles::Evaluate& command) {
-  MUSTER_TRY(const Json request, step_request(settings, command.row));
-  MUSTER_TRY(const auto process, TaskProcess::prepare());
-  MUSTER_TRY_STATUS(write_file_atomically(process.file("answers.jsonl"), [&](const Sink& sink) {
-    return write_answer_lines(command, sink);
-  }));
-  MUSTER_TRY(const Json reply,
-             process.run(settings, "score", request, scoring_timeout(*command.tasks)));
-  MUSTER_TRY(JobScores scores, read_job_scores(reply));
-  MUSTER_TRY_STATUS(
-      check_lm_eval_version(command.row, scores.source.substr(scores.source.rfind(' ') + 1)));
-  MUSTER_TRY(auto evaluation, evaluation_from_scores(*command.tasks, std::move(scores),
-                                                     command.row.request().repeats()));
-  if (evaluation.result.tasks_size() == std::ssize(*command.tasks)) return evaluation;
-  return fail(Code::kFailed, "lm-eval did not score every task of the job");
+Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed) {
+  const std::string& wanted = job.request().lm_eval().version();
+  if (wanted.empty() || wanted == installed) return {};
+  return fail(Code::kUnsupported, "the job began with lm-eval " + wanted + ", but " +
+                                      printable(installed) + " is installed here; submit it again");
 }
 
 Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,

@@ -1,16 +1,19 @@
 #pragma once
 
+#include <chrono>
+#include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "eval/task_data.h"
 #include "host/lm_eval/task_process.h"
-#include "host/tasks/job_evaluation.h"
-#include "roles/role.h"
+#include "wire/pb.h"
 
-// Tasks that lm-eval builds and scores, for a coordinator or a client. Each function runs one child
+// Tasks that lm-eval builds, for a coordinator or a client. Each function runs one child
 // process and is thread-safe. Cause::kNeedsClient: only the researcher's machine can run the tasks.
 namespace muster::host {
+
+inline constexpr std::chrono::hours kStepTimeout{2};
 
 // The end of a message about a missing lm-eval.
 inline constexpr char kInstallLmEval[] =
@@ -33,9 +36,8 @@ Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
 Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& settings,
                                                         pb::JobRow& job);
 
-// The result has every task, in order.
-Result<JobEvaluation> score_lm_eval_tasks(const LmEvalSettings& settings,
-                                          const roles::Evaluate& command);
+// kUnsupported if the job began with another version of lm-eval.
+Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed);
 
 // Replaces the context of each item that has `messages` by their rendering in the model's template.
 Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,

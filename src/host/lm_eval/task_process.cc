@@ -12,7 +12,7 @@
 #include "base/cause.h"
 #include "base/child_process.h"
 #include "base/printable.h"
-#include "host/scores/sample_scores.h"
+#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
@@ -125,7 +125,7 @@ Result<Json> TaskProcess::run(const LmEvalSettings& settings, const std::string&
   const auto exit = wait_for_task_child(child, settings, file("log"), timeout);
   ::kill(-child.pid(), SIGKILL);
   if (!exit) return fail(exit.error().in(subject));
-  const auto text = read_file(file("reply.json"), kMaxScoresBytes);
+  const auto text = read_file(file("reply.json"), wire::kMaxScoresBytes);
   auto reply = text.and_then([](const std::string& json) { return parse_json(json, json.size()); });
   if (reply && reply->contains("error")) return fail(task_child_error((*reply)["error"]));
   if (exit->succeeded())

@@ -11,7 +11,7 @@
 namespace muster::host {
 namespace {
 
-using DocumentSamples = std::span<const SampleScore>;
+using DocumentSamples = std::span<const eval::Verdict>;
 
 // The powers of two, and K. pass@1 would equal avg@K.
 std::vector<uint32_t> pass_sizes(uint32_t repeats) {
@@ -30,7 +30,7 @@ std::string derived_key(const std::string& key, const char* kind, uint32_t k) {
 
 double sum_of_samples(DocumentSamples samples, size_t index) {
   double sum = 0;
-  for (const SampleScore& sample : samples) sum += sample.values[index];
+  for (const eval::Verdict& sample : samples) sum += sample.values[index];
   return sum;
 }
 
@@ -64,13 +64,15 @@ class RepeatMetrics {
     const std::string name = comma == std::string::npos ? "none" : base.name().substr(comma + 1);
     const auto filter = std::find(filters.begin(), filters.end(), name) - filters.begin();
     const uint32_t index = base.traits().value_index();
-    const bool has_votes = std::ranges::all_of(
-        task_.samples, [&](const SampleScore& sample) { return sample.votes.contains(index); });
+    const bool has_votes = std::ranges::all_of(task_.verdicts, [&](const eval::Verdict& sample) {
+      return sample.metric_answers.contains(index);
+    });
     if (!has_votes && filter == filters.size()) return;
     add(derived_key(base.name(), "maj", repeats_), by_document([&](DocumentSamples samples) {
           std::vector<std::string_view> answers;
-          for (const SampleScore& sample : samples)
-            answers.emplace_back(has_votes ? sample.votes.at(index) : sample.answers[filter]);
+          for (const eval::Verdict& sample : samples)
+            answers.emplace_back(has_votes ? sample.metric_answers.at(index)
+                                           : sample.answers[filter]);
           const auto chosen = eval::majority_sample(answers);
           return chosen ? samples[*chosen].values[index] : 0;
         }));
@@ -84,8 +86,8 @@ class RepeatMetrics {
 
   std::vector<double> by_document(const std::function<double(DocumentSamples)>& value) const {
     std::vector<double> values;
-    for (size_t first = 0; first < task_.samples.size(); first += repeats_) {
-      values.push_back(value(DocumentSamples(task_.samples).subspan(first, repeats_)));
+    for (size_t first = 0; first < task_.verdicts.size(); first += repeats_) {
+      values.push_back(value(DocumentSamples(task_.verdicts).subspan(first, repeats_)));
     }
     return values;
   }
@@ -96,9 +98,9 @@ class RepeatMetrics {
     set_mean(values, metric);
     metric.mutable_traits()->set_is_mean(true);
     metric.mutable_traits()->set_value_index(
-        static_cast<uint32_t>(task_.samples.front().values.size()));
-    for (size_t i = 0; i < task_.samples.size(); ++i)
-      task_.samples[i].values.push_back(values[i / repeats_]);
+        static_cast<uint32_t>(task_.verdicts.front().values.size()));
+    for (size_t i = 0; i < task_.verdicts.size(); ++i)
+      task_.verdicts[i].values.push_back(values[i / repeats_]);
   }
 
   uint32_t repeats_;

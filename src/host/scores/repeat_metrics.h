@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "host/scores/sample_scores.h"
+#include "host/scores/scorer.h"
 
 namespace muster::host {
 

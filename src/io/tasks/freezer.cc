@@ -2,7 +2,9 @@
 
 #include "base/guarded.h"
 #include "host/lm_eval/lm_eval.h"
-#include "host/tasks/evaluate_job.h"
+#include "host/scores/built_in_scorer.h"
+#include "host/scores/lm_eval_scorer.h"
+#include "host/scores/score_job.h"
 #include "io/tasks/frozen_run.h"
 #include "wire/failure.h"
 #include "wire/route.h"
@@ -31,8 +33,8 @@ void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   WorkPool& pool = by_lm_eval ? lm_eval_scores_ : evaluations_;
   const bool is_queued = pool.put([this, owner, evaluate, by_lm_eval] {
     auto scores = wire::in_words(guarded([&] {
-      return by_lm_eval ? host::score_lm_eval_tasks(lm_eval_, evaluate)
-                        : host::evaluate_job(evaluate);
+      return host::score_job(evaluate, by_lm_eval ? host::lm_eval_scorer(lm_eval_, evaluate.row)
+                                                  : host::built_in_scorer(evaluate.groups));
     }));
     if (!scores && scores.error().code == Code::kInterrupted) scores.error().code = Code::kTryLater;
     inbox_.post(owner, host::to_event(evaluate, std::move(scores)));

@@ -477,7 +477,7 @@ class ItemsAreKept final : public Checker {
       is_same = response.SerializeAsString() == value[static_cast<size_t>(i)].SerializeAsString();
     }
     const auto responses = wire::to_responses(kept.responses());
-    const bool is_right = is_same && eval::is_right(scoring, eval::judge(scoring, item, responses));
+    const bool is_right = is_same && eval::judge(scoring, item, responses).is_right();
     const uint32_t right = is_right ? wire::item_mark::kRight : 0;
     is_same &= (kept.marks() & (wire::item_mark::kSettled | wire::item_mark::kRight)) ==
                (wire::item_mark::kSettled | right);

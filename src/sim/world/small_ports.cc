@@ -1,7 +1,8 @@
 #include "sim/world/small_ports.h"
 
 #include "base/digest.h"
-#include "host/tasks/evaluate_job.h"
+#include "host/scores/built_in_scorer.h"
+#include "host/scores/score_job.h"
 #include "sim/world/process.h"
 
 namespace muster::sim {
@@ -25,8 +26,10 @@ void NodeCompute::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 
 void NodeCompute::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   world_.in_process_after(node_, {}, [this, owner, evaluate](Process& process) {
-    process.driver().deliver(node_.local(world_.now()), owner,
-                             host::to_event(evaluate, host::evaluate_job(evaluate)));
+    process.driver().deliver(
+        node_.local(world_.now()), owner,
+        host::to_event(evaluate,
+                       host::score_job(evaluate, host::built_in_scorer(evaluate.groups))));
   });
 }
 

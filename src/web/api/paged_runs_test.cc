@@ -146,8 +146,9 @@ class PagedRunsTest : public AccountsStage {
     save.chunk.set_items(static_cast<uint32_t>(one.task.items.size()));
     save.chunk.set_task_digest(std::string(32, 'd'));
     for (const eval::Item& item : one.task.items) {
-      const auto values = eval::judge(one.task.scoring, item, wire::to_responses(one.responses));
-      const bool is_right = eval::is_right(one.task.scoring, values);
+      const auto verdict = eval::judge(one.task.scoring, item, wire::to_responses(one.responses));
+      const auto& values = verdict.values;
+      const bool is_right = verdict.is_right();
       pb::ItemResult& result = *save.chunk.add_results();
       result.set_marks(wire::item_mark::kSettled | (is_right ? wire::item_mark::kRight : 0));
       result.mutable_responses()->Add(one.responses.begin(), one.responses.end());

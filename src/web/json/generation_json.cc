@@ -4,6 +4,7 @@
 #include "eval/tasks/evaluate.h"
 #include "results/item_scores.h"
 #include "web/json/score_json.h"
+#include "wire/pages/item_requests.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::web {
@@ -19,20 +20,16 @@ bool has_thinking(const ItemView& item, const pb::Response& response) {
   return item.question ? item.question->generation.thinks() : response.has_answer_offset();
 }
 
-// What follows the thinking, including any stop string.
-std::string text_after_thinking(const ItemView& item, const pb::Response& response) {
-  if (!has_thinking(item, response)) return response.text();
-  const std::string& text = response.text();
-  const size_t first =
-      text.find_first_not_of(" \t\n\r\f\v", results::thinking_text(response).size());
-  return text.substr(std::min(first, text.size()));
+eval::ThinkingAndAnswer parts_of(const ItemView& item, const pb::Response& response) {
+  return eval::split_thinking(has_thinking(item, response),
+                              wire::to_responses(item.result->responses()).front());
 }
 
 // The text that is scored. None if the item is not settled or is private.
 std::optional<std::string> generated_text(const ItemView& item) {
   const pb::Response* response = generation_in(item);
   if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
-  std::string text = text_after_thinking(item, *response);
+  std::string text = parts_of(item, *response).answer;
   if (!item.question) return text;
   return eval::cut_at_stops(text, item.question->generation.until);
 }
@@ -86,13 +83,13 @@ Json generation_json(const ItemView& item) {
   if (response == nullptr) return nullptr;
   const auto text = generated_text(item);
   Json json{{"text", text ? Json(*text) : Json(nullptr)},
-            {"cut_off", text ? text_after_thinking(item, *response).substr(text->size()) : ""},
+            {"cut_off", text ? parts_of(item, *response).answer.substr(text->size()) : ""},
             {"loglikelihood", finite(response->loglikelihood())},
             {"max_tokens", nullptr},
             {"until", Json::array()},
             {"filters", Json::array()}};
   json.update(ending_json(item));
-  if (text && has_thinking(item, *response)) json["thinking"] = results::thinking_text(*response);
+  if (text && has_thinking(item, *response)) json["thinking"] = parts_of(item, *response).thinking;
   if (!text || !item.question) return json;
   json["max_tokens"] = item.question->generation.max_tokens;
   json["until"] = item.question->generation.until;

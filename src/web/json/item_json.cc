@@ -200,7 +200,7 @@ std::vector<double> metric_values(const ItemView& item) {
   const eval::Item asked{.requests = std::vector<eval::Request>(item.question->choices.size()),
                          .lengths = item.question->lengths,
                          .gold = item.question->gold};
-  return eval::judge(*item.scoring, asked, wire::to_responses(item.result->responses()));
+  return results::item_values(*item.scoring, asked, *item.result);
 }
 
 Json item_metrics_json(const ItemView& item) {

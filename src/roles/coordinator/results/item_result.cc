@@ -119,14 +119,14 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
 }
 
 pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
-  const std::vector<double> values =
+  const eval::Verdict verdict =
       eval::judge(scoring, *item.item, to_responses(item.value.responses));
   pb::ItemResult out;
-  out.set_marks(marks_of(item, scoring, eval::is_right(scoring, values), wanted));
+  out.set_marks(marks_of(item, scoring, verdict.is_right(), wanted));
   for (const pb::Response& response : item.value.responses) {
     *out.add_responses() = without_voting_fields(response);
   }
-  out.mutable_values()->Add(values.begin(), values.end());
+  out.mutable_values()->Add(verdict.values.begin(), verdict.values.end());
   out.set_request_digest(item.requests.digest());
   out.set_tolerance(item.value.tolerance);
   if (item.is_reused) {

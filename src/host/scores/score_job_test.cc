@@ -1,4 +1,4 @@
-#include "host/tasks/job_evaluation.h"
+#include "host/scores/score_job.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,8 +6,9 @@
 #include <map>
 
 #include "eval/tasks/task.h"
-#include "host/tasks/evaluate_job.h"
-#include "host/tasks/group_results.h"
+#include "host/scores/built_in_scorer.h"
+#include "host/scores/group_results.h"
+#include "host/scores/score_report.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/results/metric_traits.h"
 
@@ -51,8 +52,8 @@ Json scores_of(std::string_view answers) {
 }
 
 Result<JobEvaluation> evaluated(const Json& json) {
-  MUSTER_TRY(JobScores scores, read_job_scores(json));
-  return evaluation_from_scores(sampled_tasks(), std::move(scores), 4);
+  MUSTER_TRY(ScoreReport report, read_score_report(json));
+  return summarize_verdicts(sampled_tasks(), std::move(report.scores), 4);
 }
 
 TEST(JobEvaluation, RepeatsHaveStandardErrorsOverDocuments) {
@@ -84,7 +85,7 @@ TEST(JobEvaluation, ABuiltInTaskVotesOnNormalizedAnswers) {
   roles::Evaluate command{.tasks = std::make_shared<roles::FrozenTasks>(1, task),
                           .responses = responses};
   command.row.mutable_request()->set_repeats(5);
-  const auto metrics = evaluate_job(command).value().result.tasks(0).metrics();
+  const auto metrics = score_job(command, built_in_scorer({})).value().result.tasks(0).metrics();
   EXPECT_DOUBLE_EQ(wire::find_metric(metrics, "exact_match_avg@5,flexible-extract")->value(), 0.6);
   EXPECT_DOUBLE_EQ(wire::find_metric(metrics, "exact_match_pass@2,flexible-extract")->value(), 0.9);
   EXPECT_EQ(wire::find_metric(metrics, "exact_match_maj@5,flexible-extract")->value(), 1);
@@ -92,11 +93,69 @@ TEST(JobEvaluation, ABuiltInTaskVotesOnNormalizedAnswers) {
 }
 
 TEST(JobEvaluation, AnUnweightedGroupHasTheErrorOfAPlainMean) {
-  pb::TaskResult small, large;
-  small.add_metrics()->set_stderr(0.04);
-  large.add_metrics()->set_stderr(0.03);
-  const auto metric = pooled_metric("", {{&small, 10, 10}, {&large, 1000, 1000}}, false);
-  EXPECT_DOUBLE_EQ(metric.value_or(pb::Metric()).stderr(), 0.025);
+  pb::JobResult result;
+  GroupScores group{.weight_by_size = false, .has_values = false};
+  group.result.add_metrics();
+  for (const auto& [items, error] : {std::pair(10, 0.04), std::pair(1000, 0.03)}) {
+    pb::TaskResult& task = *result.add_tasks();
+    task.set_task(std::to_string(items));
+    task.set_items(items);
+    task.add_metrics()->set_stderr(error);
+    group.result.add_children(task.task());
+  }
+  add_group_results({group}, 0, result);
+  EXPECT_DOUBLE_EQ(result.groups(0).metrics(0).stderr(), 0.025);
+}
+
+TEST(JobEvaluation, AnyScorerGetsFinalAnswersAndItsVerdictsGetRepeatsAndGroups) {
+  auto tasks = sampled_tasks();
+  for (eval::Item& item : tasks[0].items) item.requests[0].generation.until = {"."};
+  const auto responses = std::make_shared<roles::SettledResponses>(1);
+  for (const std::string text :
+       {"w.</think> r.", "r</think>w", "r", "</think>\nr", "r. w", "r", "r", "w"}) {
+    pb::Response& response = responses->front().emplace_back(1).front();
+    response.set_text(text);
+    if (const size_t end = text.find('>'); end != std::string::npos)
+      response.set_answer_offset(end + 1);
+  }
+  roles::Evaluate command{.tasks = std::make_shared<roles::FrozenTasks>(tasks),
+                          .responses = responses};
+  command.row.mutable_request()->set_repeats(4);
+  std::string seen;
+  const auto job = score_job(command, [&](const std::vector<AnsweredTask>& answered) {
+    for (const auto& answers : answered[0].answers)
+      seen += answers[0].text.empty() ? "-" : answers[0].text;
+    return read_score_report(scores_of(seen)).value().scores;
+  });
+  EXPECT_EQ(seen, "rw-rrrrw");
+  EXPECT_EQ(wire::find_metric(job.value().result.groups(0).metrics(), "em_avg@4,f")->value(),
+            0.625);
+  EXPECT_THAT(score_job(command, [](const auto&) { return JobScores(); }).error().message,
+              HasSubstr("every task"));
+}
+
+TEST(JobEvaluation, BothScorersGiveTheSameVerdicts) {
+  using Reason = eval::VerdictReason;
+  const eval::Metric metric{.name = "em",
+                            .measure = eval::Measure::kExactMatch,
+                            .filter = {"f", R"(is (\w))"},
+                            .is_main = true};
+  const eval::Item item{.requests = {{.kind = eval::Kind::kGenerate}}, .target = "r"};
+  const eval::TaskData task{.task = "t",
+                            .items = {item, item, item},
+                            .scoring = {.output = eval::Output::kGenerate, .metrics = {metric}}};
+  const AnsweredTask answered{
+      &task, 1, {{{.text = "It is r"}}, {{.text = "It is w"}}, {{.text = "r"}}}};
+  Json report = scores_of("rw-");
+  report["tasks"][0]["samples"][2]["answers"][0] = nullptr;
+  for (const JobScores& scores :
+       {built_in_scorer({})({answered}).value(), read_score_report(report).value().scores}) {
+    std::vector<std::pair<std::string, Reason>> found;
+    for (const eval::Verdict& verdict : scores.tasks.at(0).verdicts)
+      found.emplace_back(verdict.answers.at(0), verdict.reason);
+    EXPECT_THAT(found, ElementsAre(Pair("r", Reason::kRight), Pair("w", Reason::kWrongAnswer),
+                                   Pair("", Reason::kNoAnswerFound)));
+  }
 }
 
 TEST(JobEvaluation, VotesReplaceTheExtractedAnswers) {

@@ -1,4 +1,4 @@
-#include "host/scores/sample_scores.h"
+#include "host/scores/score_report.h"
 
 #include <algorithm>
 
@@ -6,6 +6,7 @@
 #include "eval/scoring.h"
 #include "wire/json_fields.h"
 #include "wire/results/merge_scores.h"
+#include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 
 namespace muster::host {
@@ -50,8 +51,8 @@ Status read_scored_entry(const Json& json, Entry& entry) {
 }
 
 // A metric keeps its value_index only if every sample has a number for it.
-Result<SampleScore> read_sample(const Json& json, pb::TaskResult& task) {
-  SampleScore sample;
+Result<eval::Verdict> read_sample(const Json& json, pb::TaskResult& task) {
+  eval::Verdict sample;
   MUSTER_TRY(sample.doc_id, get_int(json, "doc_id"));
   const Json &values = get_or_null(json, "values"), &answers = get_or_null(json, "answers");
   if (std::ssize(values) != task.metrics_size() || std::ssize(answers) != task.filters_size()) {
@@ -69,10 +70,29 @@ Result<SampleScore> read_sample(const Json& json, pb::TaskResult& task) {
     sample.answers.push_back(answer.is_string() ? answer.get<std::string>() : "");
   }
   for (uint32_t index = 0; const Json& vote : get_or_null(json, "votes")) {
-    if (vote.is_string()) sample.votes[index] = vote.get<std::string>();
+    if (vote.is_string()) sample.metric_answers[index] = vote.get<std::string>();
     ++index;
   }
   return sample;
+}
+
+// Answers are right or wrong only if the main metric is a share.
+void add_reasons(TaskScores& task) {
+  const pb::Metric* main = wire::main_metric(task.result);
+  if (main == nullptr || !main->traits().has_value_index() || main->traits().lower_is_better())
+    return;
+  const size_t index = main->traits().value_index();
+  const auto is_share = [&](const eval::Verdict& one) {
+    return one.values[index] >= 0 && one.values[index] <= 1;
+  };
+  if (!std::ranges::all_of(task.verdicts, is_share)) return;
+  const auto& filters = task.result.filters();
+  const std::string name = wire::split_metric_name(main->name()).filter;
+  const auto filter = std::find(filters.begin(), filters.end(), name) - filters.begin();
+  for (eval::Verdict& verdict : task.verdicts) {
+    verdict.reason = eval::reason_for(verdict.values[index] == 1,
+                                      filter == filters.size() || !verdict.answers[filter].empty());
+  }
 }
 
 Status read_task_scores(const Json& json, TaskScores& task) {
@@ -93,8 +113,9 @@ Status read_task_scores(const Json& json, TaskScores& task) {
     metric.mutable_traits()->set_is_proportion(metric.traits().is_mean());
   }
   for (const Json& sample : get_or_null(json, "samples")) {
-    MUSTER_TRY(task.samples.emplace_back(), read_sample(sample, result));
+    MUSTER_TRY(task.verdicts.emplace_back(), read_sample(sample, result));
   }
+  add_reasons(task);
   return {};
 }
 
@@ -128,9 +149,10 @@ pb::JobRequest read_reported_settings(const Json& json, const std::string& sourc
 
 }  // namespace
 
-Result<JobScores> read_job_scores(const Json& json) {
+Result<ScoreReport> read_score_report(const Json& json) {
   MUSTER_TRY_STATUS(wire::check_keys(json, {"source", "version", "tasks", "groups", "settings"}));
-  JobScores scores{.source = short_label(json, "source")};
+  ScoreReport report{.source = short_label(json, "source")};
+  JobScores& scores = report.scores;
   for (const Json& entry : get_or_null(json, "tasks")) {
     const Status read = read_task_scores(entry, scores.tasks.emplace_back());
     if (!read) return fail(read.error().in("task '" + short_label(entry, "task") + "'"));
@@ -142,8 +164,8 @@ Result<JobScores> read_job_scores(const Json& json) {
   }
   MUSTER_TRY_STATUS(wire::check_scores(groups));
   if (json.contains("settings"))
-    scores.settings = read_reported_settings(json["settings"], scores.source);
-  return scores;
+    report.settings = read_reported_settings(json["settings"], report.source);
+  return report;
 }
 
 }  // namespace muster::host

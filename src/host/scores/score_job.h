@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+#include "host/scores/scorer.h"
+#include "roles/role.h"
+#include "wire/pb.h"
+
+// The path from a job's answers to its scores, on a coordinator or a client:
+//
+//   answers -> remove thinking -> scorer -> verdicts -> repeats -> groups -> JobEvaluation
+namespace muster::host {
+
+// What wire::merge_scores() adds to a run. Every value is finite.
+struct JobEvaluation {
+  pb::JobResult result;
+  std::vector<pb::ItemScores> items;  // Of the tasks whose items do not have their scores yet.
+};
+
+// Takes the whole path. The result has every task, in order.
+// kDataLoss if the responses do not match the items; other errors are the scorer's.
+Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& scorer);
+
+// The path from the verdicts on, where a ScoreReport joins it. Tasks without scores are skipped.
+// `repeats` is the job's. kDataLoss if a document does not have one verdict per sample.
+Result<JobEvaluation> summarize_verdicts(const std::vector<eval::TaskData>& tasks, JobScores scores,
+                                         uint32_t repeats);
+
+// The event that answers the command.
+roles::Evaluated to_event(const roles::Evaluate& command, Result<JobEvaluation> evaluation);
+
+}  // namespace muster::host

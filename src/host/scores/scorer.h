@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/task_data.h"
+#include "eval/verdict.h"
+#include "wire/pb.h"
+
+// The interface between score_job() and the scorers in this folder.
+namespace muster::host {
+
+// A task with the final answers to its items. A text has neither thinking nor a stop string.
+struct AnsweredTask {
+  const eval::TaskData* data = nullptr;
+  // Each document has this many consecutive items. Round r consists of every document's r-th one.
+  uint32_t rounds = 1;
+  std::vector<std::vector<eval::Response>> answers;  // By item, and then by request.
+};
+
+struct TaskScores {
+  // The name, the filters, notes, and each metric's mean over the rounds. The scorer aggregates,
+  // because a corpus metric such as BLEU does not follow from the verdicts.
+  pb::TaskResult result;
+  // By document, and then by round. MetricTraits.value_index and `result.filters` index into each.
+  std::vector<eval::Verdict> verdicts;
+  // Whether these are the verdicts of eval::judge(), which each item gets as soon as it is settled.
+  bool are_known_to_items = false;
+};
+
+struct GroupScores {
+  pb::GroupResult result;  // The name, the children and the metrics.
+  bool weight_by_size = true;
+  bool has_values = true;  // If not, each metric is pooled from the group's tasks.
+};
+
+struct JobScores {
+  std::vector<TaskScores> tasks;
+  std::vector<GroupScores> groups;  // Parents first, without a cycle.
+};
+
+// Gives a verdict on every sample of the tasks. It may take minutes, so no role calls it.
+using Scorer = std::function<Result<JobScores>(const std::vector<AnsweredTask>&)>;
+
+}  // namespace muster::host
