@@ -6,6 +6,7 @@
 #include "eval/generation_settings.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
+#include "wire/pages/run_items.h"
 #include "wire/token_limit.h"
 
 namespace muster::client {
@@ -33,6 +34,17 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   if (std::ranges::any_of(tasks, has_long_generation))
     request.add_features(pb::FEATURE_LONG_GENERATION);
   return job;
+}
+
+wire::PageReader page_reader(PoolClient& pool, const pb::JobRow& row) {
+  return [&pool, &row](const std::string& digest) -> Result<std::string> {
+    pb::GetPage asked;
+    asked.set_job(row.job());
+    asked.set_run(row.run());
+    asked.set_digest(digest);
+    MUSTER_TRY(pb::GetPageReply reply, through_outage(pool, [&] { return pool.get_page(asked); }));
+    return std::move(*reply.mutable_packed());
+  };
 }
 
 }  // namespace
@@ -64,17 +76,24 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
                                                    const std::string& only) {
   const std::string& manifest = wire::manifest_of(row);
   if (manifest.empty()) return fail(Code::kNotFound, "job " + row.job() + " has no pages");
-  const auto read = [&](const std::string& digest) -> Result<std::string> {
-    pb::GetPage asked;
-    asked.set_job(row.job());
-    asked.set_run(row.run());
-    asked.set_digest(digest);
-    MUSTER_TRY(pb::GetPageReply reply, through_outage(pool, [&] { return pool.get_page(asked); }));
-    return std::move(*reply.mutable_packed());
-  };
-  MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, read, only));
+  MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, page_reader(pool, row), only));
   for (eval::TaskData& task : tasks) wire::record_token_limit(row.model(), task.config);
   return tasks;
+}
+
+Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
+                                     const pb::TaskResult& task) {
+  return wire::read_run_items(row, task.task(), static_cast<size_t>(task.items()),
+                              task.task_digest(), page_reader(pool, row));
+}
+
+Json read_task_configs(PoolClient& pool, const pb::JobRow& row) {
+  constexpr const char* kNoTask = ",";  // No task has this name, so no items are read.
+  Json configs = Json::object();
+  if (const auto tasks = read_job_tasks(pool, row, kNoTask)) {
+    for (const eval::TaskData& task : *tasks) configs[task.task] = task.config;
+  }
+  return configs;
 }
 
 }  // namespace muster::client

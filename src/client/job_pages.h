@@ -26,4 +26,11 @@ Result<pb::JobRequest> upload_job_data(PoolClient& pool, pb::JobRequest request,
 Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::JobRow& row,
                                                    const std::string& only = "");
 
+// A task of a finished run with its items. Errors are those above and of wire::read_run_items().
+Result<eval::TaskData> read_run_task(PoolClient& pool, const pb::JobRow& row,
+                                     const pb::TaskResult& task);
+
+// The stored configuration of each task, by name. Empty if there is none or it cannot be read.
+Json read_task_configs(PoolClient& pool, const pb::JobRow& row);
+
 }  // namespace muster::client

@@ -9,6 +9,7 @@
 #include "eval/metric.h"
 #include "eval/statistics/holm.h"
 #include "results/run_settings.h"
+#include "wire/pages/run_items.h"
 #include "wire/results/document_count.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
@@ -75,8 +76,7 @@ struct PairedValues {
 
 class RunComparer {
  public:
-  RunComparer(const IsOurs& is_ours, const CompareSources& sources)
-      : is_ours_(is_ours), sources_(sources) {}
+  explicit RunComparer(const CompareSources& sources) : sources_(sources) {}
 
   TaskComparison compare_task(const ComparedTask& a, const ComparedTask& b) {
     TaskComparison out{.task = a.result.task(),
@@ -136,14 +136,13 @@ class RunComparer {
     return eval::compare(values.a, values.b, {}, Rng(1));
   }
 
-  [[nodiscard]] bool is_bundled(const ComparedTask& side) const {
+  static bool can_rebuild(const ComparedTask& side) {
     return !wire::route_of(side.run.row.request(), side.result).is_upload() &&
-           is_ours_(side.result.task(), side.result.num_fewshot(), side.marks.task_digest(),
-                    side.documents());
+           wire::rebuild_task(side.result.task(), side.documents(), side.marks.task_digest());
   }
 
   [[nodiscard]] bool begin_alike(const ComparedTask& a, const ComparedTask& b) const {
-    if (a.result.num_fewshot() == b.result.num_fewshot() && is_bundled(a) && is_bundled(b)) {
+    if (a.result.num_fewshot() == b.result.num_fewshot() && can_rebuild(a) && can_rebuild(b)) {
       return true;
     }
     const ComparedTask &shorter = a.documents() < b.documents() ? a : b,
@@ -203,7 +202,6 @@ class RunComparer {
     return sources_.values(side.run, task, traits.value_index(), count);
   }
 
-  const IsOurs& is_ours_;
   const CompareSources& sources_;
   std::map<std::string, std::pair<TaskComparison, PairedValues>> compared_;
 };
@@ -282,8 +280,8 @@ std::string about_counts(const eval::PairedCounts& counts, double p) {
 }  // namespace
 
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
-                                         const IsOurs& is_ours, const CompareSources& sources) {
-  RunComparer comparer(is_ours, sources);
+                                         const CompareSources& sources) {
+  RunComparer comparer(sources);
   std::vector<TaskComparison> all, groups;
   for (const std::string& task : a.row.request().tasks()) {
     const auto of_a = compared_task(a, task), of_b = compared_task(b, task);

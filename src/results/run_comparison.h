@@ -41,11 +41,6 @@ struct TaskComparison {
   std::string settings_difference;  // See describe_difference().
 };
 
-// Whether a digest is that of the first so many items of a task with so many examples, as this
-// program builds them.
-using IsOurs = std::function<bool(const std::string& task, int64_t shots, const std::string& digest,
-                                  size_t items)>;
-
 struct CompareSources {
   std::string metric;  // Empty: each task's main metric. Else A's tasks without it are skipped.
   // As read_document_values(). Without it, only a main metric by which each item is right or wrong
@@ -61,9 +56,9 @@ struct CompareSources {
 
 // Tasks of both, in the order of A's, of which the items are kept. Runs with equal digests of their
 // documents have the same items; for a run of release 1 the digests of the requests decide. Where
-// one has a smaller --limit, `is_ours` or `first_documents` shows that it begins like the other.
+// one has a smaller --limit, rebuilding or `first_documents` shows that it begins like the other.
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
-                                         const IsOurs& is_ours, const CompareSources& sources = {});
+                                         const CompareSources& sources = {});
 
 // The main metric's value for each of the task's documents. None unless the marks determine them.
 std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/pages/run_items.h"
+
 namespace muster::results {
 namespace {
 
@@ -28,11 +30,15 @@ std::string said(TaskComparison comparison, double p) {
   return sentence_of(comparison);
 }
 
-bool nothing_is_ours(const std::string&, int64_t, const std::string&, size_t) { return false; }
+// A run of the first items of the real tinyMMLU.
+RunItems mmlu_run(const std::string& right) {
+  const Digest digest = wire::rebuild_task("tinyMMLU").value()->digest_of_first(right.size());
+  return run_of({{"tinyMMLU", right}}, std::string(digest.view()));
+}
 
 TEST(RunComparison, CountsWhoIsRightOnTheSameItems) {
-  const auto all = compare_runs(run_of({{"t", "11100000"}, {"u", "1"}}),
-                                run_of({{"t", "10011111"}}), nothing_is_ours);
+  const auto all =
+      compare_runs(run_of({{"t", "11100000"}, {"u", "1"}}), run_of({{"t", "10011111"}}));
   ASSERT_EQ(all.size(), 1u) << "B has no u";
   EXPECT_TRUE(all[0].same_items);
   EXPECT_EQ(all[0].common, 8);
@@ -44,7 +50,7 @@ TEST(RunComparison, CountsWhoIsRightOnTheSameItems) {
 }
 
 TEST(RunComparison, ChanceIsRoundedAsThePagesDoIt) {
-  const auto all = compare_runs(run_of({{"t", "10"}}), run_of({{"t", "11"}}), nothing_is_ours);
+  const auto all = compare_runs(run_of({{"t", "10"}}), run_of({{"t", "11"}}));
   EXPECT_EQ(
       said(all[0], 0.625),
       "On the same 2 items, B answers 1 more correctly than A; that may be chance (p = 0.63).");
@@ -56,9 +62,8 @@ TEST(RunComparison, ChanceIsRoundedAsThePagesDoIt) {
 
 // By itself each task would be called hardly chance (p = 0.031).
 TEST(RunComparison, OfSeveralTasksOneMayDifferByChance) {
-  const auto all =
-      compare_runs(run_of({{"t", "000000"}, {"u", "000000"}, {"v", ""}}),
-                   run_of({{"t", "111111"}, {"u", "111111"}, {"v", ""}}), nothing_is_ours);
+  const auto all = compare_runs(run_of({{"t", "000000"}, {"u", "000000"}, {"v", ""}}),
+                                run_of({{"t", "111111"}, {"u", "111111"}, {"v", ""}}));
   ASSERT_EQ(all.size(), 3u);
   EXPECT_DOUBLE_EQ(all[0].result->p_value, 0.03125);
   EXPECT_DOUBLE_EQ(all[0].p_adjusted, 0.0625) << "of the third there is no test";
@@ -68,11 +73,7 @@ TEST(RunComparison, OfSeveralTasksOneMayDifferByChance) {
 }
 
 TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
-  const RunItems a = run_of({{"t", "1100"}}, "four"), b = run_of({{"t", "01"}}, "two");
-  const auto all = compare_runs(
-      a, b, [](const std::string& task, int64_t shots, const std::string& digest, size_t items) {
-        return task == "t" && shots == 3 && digest == (items == 4 ? "four" : "two");
-      });
+  const auto all = compare_runs(mmlu_run("1100"), mmlu_run("01"));
   EXPECT_FALSE(all[0].same_items);
   EXPECT_EQ(all[0].common, 2);
   EXPECT_EQ(*all[0].result->counts, (eval::PairedCounts{1, 1, 0, 0}));
@@ -81,33 +82,33 @@ TEST(RunComparison, ABeginningIsComparedWhereItIsKnownToBeOne) {
       "On the 2 items that both answered, B answers 1 fewer correctly than A; that is unlikely to "
       "be chance "
       "(p < 0.001).");
-  const auto none = compare_runs(a, b, nothing_is_ours);
+  const auto none = compare_runs(mmlu_run("1100"), run_of({{"tinyMMLU", "01"}}));
   EXPECT_EQ(none[0].common, 0);
   EXPECT_FALSE(none[0].result);
   EXPECT_EQ(said(none[0], 1), "A has 4 items and B has 2 items, but the items differ.");
 }
 
 TEST(RunComparison, OtherExamplesAreOtherQuestions) {
-  RunItems a = run_of({{"t", "1100"}}, "a");
+  RunItems a = mmlu_run("1100");
   a.row.mutable_result()->mutable_tasks(0)->set_num_fewshot(5);
-  const auto all = compare_runs(a, run_of({{"t", "11"}}, "b"), [](const auto&...) { return true; });
+  const auto all = compare_runs(a, mmlu_run("11"));
   EXPECT_EQ(all[0].common, 0);
 }
 
 TEST(RunComparison, SaysSoWhenThereIsNoDifference) {
   const RunItems run = run_of({{"t", "10"}});
-  const auto same = compare_runs(run, run, nothing_is_ours);
+  const auto same = compare_runs(run, run);
   EXPECT_EQ(said(same[0], 1), "On the same 2 items, A and B have the same correct answers.");
-  const auto crossed = compare_runs(run, run_of({{"t", "01"}}), nothing_is_ours);
+  const auto crossed = compare_runs(run, run_of({{"t", "01"}}));
   EXPECT_EQ(said(crossed[0], 1),
             "On the same 2 items, A and B have the same score but differ on some items.");
 }
 
 TEST(RunComparison, ManyItemsAreCountedForPeople) {
   const RunItems run = run_of({{"t", std::string(14042, '1')}});
-  EXPECT_EQ(said(compare_runs(run, run, nothing_is_ours)[0], 1),
+  EXPECT_EQ(said(compare_runs(run, run)[0], 1),
             "On the same 14,042 items, A and B have the same correct answers.");
-  const auto better = compare_runs(run_of({{"t", std::string(14042, '0')}}), run, nothing_is_ours);
+  const auto better = compare_runs(run_of({{"t", std::string(14042, '0')}}), run);
   EXPECT_EQ(
       said(better[0], 0),
       "On the same 14,042 items, B answers 14,042 more correctly than A; that is unlikely to be "
@@ -132,11 +133,11 @@ TEST(RunComparison, TheDigestsOfTheDocumentsDecideWhereBothRunsHaveThem) {
   RunItems a = run_of({{"t", "10"}}, "chat"), b = run_of({{"t", "11"}}, "plain");
   task_of(a).set_documents_digest("same");
   task_of(b).set_documents_digest("same");
-  const TaskComparison reworded = compare_runs(a, b, nothing_is_ours).at(0);
+  const TaskComparison reworded = compare_runs(a, b).at(0);
   EXPECT_TRUE(reworded.same_items && reworded.prompts_differ && reworded.result);
   b.tasks[0].set_task_digest("chat");
   task_of(b).set_documents_digest("other answers");
-  EXPECT_EQ(compare_runs(a, b, nothing_is_ours).at(0).common, 0);
+  EXPECT_EQ(compare_runs(a, b).at(0).common, 0);
 }
 
 TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {
@@ -146,10 +147,10 @@ TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {
         return std::string(&run == &a && count == 2 ? "first two" : "");
       }};
   task_of(b).set_documents_digest("first two");
-  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, sources).at(0).common, 2);
-  EXPECT_EQ(compare_runs(b, a, nothing_is_ours, sources).at(0).common, 2);
+  EXPECT_EQ(compare_runs(a, b, sources).at(0).common, 2);
+  EXPECT_EQ(compare_runs(b, a, sources).at(0).common, 2);
   task_of(b).set_documents_digest("two others");
-  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, sources).at(0).common, 0);
+  EXPECT_EQ(compare_runs(a, b, sources).at(0).common, 0);
 }
 
 TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
@@ -163,9 +164,7 @@ TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
         const double of_a = index == 0 ? -3 : 1, of_b = index == 0 ? -2.5 : 0;
         return Result<std::vector<double>>(std::vector<double>(count, &run == &a ? of_a : of_b));
       }};
-  const auto sentence = [&] {
-    return said(compare_runs(a, b, nothing_is_ours, sources).at(0), 0.5);
-  };
+  const auto sentence = [&] { return said(compare_runs(a, b, sources).at(0), 0.5); };
   EXPECT_EQ(
       sentence(),
       "On the same 20 items, B has a lower perplexity than A; that may be chance (p = 0.50).");
@@ -177,7 +176,7 @@ TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
   EXPECT_TRUE(
       sentence().ends_with("estimate is an estimate for the whole task; use its raw mean."));
   sources.metric = "other";
-  EXPECT_TRUE(compare_runs(a, b, nothing_is_ours, sources).empty());
+  EXPECT_TRUE(compare_runs(a, b, sources).empty());
   sources = {};
   EXPECT_EQ(sentence(),
             "The 20 items that both answered cannot be compared: only 'muster compare' tests "
@@ -187,7 +186,7 @@ TEST(RunComparison, APerplexityIsComparedByItsItemsLogLikelihoods) {
 TEST(RunComparison, AnUnscoredTaskIsNotTested) {
   RunItems run = run_of({{"t", "00"}});
   task_of(run).set_output_type("unscored");
-  const TaskComparison comparison = compare_runs(run, run, nothing_is_ours).at(0);
+  const TaskComparison comparison = compare_runs(run, run).at(0);
   EXPECT_FALSE(comparison.result);
   EXPECT_EQ(comparison.obstacle, "the pool computed no metrics");
 }
@@ -200,7 +199,7 @@ TEST(RunComparison, TheAverageOfACodeTaskIsComparedWithItsPassRate) {
   sampled.mutable_metrics(0)->set_value(1);
   sampled.set_items(4);
   sampled.set_evaluated_documents(2);
-  EXPECT_EQ(compare_runs(a, b, nothing_is_ours).at(0).result.value().difference, 1);
+  EXPECT_EQ(compare_runs(a, b).at(0).result.value().difference, 1);
 }
 
 TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
@@ -213,15 +212,15 @@ TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
   group.add_children("t");
   group.add_children("u");
   group.add_metrics()->set_name("acc");
-  const TaskComparison whole = compare_runs(a, b, nothing_is_ours, {.with_groups = true}).at(2);
+  const TaskComparison whole = compare_runs(a, b, {.with_groups = true}).at(2);
   EXPECT_EQ(whole.common, 6);
   EXPECT_DOUBLE_EQ(whole.p_adjusted, 0.03125);
   RunItems unweighted = a;
   task_of(unweighted, 0).set_items(3);
   unweighted.row.mutable_result()->mutable_groups(0)->mutable_metrics(0)->set_value(0.5);
-  EXPECT_EQ(compare_runs(unweighted, b, nothing_is_ours, {.with_groups = true}).size(), 2u);
+  EXPECT_EQ(compare_runs(unweighted, b, {.with_groups = true}).size(), 2u);
   b.tasks.pop_back();
-  EXPECT_EQ(compare_runs(a, b, nothing_is_ours, {.with_groups = true}).size(), 1u);
+  EXPECT_EQ(compare_runs(a, b, {.with_groups = true}).size(), 1u);
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include "eval/documents_digest.h"
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
-#include "eval/tasks/task.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/metric_traits.h"
 
@@ -219,20 +218,6 @@ std::string task_hash(const eval::TaskData& task, const pb::TaskResult& result) 
   for (size_t left = filters_of(task.scoring, result).size(); left > 0; --left)
     hasher.add(of_one_filter);
   return hasher.finish_sha256().hex();
-}
-
-Result<eval::TaskData> bundled_task(const std::string& name, int64_t shots, size_t items,
-                                    std::string_view digest) {
-  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  const eval::TaskOptions options{.limit = static_cast<double>(items), .num_fewshot = shots};
-  MUSTER_TRY(eval::TaskData built, eval::build_task(*task, options, eval::no_data()));
-  std::vector<Digest> digests;
-  digests.reserve(built.items.size());
-  for (const eval::Item& item : built.items) digests.push_back(eval::request_digest(item.requests));
-  if (built.items.size() == items && eval::frozen_digest(digests).view() == digest) return built;
-  return fail(Code::kUnsupported, name +
-                                      " was run with the prompts of another release of muster; use "
-                                      "that release to write its samples");
 }
 
 }  // namespace muster::results

@@ -23,9 +23,4 @@ Status write_sample_lines(const eval::TaskData& task, const pb::TaskResult& resu
 // An entry of lm-eval's `task_hashes`: the SHA-256 of the three hashes of each sample line.
 std::string task_hash(const eval::TaskData& task, const pb::TaskResult& result);
 
-// The task of a run without pages, rebuilt from the bundle with this many examples and items.
-// kUnsupported if `digest` (TaskResult.task_digest) shows that the run had other requests.
-Result<eval::TaskData> bundled_task(const std::string& task, int64_t shots, size_t items,
-                                    std::string_view digest);
-
 }  // namespace muster::results

@@ -23,8 +23,8 @@
 #include "io/database/schema/schema.h"
 #include "web/api/api.h"
 #include "web/http/visitor_for_test.h"
-#include "web/items/questions.h"
 #include "web/pages/pages.h"
+#include "wire/pages/run_items.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::web {
@@ -132,7 +132,7 @@ class WebsiteTest : public io::DatabaseTest {
     save.chunk.set_first(first);
     save.chunk.set_items(of);
     save.chunk.set_task_digest(
-        std::string(questions_of("tinyMMLU", 0)->digest_of_first(of).view()));
+        std::string(wire::rebuild_task("tinyMMLU").value()->digest_of_first(of).view()));
     for (uint32_t i = first; i < first + static_cast<uint32_t>(count); ++i) {
       *save.chunk.add_results() = result_of(i);
     }
@@ -140,7 +140,7 @@ class WebsiteTest : public io::DatabaseTest {
   }
   static pb::ItemResult result_of(uint32_t number) {
     namespace mark = wire::item_mark;
-    const auto gold = (*questions_of("tinyMMLU", 0))[number].gold;
+    const auto gold = wire::rebuild_task("tinyMMLU").value()->data.items[number].gold;
     const bool is_right = number % 2 == 0;
     pb::ItemResult result;
     for (int64_t i = 0; i < 4; ++i) {

@@ -9,11 +9,11 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/run_lookup.h"
-#include "cli/jobs/run_tasks.h"
+#include "client/job_pages.h"
 #include "client/pool_client.h"
+#include "results/item_scores.h"
 #include "results/results_file.h"
 #include "results/run_comparison.h"
-#include "results/samples_file.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 
@@ -85,11 +85,6 @@ Result<RunItems> fetch(client::PoolClient& pool, const ComparedSide& side, const
   return pool.items(row.job(), row.run()).and_then(finished_run);
 }
 
-// As this program builds the task.
-bool is_ours(const std::string& task, int64_t shots, const std::string& digest, size_t items) {
-  return results::bundled_task(task, shots, items, digest).has_value();
-}
-
 // `failure` receives the first error of the server, which compare_runs() would only describe.
 results::CompareSources pool_sources(client::PoolClient& pool, const std::string& metric,
                                      Status& failure) {
@@ -105,7 +100,7 @@ results::CompareSources pool_sources(client::PoolClient& pool, const std::string
               },
           .first_documents =
               [&](const RunItems& run, const pb::TaskResult& task, size_t count) {
-                auto data = read_run_task(pool, run.row, task);
+                auto data = client::read_run_task(pool, run.row, task);
                 if (!data || data->items.size() < count) return std::string();
                 data->items.resize(count);
                 return std::string(results::first_documents_digest(task, data->items).view());
@@ -205,7 +200,7 @@ Status compare(const CompareOptions& options) {
   MUSTER_TRY(const RunItems b, fetch(pool, side_b, *pair.b));
   MUSTER_TRY_STATUS(check_metric(a, options.metric));
   Status failure;
-  auto all = results::compare_runs(a, b, is_ours, pool_sources(pool, options.metric, failure));
+  auto all = results::compare_runs(a, b, pool_sources(pool, options.metric, failure));
   MUSTER_TRY_STATUS(failure);
   const bool are_many = all.size() > 1;
   if (!options.task.empty()) {

@@ -13,10 +13,10 @@
 #include "base/printable.h"
 #include "base/signals.h"
 #include "cli/jobs/joined_runs.h"
-#include "cli/jobs/run_tasks.h"
 #include "cli/local/local_run.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
+#include "client/job_pages.h"
 #include "results/samples_file.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
@@ -243,7 +243,7 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
   if (!output.log_samples) return results;
   for (const pb::JobRow& row : runs) {
     for (const pb::TaskResult& result : row.result().tasks()) {
-      MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
+      MUSTER_TRY(const eval::TaskData task, client::read_run_task(pool, row, result));
       MUSTER_TRY(const Path samples, files.write_samples(task, result, [&](uint32_t item) {
         return pool.answers(row.job(), row.run(), task.task, item);
       }));

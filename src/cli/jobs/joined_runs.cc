@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "cli/jobs/run_tasks.h"
+#include "client/job_pages.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
 #include "wire/route.h"
@@ -61,7 +61,7 @@ Json joined_results(client::PoolClient& pool, const std::vector<pb::JobRow>& run
   Json configs = Json::object(), jobs = Json::array();
   bool has_upload = false;
   for (const pb::JobRow& run : runs) {
-    configs.update(read_task_configs(pool, run));
+    configs.update(client::read_task_configs(pool, run));
     const auto& tasks = run.request().tasks();
     has_upload |= wire::route_of(run).is_upload();
     jobs.push_back({{"job", run.job()},

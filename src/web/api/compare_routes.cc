@@ -236,7 +236,7 @@ Answer compare(const ApiSources& sources, const Request& request) {
   }
   const pb::JobRow& stricter = of_a.read_by != wire::ReadBy::kEveryone ? a.row : b.row;
   MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
-  const auto all = results::compare_runs(a, b, are_our_questions, compare_sources(sources.archive));
+  const auto all = results::compare_runs(a, b, compare_sources(sources.archive));
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();

@@ -75,7 +75,7 @@ tl::expected<void, Problem> test_against(const ApiSources& sources, const std::s
     const auto other = find_run_items(sources, name);
     if (!other && other.error().kind == ProblemKind::kGone) continue;  // They were not kept.
     if (!other) return tl::make_unexpected(other.error());
-    for (const auto& one : results::compare_runs(*pinned, *other, are_our_questions)) {
+    for (const auto& one : results::compare_runs(*pinned, *other)) {
       if (one.task != task || !one.result) continue;
       row["versus"] = versus_json(one);
       p_values.back() = one.result->p_value;

@@ -7,7 +7,7 @@
 #include "io/database/jobs/item_rows.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
-#include "web/items/questions.h"
+#include "wire/pages/run_items.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::web {
@@ -55,7 +55,7 @@ class PoolWatchTest : public io::DatabaseTest {
     save.chunk.set_task("tinyMMLU");
     save.chunk.set_items(100);
     save.chunk.set_task_digest(
-        std::string(questions_of("tinyMMLU", 0)->digest_of_first(100).view()));
+        std::string(wire::rebuild_task("tinyMMLU").value()->digest_of_first(100).view()));
     for (int item = 0; item < 40; ++item) {
       pb::ItemResult& result = *save.chunk.add_results();
       result.set_marks(wire::item_mark::kSettled);

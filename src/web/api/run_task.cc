@@ -6,52 +6,12 @@
 
 #include "base/digest.h"
 #include "eval/item.h"
-#include "eval/tasks/task.h"
-#include "wire/pages/pages.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
-
-// Whether all that the run asked is what this program asks, before it is known of each task.
-bool asked_what_we_ask(const pb::JobRow& run) {
-  std::vector<Digest> digests;
-  for (const std::string& task : run.request().tasks()) {
-    const auto questions = questions_of(task, outline_of(run, task).shots);
-    const auto items = static_cast<size_t>(items_asked(run.request(), task));
-    if (!questions || questions->size() < items) return false;
-    for (size_t i = 0; i < items; ++i) {
-      digests.push_back((*questions)[i].digest.value_or(Digest()));
-    }
-  }
-  return eval::frozen_digest(digests).view() == run.frozen_digest();
-}
-
-// The task's questions from the bundle, if those are what the run asked. Null otherwise.
-std::shared_ptr<const Questions> from_bundle(const pb::JobRow& run, const TaskOutline& task,
-                                             const pb::TaskMarks* kept) {
-  const eval::Task* known = built_in_task(run.request(), task.task);
-  if (known == nullptr || !known->is_bundled) return nullptr;
-  const bool is_ours =
-      kept != nullptr
-          ? are_our_questions(task.task, task.shots, kept->task_digest(), kept->marks().size())
-          : asked_what_we_ask(run);
-  return is_ours ? questions_of(task.task, task.shots) : nullptr;
-}
-
-TaskText text_for(io::Archive& archive, const pb::JobRow& run, const TaskOutline& task,
-                  const pb::TaskMarks* kept, Viewer viewer) {
-  if (task.is_restricted && viewer != Viewer::kOwnerOrOperator) {
-    return TaskText(TextStatus::kPrivate);
-  }
-  if (!task.pages.empty()) return {archive, run, task};
-  if (auto questions = from_bundle(run, task, kept)) return TaskText(std::move(questions));
-  if (!wire::manifest_of(run).empty()) return TaskText(TextStatus::kDropped);
-  const bool is_built = kept != nullptr || !run.frozen_digest().empty();
-  return TaskText(is_built ? TextStatus::kOtherRelease : TextStatus::kNotBuilt);
-}
 
 const pb::TaskMarks* marks_for(const std::vector<pb::TaskMarks>& kept, const std::string& task) {
   const auto found = std::find_if(kept.begin(), kept.end(),
@@ -74,18 +34,17 @@ eval::Kind kind_without_text(const pb::JobRow& run, const eval::Scoring& scoring
 }
 
 // As far as each subject's items follow one another.
-std::vector<TaskItems::Subject> subjects_of(const Questions* questions, size_t items) {
+std::vector<TaskItems::Subject> subjects_of(const TaskText& text, size_t items) {
   std::vector<TaskItems::Subject> subjects;
   std::set<std::string> names;
-  for (size_t i = 0; questions != nullptr && i < items; ++i) {
-    const std::string& name = (*questions)[i].subject;
+  for (size_t i = 0; i < items; ++i) {
+    const std::string name = text.subject_at(i);
     if (subjects.empty() || subjects.back().name != name) {
       if (!names.insert(name).second) return {{"", 0, static_cast<int64_t>(items)}};
       subjects.push_back({name, static_cast<int64_t>(i), 0});
     }
     ++subjects.back().count;
   }
-  if (subjects.empty() && items > 0) return {{"", 0, static_cast<int64_t>(items)}};
   return subjects;
 }
 
@@ -120,7 +79,9 @@ Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::Job
     const int64_t items = std::clamp<int64_t>(out.outline.items, 0, kMaxOpenItems);
     out.marks.assign(static_cast<size_t>(items), wire::kOpenItem);
   }
-  out.text = text_for(archive, run, out.outline, kept, viewer);
+  const bool is_private = out.outline.is_restricted && viewer != Viewer::kOwnerOrOperator;
+  out.text =
+      is_private ? TaskText(TextStatus::kPrivate) : TaskText(archive, run, out.outline, kept);
   return std::optional(std::move(out));
 }
 
@@ -134,7 +95,7 @@ Result<std::vector<TaskItems>> task_items(io::Archive& archive, const pb::JobRow
     if (kept == nullptr) continue;
     task.digest = to_hex(kept->task_digest());
     task.marks = kept->marks();
-    task.subjects = subjects_of(from_bundle(run, task.outline, kept).get(), task.marks.size());
+    task.subjects = subjects_of(TaskText(archive, run, task.outline, kept), task.marks.size());
     if (task.outline.items == 0) task.outline.items = static_cast<int64_t>(task.marks.size());
   }
   return all;

@@ -33,9 +33,9 @@ enum class Viewer : uint8_t { kPublic, kOwnerOrOperator };
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,
                                              const std::string& task, Viewer viewer);
 
-// What is kept of the items of each task of a run, in order. A bundled task's subjects are given
-// where each one's items follow one another; else it has one, without a name. Reads no items'
-// pages.
+// What is kept of the items of each task of a run, in order. A task's subjects are given
+// where TaskText knows them and each one's items follow one another; else it has one, without a
+// name. Reads no items' pages.
 Result<std::vector<TaskItems>> task_items(io::Archive& archive, const pb::JobRow& run);
 
 // The results of some items of a task, by number; of one that is open none. Reads the chunks that

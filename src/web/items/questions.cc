@@ -1,13 +1,10 @@
 #include "web/items/questions.h"
 
 #include <algorithm>
-#include <list>
-#include <mutex>
 #include <optional>
 
 #include "base/lower_case.h"
 #include "eval/item.h"
-#include "eval/tasks/task.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
 #include "wire/pages/pages.h"
@@ -74,7 +71,7 @@ std::vector<std::string> options_of(const Question& question, const Json& doc) {
   for (size_t i = 0; i < question.choices.size(); ++i) {
     const bool is_listed = texts.is_array() && i < texts.size() && texts[i].is_string();
     options.push_back(in_a_line(is_listed ? texts[i].get<std::string>() : question.choices[i],
-                                Questions::kMostOption));
+                                Question::kMostOption));
   }
   return options;
 }
@@ -99,12 +96,12 @@ std::string headline_of(const Question& question, const Json& doc) {
   }
   const std::string& prompt = question.prompt;
   if (text.empty() && question.kind == eval::Kind::kRolling) text = prompt;
-  if (!text.empty()) return in_a_line(std::move(text), Questions::kMostBegin);
+  if (!text.empty()) return in_a_line(std::move(text), Question::kMostBegin);
   constexpr size_t kTailBytes = 100;
   size_t from = std::max(question.examples, prompt.size() - std::min(prompt.size(), kTailBytes));
   while (from < prompt.size() && continues_a_character(prompt[from])) ++from;
   return in_a_line((from > question.examples ? "…" : "") + prompt.substr(from),
-                   Questions::kMostBegin);
+                   Question::kMostBegin);
 }
 
 // Content that is not text, such as a list of parts, is given as JSON text.
@@ -114,35 +111,10 @@ Json conversation_of(const std::string& stored) {
   if (!messages.is_array()) return turns;
   for (const Json& message : messages) {
     const Json& content = get_or_null(message, "content");
-    turns.push_back({{"role", in_a_line(text_of(message, {"role"}), Questions::kMostOption)},
+    turns.push_back({{"role", in_a_line(text_of(message, {"role"}), Question::kMostOption)},
                      {"content", content.is_string() ? content : Json(content.dump())}});
   }
   return turns;
-}
-
-// Fills in what follows from the requests and the document.
-void describe(const Json& doc, Question& question) {
-  constexpr size_t kMaxSubject = 128;
-  question.options = options_of(question, doc);
-  question.subject = in_a_line(text_of(doc, {"subject"}), kMaxSubject);
-  question.begins = headline_of(question, doc);
-}
-
-Question bundled_question(eval::Item item, int64_t shots) {
-  Question question{.lengths = std::move(item.lengths),
-                    .gold = item.gold,
-                    .digest = eval::request_digest(item.requests)};
-  wire::PackedRequests requests;
-  wire::pack_requests(item.requests, requests);
-  take_requests(requests, question);
-  question.examples = examples_in(question.prompt, item.examples_bytes, shots);
-  describe(item.doc, question);
-  return question;
-}
-
-// A task whose number of examples is its own has no other.
-std::optional<int64_t> asked(const eval::Task& task, int64_t shots) {
-  return task.fewshot_fixed ? std::nullopt : std::optional(shots);
 }
 
 }  // namespace
@@ -165,7 +137,9 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
   const Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
   if (!doc.is_null()) question.doc = item.doc();
   if (!item.messages().empty()) question.messages = conversation_of(item.messages());
-  describe(doc, question);
+  question.options = options_of(question, doc);
+  question.subject = subject_of(doc);
+  question.begins = headline_of(question, doc);
   return question;
 }
 
@@ -179,52 +153,9 @@ bool Question::has(std::string_view wanted) const {
                      [&](const std::string& choice) { return has_text(choice, wanted); });
 }
 
-Result<std::shared_ptr<const Questions>> Questions::build(const std::string& name, int64_t shots) {
-  MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  MUSTER_TRY(auto items, eval::build_items(*task, {std::nullopt, asked(*task, shots)}));
-  auto questions = std::make_shared<Questions>();
-  for (eval::Item& item : items) {
-    questions->questions_.push_back(bundled_question(std::move(item), shots));
-  }
-  return std::shared_ptr<const Questions>(std::move(questions));
-}
-
-Digest Questions::digest_of_first(size_t items) const {
-  std::vector<Digest> digests;
-  for (size_t i = 0; i < std::min(items, size()); ++i) {
-    digests.push_back(questions_[i].digest.value_or(Digest()));
-  }
-  return eval::frozen_digest(digests);
-}
-
-std::shared_ptr<const Questions> questions_of(const std::string& task, int64_t shots) {
-  struct Kept {
-    std::string task;
-    int64_t shots = 0;
-    std::shared_ptr<const Questions> questions;
-  };
-  static std::mutex mutex;
-  static std::list<Kept> kept;  // The one that was asked for last is in front.
-  const std::lock_guard lock(mutex);
-  const auto found = std::find_if(kept.begin(), kept.end(), [&](const Kept& one) {
-    return one.task == task && one.shots == shots;
-  });
-  if (found != kept.end()) {
-    kept.splice(kept.begin(), kept, found);
-    return kept.front().questions;
-  }
-  auto built = Questions::build(task, shots);
-  if (!built) return nullptr;  // Of these there is any number.
-  kept.push_front({task, shots, std::move(*built)});
-  if (kept.size() > kMostQuestionsKept) kept.pop_back();
-  return kept.front().questions;
-}
-
-bool are_our_questions(const std::string& task, int64_t shots, std::string_view digest,
-                       size_t items) {
-  const auto questions = questions_of(task, shots);
-  return questions && items <= questions->size() &&
-         questions->digest_of_first(items).view() == digest;
+std::string subject_of(const Json& doc) {
+  constexpr size_t kMaxSubject = 128;
+  return in_a_line(text_of(doc, {"subject"}), kMaxSubject);
 }
 
 }  // namespace muster::web

@@ -7,6 +7,7 @@
 #include "muster/v1/pages.pb.h"
 #include "results/item_scores.h"
 #include "wire/pages/pages.h"
+#include "wire/pages/run_items.h"
 
 namespace muster::web {
 namespace {
@@ -38,18 +39,19 @@ Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
 }
 
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
-                                        const std::string& task, size_t count, size_t& budget) {
+                                        const std::string& task, size_t count,
+                                        std::string_view digest, size_t& budget) {
   const std::string& manifest = wire::manifest_of(run);
-  const auto read = [&](const std::string& digest) -> Result<std::string> {
-    MUSTER_TRY(auto packed, archive.page(wire::page_owner(run), digest));
+  const auto read = [&](const std::string& page) -> Result<std::string> {
+    MUSTER_TRY(auto packed, archive.page(wire::page_owner(run), page));
     if (!packed) return fail(Code::kNotFound, "a page of the job is no longer stored");
-    MUSTER_TRY(const std::string unpacked, wire::unpack_page(digest, *packed));
-    const size_t bytes = digest == manifest ? unpacked.size() : bytes_in_memory(unpacked);
+    MUSTER_TRY(const std::string unpacked, wire::unpack_page(page, *packed));
+    const size_t bytes = page == manifest ? unpacked.size() : bytes_in_memory(unpacked);
     if (bytes > budget) return fail(Code::kUnsupported, "the task is too large for the website");
     budget -= bytes;
     return *std::move(packed);
   };
-  return wire::unpack_items(manifest, read, task, 0, count);
+  return wire::read_run_items(run, task, count, digest, read);
 }
 
 results::CompareSources compare_sources(io::Archive& archive) {
@@ -72,7 +74,8 @@ results::CompareSources compare_sources(io::Archive& archive) {
           .first_documents = [&archive, bytes_left](const results::RunItems& run,
                                                     const pb::TaskResult& task,
                                                     size_t count) -> std::string {
-            const auto data = read_stored_task(archive, run.row, task.task(), count, *bytes_left);
+            const auto data =
+                read_stored_task(archive, run.row, task.task(), count, /*digest=*/"", *bytes_left);
             return data ? std::string(results::first_documents_digest(task, data->items).view())
                         : "";
           }};

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 #include "eval/task_data.h"
 #include "io/database/jobs/archive.h"
@@ -9,11 +10,12 @@
 
 namespace muster::web {
 
-// A task of a run with its first `count` items, from the run's pages. The bytes that the items take
+// wire::read_run_items() on the database. The bytes that the items of its pages take
 // in memory are subtracted from `budget`. kUnsupported if it does not suffice; kNotFound if a page
 // is no longer stored.
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
-                                        const std::string& task, size_t count, size_t& budget);
+                                        const std::string& task, size_t count,
+                                        std::string_view digest, size_t& budget);
 
 // The chunk of a task's results that contains an item. kNotFound if it is not stored.
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,

@@ -3,9 +3,33 @@
 #include <algorithm>
 #include <utility>
 
+#include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 
 namespace muster::web {
+namespace {
+
+// Before a task has stored items, only the digest of the whole run is known.
+bool can_rebuild_whole_run(const pb::JobRow& run) {
+  std::vector<Digest> digests;
+  for (const std::string& task : run.request().tasks()) {
+    const wire::RebuiltTask* rebuilt = wire::rebuild_task(task).value_or(nullptr);
+    const int64_t items = items_asked(run.request(), task);
+    if (rebuilt == nullptr || items < 0 || items > std::ssize(rebuilt->digests)) return false;
+    digests.insert(digests.end(), rebuilt->digests.begin(), rebuilt->digests.begin() + items);
+  }
+  return eval::frozen_digest(digests).view() == run.frozen_digest();
+}
+
+const wire::RebuiltTask* rebuilt_as_asked(const pb::JobRow& run, const std::string& task,
+                                          const pb::TaskMarks* kept) {
+  if (built_in_task(run.request(), task) == nullptr) return nullptr;
+  if (kept != nullptr)
+    return wire::rebuild_task(task, kept->marks().size(), kept->task_digest()).value_or(nullptr);
+  return can_rebuild_whole_run(run) ? wire::rebuild_task(task).value_or(nullptr) : nullptr;
+}
+
+}  // namespace
 
 std::string_view to_string(TextStatus status) {
   switch (status) {
@@ -23,12 +47,24 @@ std::string_view to_string(TextStatus status) {
   return "other_release";
 }
 
-TaskText::TaskText(std::shared_ptr<const Questions> questions) : bundled_(std::move(questions)) {}
-
-TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outline)
-    : archive_(&archive), owner_(wire::page_owner(run)), outline_(std::move(outline)) {
+TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outline,
+                   const pb::TaskMarks* kept)
+    : rebuilt_(rebuilt_as_asked(run, outline.task, kept)),
+      archive_(&archive),
+      owner_(wire::page_owner(run)),
+      outline_(std::move(outline)) {
   size_t end = 0;
   for (const pb::PageRef& page : outline_.pages) page_ends_.push_back(end += page.items());
+  if (!page_ends_.empty() || rebuilt_ != nullptr) return;
+  const bool is_built = kept != nullptr || !run.frozen_digest().empty();
+  status_ = !wire::manifest_of(run).empty() ? TextStatus::kDropped
+            : is_built                      ? TextStatus::kOtherRelease
+                                            : TextStatus::kNotBuilt;
+}
+
+std::string TaskText::subject_at(size_t number) const {
+  const bool is_known = rebuilt_ != nullptr && number < rebuilt_->data.items.size();
+  return is_known ? subject_of(rebuilt_->data.items[number].doc) : "";
 }
 
 size_t TaskText::page_of(size_t number) const {
@@ -53,9 +89,12 @@ Status TaskText::load(size_t page) {
 Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
   std::shared_ptr<const Question> none;
   if (status_ != TextStatus::kShown) return none;
-  if (bundled_) {
-    if (number >= bundled_->size()) return none;
-    return std::shared_ptr<const Question>(bundled_, &(*bundled_)[number]);
+  if (page_ends_.empty() && rebuilt_ != nullptr && number < rebuilt_->data.items.size()) {
+    Question question =
+        question_of(wire::to_page_item(rebuilt_->data.items[number]), outline_.shots);
+    question.doc.clear();  // The API gives only stored documents.
+    question.digest = rebuilt_->digests[number];
+    return std::make_shared<const Question>(std::move(question));
   }
   const size_t page = page_of(number);
   if (page == page_ends_.size()) return none;

@@ -11,6 +11,7 @@
 #include "io/database/jobs/archive.h"
 #include "web/items/questions.h"
 #include "web/items/task_outline.h"
+#include "wire/pages/run_items.h"
 
 namespace muster::web {
 
@@ -20,7 +21,7 @@ enum class TextStatus : uint8_t {
   kPrivate,       // It is another user's upload, or has gated data.
   kDropped,       // Its pages are no longer stored.
   kNotBuilt,      // The run's requests have not been built.
-  kOtherRelease,  // It has no pages, and the bundle gives other requests.
+  kOtherRelease,  // It has no pages, and this program builds other requests.
 };
 // As the API names it.
 std::string_view to_string(TextStatus status);
@@ -31,23 +32,24 @@ class TaskText {
  public:
   // Has no questions.
   explicit TaskText(TextStatus status = TextStatus::kNotBuilt) : status_(status) {}
-  // From the bundle.
-  explicit TaskText(std::shared_ptr<const Questions> questions);
-  // From the task's pages. `archive` outlives the object.
-  TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outline);
+  // `kept` is null until an item of the task is stored. `archive` outlives the object.
+  TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outline,
+           const pb::TaskMarks* kept);
 
   // It becomes kDropped when at() finds that a page is gone or cannot be unpacked.
   [[nodiscard]] TextStatus status() const { return status_; }
   // Null unless the status is kShown. Errors are those of Archive.
   Result<std::shared_ptr<const Question>> at(size_t number);
-  // The index of the page that holds an item; 0 for all items from the bundle.
+  // The index of the page that holds an item; 0 if there are no pages.
   [[nodiscard]] size_t page_of(size_t number) const;
+  // The subject of an item, if that is known without reading a page. Otherwise empty.
+  [[nodiscard]] std::string subject_at(size_t number) const;
 
  private:
   Status load(size_t page);
 
   TextStatus status_ = TextStatus::kShown;
-  std::shared_ptr<const Questions> bundled_;
+  const wire::RebuiltTask* rebuilt_ = nullptr;
   io::Archive* archive_ = nullptr;
   std::string owner_;
   TaskOutline outline_;

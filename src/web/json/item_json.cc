@@ -104,7 +104,7 @@ bool is_true_choice(const ItemView& item, size_t index) {
 Json answer_line(const ItemView& item) {
   if (item.kind != eval::Kind::kGenerate) return nullptr;
   const auto answer = extracted_answer(item);
-  return answer ? Json(in_a_line(*answer, Questions::kMostOption)) : Json(nullptr);
+  return answer ? Json(in_a_line(*answer, Question::kMostOption)) : Json(nullptr);
 }
 
 // Null unless the item is settled and has a single request.
@@ -306,7 +306,7 @@ Json target_line(const ItemView& item) {
     text.erase(text.find_last_not_of('\n') + 1);
     text.erase(0, text.rfind('\n') + 1);
   }
-  return text.empty() ? Json(nullptr) : Json(in_a_line(std::move(text), Questions::kMostOption));
+  return text.empty() ? Json(nullptr) : Json(in_a_line(std::move(text), Question::kMostOption));
 }
 
 Json gold_label(const ItemView& item) {

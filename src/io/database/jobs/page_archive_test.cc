@@ -112,7 +112,8 @@ TEST_P(PageArchiveTest, KnowingADigestGivesNoAccess) {
   for (const pb::Holder* caller : {&ada, &an_operator, &coordinator}) {
     EXPECT_EQ(get(*caller, "aa", secret.manifest).value().packed(), secret.pages.back().packed);
   }
-  EXPECT_EQ(read_job_items(connection->session(), row, "t", 0, 1).value().items.size(), 1u);
+  EXPECT_EQ(read_page(connection->session(), wire::page_owner(row), secret.pages[0].digest).value(),
+            secret.pages[0].packed);
   EXPECT_EQ(get(eve, "aa", secret.manifest).error().code, Code::kPermission);
   EXPECT_EQ(get(ada, "bb", secret.manifest).error().code, Code::kNotFound);
 

@@ -1,23 +1,8 @@
 #include "io/database/jobs/page_rows.h"
 
 #include "base/digest.h"
-#include "wire/pages/pages.h"
 
 namespace muster::io {
-namespace {
-
-Status check_has_pages(const pb::JobRow& row) {
-  if (!wire::manifest_of(row).empty()) return {};
-  return fail(Code::kNotFound, "job " + row.job() + " has no pages");
-}
-
-wire::PageReader page_reader_of(soci::session& sql, const pb::JobRow& row) {
-  return [&sql, owner = wire::page_owner(row)](const std::string& digest) {
-    return read_page(sql, owner, digest);
-  };
-}
-
-}  // namespace
 
 Result<std::string> read_page(soci::session& sql, const std::string& owner,
                               const std::string& digest) {
@@ -29,18 +14,6 @@ Result<std::string> read_page(soci::session& sql, const std::string& owner,
   return fail(Code::kNotFound, "the server does not have the job's requests (page " + name +
                                    "): they were never uploaded, or were unused for longer than "
                                    "--retain; submit the job again with the original command");
-}
-
-Result<std::vector<eval::TaskData>> read_job_tasks(soci::session& sql, const pb::JobRow& row,
-                                                   const std::string& only) {
-  MUSTER_TRY_STATUS(check_has_pages(row));
-  return wire::unpack_pages(wire::manifest_of(row), page_reader_of(sql, row), only);
-}
-
-Result<eval::TaskData> read_job_items(soci::session& sql, const pb::JobRow& row,
-                                      const std::string& task, size_t from, size_t to) {
-  MUSTER_TRY_STATUS(check_has_pages(row));
-  return wire::unpack_items(wire::manifest_of(row), page_reader_of(sql, row), task, from, to);
 }
 
 Result<std::optional<StoredReport>> read_report(soci::session& sql, const std::string& job,
