@@ -11,7 +11,8 @@
 #include "cli/flags/model_args.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/ask_input.h"
-#include "cli/jobs/follow_job.h"
+#include "cli/jobs/interrupt.h"
+#include "cli/jobs/sweep.h"
 #include "cli/local/local_run.h"
 #include "cli/output/ask_output.h"
 #include "client/job_pages.h"
@@ -107,7 +108,11 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   if (options.share_weights) share.emplace(options.share).proxy = options.server.proxy;
   MUSTER_TRY(request, client::upload_job_data(pool, std::move(request), asked.tasks, share));
   if (options.prefer_model_limit) request.clear_keeps_token_limit();
-  MUSTER_TRY(const pb::JobRow row, submit_and_wait(pool, request, options.json));
+  Sweep sweep(pool, {.json = options.json, .detaches_silently = options.json}, {SweepJob()});
+  MUSTER_TRY_STATUS(sweep.submit(sweep.jobs().front(), request));
+  MUSTER_TRY_STATUS(sweep.wait());
+  MUSTER_TRY_STATUS(sweep.exit_status());
+  const pb::JobRow& row = sweep.jobs().front().row;
   for (size_t task = 0; task < asked.tasks.size(); ++task) {
     MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task]));
   }

@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
-#include "cli/jobs/follow_job.h"
+#include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/sweep.h"
 #include "wire/job_state.h"
@@ -43,15 +43,6 @@ Error still_running(const pb::JobRow& row) {
   }
   if (!row.reason().empty()) text += " (" + row.reason() + ")";
   return {Code::kTryLater, text + "; add --wait to wait for it"};
-}
-
-Status report_one_job(client::PoolClient& pool, const pb::JobRow& row,
-                      const ResultsOptions& options) {
-  JobOutput output = options.output;
-  output.names = results::typed_names(row);
-  if (options.wait || wire::is_over(row.state())) return follow_and_report(pool, row, output);
-  if (output.json) print_json_line(progress_line(row));
-  return fail(still_running(row));
 }
 
 Status report_jobs(client::PoolClient& pool, std::vector<pb::JobRow> rows,
@@ -89,7 +80,6 @@ Status show_results(ResultsOptions options) {
     }
     rows.push_back(std::move(row));
   }
-  if (rows.size() == 1) return report_one_job(pool, rows.front(), options);
   return report_jobs(pool, std::move(rows), options);
 }
 

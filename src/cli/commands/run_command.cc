@@ -1,15 +1,14 @@
 // `muster run`: its own flags, and the order of its steps. run_plan.h turns flags into requests,
-// and follow_job.h has everything after the submission.
+// and sweep.h has everything after the submission.
 #include "cli/commands/run_command.h"
 
 #include <memory>
 #include <utility>
 
 #include "cli/flags/job_flags.h"
-#include "cli/jobs/follow_job.h"
+#include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
-#include "cli/jobs/submit_job.h"
 #include "cli/local/local_run.h"
 
 namespace muster::cli {
@@ -24,26 +23,7 @@ JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
   return {.json = options.json,
           .output_path = options.lm_eval.output_path,
           .log_samples = options.lm_eval.log_samples,
-          .names = {},
           .scorer = plan.chat.local};
-}
-
-Status run_one_model(client::PoolClient& pool, const RunPlan& plan, JobOutput output) {
-  MUSTER_TRY(PinnedJob job, pin_job(plan, plan.models.front()));
-  output.names = std::move(job.names);
-  return submit_job(pool, plan, std::move(job.request), [&](const pb::JobRequest& request) {
-    return submit_and_follow(pool, request, output);
-  });
-}
-
-// Evaluates all models of the plans on the pool at `server`.
-Status run_on_pool(const identity::Access& server, const std::vector<RunPlan>& plans,
-                   const RunCommandOptions& options) {
-  client::PoolClient pool(server);
-  if (options.detach) return submit_and_detach(pool, plans, options.json);
-  if (plans.size() > 1 || plans.front().models.size() > 1)
-    return run_sweep(pool, plans, output_of(options, plans.front()));
-  return run_one_model(pool, plans.front(), output_of(options, plans.front()));
 }
 
 Status run_job(const RunCommandOptions& options) {
@@ -55,7 +35,9 @@ Status run_job(const RunCommandOptions& options) {
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const auto plans, plan_run(options));
-  return run_on_pool(server, plans, options);
+  client::PoolClient pool(server);
+  return options.detach ? submit_and_detach(pool, plans, options.json)
+                        : run_sweep(pool, plans, output_of(options, plans.front()));
 }
 
 }  // namespace

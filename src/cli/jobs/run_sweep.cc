@@ -2,14 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <optional>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/cause.h"
-#include "base/printable.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
 #include "wire/route.h"
@@ -44,19 +41,6 @@ Result<PinnedJob> pin_sweep_job(client::PoolClient& pool, const std::vector<RunP
   return pin_job(plans[job.part], job.model);
 }
 
-Result<pb::SubmitReply> upload_and_submit(client::PoolClient& pool, const RunPlan& plan,
-                                          const pb::JobRequest& pinned, bool detaches = false) {
-  pb::SubmitReply reply;
-  MUSTER_TRY_STATUS(submit_job(pool, plan, pinned, [&](const pb::JobRequest& request) -> Status {
-    if (detaches && wire::route_of(request).scored_by == wire::ScoredBy::kClient) {
-      pool.on_news("to compute the metrics, add --score_locally to 'muster results'");
-    }
-    MUSTER_TRY(reply, pool.submit(request));
-    return {};
-  }));
-  return reply;
-}
-
 // Submits the jobs of a sweep in order, and polls those that are running in between.
 class SweepSubmitter {
  public:
@@ -67,17 +51,17 @@ class SweepSubmitter {
   Status submit_all() {
     for (SweepJob& job : sweep_.jobs()) {
       if (job.error) continue;
-      const auto reply = submit_when_possible(job);
-      if (reply) {
+      Status accepted = submit_when_possible(job);
+      if (sweep_.is_single()) return accepted;
+      if (accepted) {
         has_reached_pool_ = true;
         busy_at_ = SweepClock::now();
-        sweep_.on_accepted(job, *reply);
-      } else if (reply.error().code == Code::kInterrupted || InterruptScope::is_interrupted()) {
+      } else if (accepted.error().code == Code::kInterrupted || InterruptScope::is_interrupted()) {
         return sweep_.pause();  // It returns the message for the user.
-      } else if (reply.error().code == Code::kUnavailable) {
-        return fail(reply.error());
+      } else if (accepted.error().code == Code::kUnavailable) {
+        return fail(accepted.error());
       } else {
-        sweep_.on_error(job, reply.error());
+        sweep_.on_error(job, accepted.error());
       }
       if (SweepClock::now() < next_poll_ && !InterruptScope::is_interrupted()) continue;
       MUSTER_TRY_STATUS(sweep_.poll());
@@ -87,19 +71,22 @@ class SweepSubmitter {
   }
 
  private:
-  Result<pb::SubmitReply> submit_when_possible(SweepJob& job) {
+  Status submit_when_possible(SweepJob& job) {
     MUSTER_TRY(PinnedJob pinned, pin_sweep_job(pool_, plans_, job));
     job.names = std::move(pinned.names);
     for (auto delay = kFirstSubmitRetry;; delay = std::min(2 * delay, kLastSubmitRetry)) {
-      auto reply = upload_and_submit(pool_, plans_[job.part], pinned.request);
-      if (reply || !is_worth_waiting(reply.error())) return reply;
+      Status accepted =
+          submit_job(pool_, plans_[job.part], pinned.request,
+                     [&](const pb::JobRequest& request) { return sweep_.submit(job, request); });
+      if (accepted || !is_worth_waiting(accepted.error())) return accepted;
       pool_.on_news("the remaining models will be submitted later, so keep this command running: " +
-                    reply.error().message);
+                    accepted.error().message);
       MUSTER_TRY_STATUS(wait_for_a_job_to_end(delay));
     }
   }
 
   bool is_worth_waiting(const Error& error) {
+    if (sweep_.is_single()) return false;
     if (sweep_.running() > 0) busy_at_ = SweepClock::now();
     if (error.code == Code::kUnavailable) return has_reached_pool_;
     if (error.cause == Cause::kJobQuota) return true;
@@ -125,19 +112,6 @@ class SweepSubmitter {
   SweepClock::time_point busy_at_ = SweepClock::now(), next_poll_;
 };
 
-Status detach_one_model(client::PoolClient& pool, const RunPlan& plan, bool json) {
-  MUSTER_TRY(const PinnedJob pinned, pin_job(plan, plan.models.front()));
-  MUSTER_TRY(const auto reply, upload_and_submit(pool, plan, pinned.request, /*detaches=*/true));
-  if (json) {
-    print_json_line(accepted_line(reply));
-  } else {
-    std::printf("%s\n", printable(reply.job()).c_str());
-  }
-  ProgressView().say(acceptance_text(reply) + "; 'muster results " + reply.job() +
-                     " --wait' prints its table");
-  return {};
-}
-
 }  // namespace
 
 Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
@@ -149,9 +123,7 @@ Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
 }
 
 Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& plans, bool json) {
-  if (plans.size() == 1 && plans.front().models.size() == 1)
-    return detach_one_model(pool, plans.front(), json);
-  Sweep sweep(pool, {.json = json, .output_path = "", .names = {}}, jobs_of_plans(plans));
+  Sweep sweep(pool, {.json = json, .prints_ids = true}, jobs_of_plans(plans));
   std::optional<Error> limit;
   for (SweepJob& job : sweep.jobs()) {
     if (InterruptScope::is_interrupted()) return sweep.pause();
@@ -160,16 +132,17 @@ Status submit_and_detach(client::PoolClient& pool, const std::vector<RunPlan>& p
       sweep.on_error(job, *limit);
       continue;
     }
-    const auto reply = pin_sweep_job(pool, plans, job).and_then([&](const PinnedJob& pinned) {
-      return upload_and_submit(pool, plans[job.part], pinned.request, /*detaches=*/true);
+    const auto submit = [&](const pb::JobRequest& request) {
+      if (wire::route_of(request).scored_by == wire::ScoredBy::kClient)
+        pool.on_news("to compute the metrics, add --score_locally to 'muster results'");
+      return sweep.submit(job, request);
+    };
+    Status accepted = pin_sweep_job(pool, plans, job).and_then([&](const PinnedJob& pinned) {
+      return submit_job(pool, plans[job.part], pinned.request, submit);
     });
-    if (reply) {
-      sweep.on_accepted(job, *reply);
-      if (!json) std::printf("%s\n", printable(reply->job()).c_str());
-      std::fflush(stdout);
-      continue;
-    }
-    const Error& error = reply.error();
+    if (sweep.is_single()) return accepted;
+    if (accepted) continue;
+    const Error& error = accepted.error();
     if (error.code == Code::kUnavailable || error.code == Code::kInterrupted) return fail(error);
     sweep.on_error(job, error);
     if (error.cause == Cause::kJobQuota || error.cause == Cause::kPoolFull) {

@@ -3,15 +3,15 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/jobs/follow_job.h"
+#include "cli/jobs/job_output.h"
 #include "cli/jobs/run_plan.h"
 #include "client/pool_client.h"
 
 namespace muster::cli {
 
-// Submits one job for each model and plan, follows them and prints the summary. While the pool's
-// limit on running jobs or its quota for shared weights is reached, the remaining models wait here.
-// Sweep::exit_status() describes the errors.
+// Submits one job for each model and plan, follows them and prints the results. While the pool's
+// limit on running jobs or its quota for shared weights is reached, the remaining models wait here;
+// a single job is refused. Sweep::exit_status() describes the errors.
 Status run_sweep(client::PoolClient& pool, const std::vector<RunPlan>& plans,
                  const JobOutput& output);
 

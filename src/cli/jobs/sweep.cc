@@ -13,6 +13,7 @@
 #include "cli/output/results.h"
 #include "cli/output/table.h"
 #include "results/summary.h"
+#include "wire/failure.h"
 #include "wire/job_state.h"
 
 namespace muster::cli {
@@ -20,6 +21,7 @@ namespace {
 
 // A poll makes one call per running job, so a large sweep polls less often.
 constexpr std::chrono::milliseconds kMinPollInterval{500}, kPollIntervalPerJob{50}, kSleepSlice{50};
+constexpr const char* kLostServer = "lost the connection to the server";
 
 // One entry per model: its first job with an error, or else one that is unfinished, or else its
 // first.
@@ -107,12 +109,25 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
 
 }  // namespace
 
+Result<pb::JobRow> current_row(client::PoolClient& pool, const std::string& job,
+                               const std::function<bool(const pb::JobUpdate&)>& keep_watching) {
+  Result<pb::JobRow> row = fail(Code::kUnavailable, kLostServer);
+  MUSTER_TRY_STATUS(pool.watch(job, [&](const pb::JobUpdate& update) {
+    if (!update.has_failure() && keep_watching && keep_watching(update)) return true;
+    row = update.row();
+    if (update.has_failure()) row = fail(wire::to_error(update.failure()));
+    return false;
+  }));
+  return row;
+}
+
 Sweep::Sweep(client::PoolClient& pool, JobOutput output, std::vector<SweepJob> jobs)
     : pool_(pool),
       output_(std::move(output)),
       jobs_(std::move(jobs)),
-      interrupt_(pool),
       earlier_on_news_(pool.on_news) {
+  if (is_single()) return;
+  interrupt_.emplace(pool_);
   pool_.on_news = [this](const std::string& news) {
     if (news_.insert(news).second) view_.say("muster: " + news);
   };
@@ -127,9 +142,7 @@ size_t Sweep::running() const {
   return static_cast<size_t>(std::ranges::count_if(jobs_, &SweepJob::is_running));
 }
 
-bool Sweep::is_one_model() const {
-  return jobs_.size() > 1 && jobs_.back().part + 1 == jobs_.size();
-}
+bool Sweep::is_one_model() const { return jobs_.back().part + 1 == jobs_.size(); }
 
 std::span<SweepJob> Sweep::jobs_of_model(const SweepJob& job) {
   return std::span(jobs_).subspan(static_cast<size_t>(&job - jobs_.data()) - job.part,
@@ -138,31 +151,44 @@ std::span<SweepJob> Sweep::jobs_of_model(const SweepJob& job) {
 
 void Sweep::print_event(const SweepJob& job, Json line) const {
   if (!output_.json) return;
+  if (is_single()) return print_json_line(line);
   line["model"] = job.model;
   line["job"] = job.row.job().empty() ? Json() : Json(job.row.job());
   print_json_line(line);
 }
 
-void Sweep::on_accepted(SweepJob& job, const pb::SubmitReply& reply) {
+Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
+  if (!interrupt_ && !output_.prints_ids) interrupt_.emplace(pool_);
+  auto submitted = pool_.submit(request);
+  if (!submitted && is_single()) interrupt_.reset();
+  MUSTER_TRY(const pb::SubmitReply reply, std::move(submitted));
   job.row.set_job(reply.job());
   job.row.set_run(reply.run());
   job.page = reply.page();
   job.row.set_state(pb::JOB_STATE_RUNNING);  // poll() fetches the row, even of a finished job.
   print_event(job, accepted_line(reply));
-  view_.say(job.model + ": " + acceptance_text(reply));
+  const std::string text = acceptance_text(reply);
+  const std::string advice =
+      output_.prints_ids ? "; 'muster results " + reply.job() + " --wait' prints its table" : "";
+  view_.say(is_single() ? text + advice : job.model + ": " + text);
+  if (output_.prints_ids && !output_.json) std::printf("%s\n", printable(reply.job()).c_str());
+  std::fflush(stdout);
   InterruptScope::set_last_words(detach_message());
+  return {};
 }
 
 void Sweep::on_row(SweepJob& job, pb::JobRow row) {
-  const bool has_changed = row.settled_items() != job.row.settled_items() ||
-                           row.total_items() != job.row.total_items() ||
-                           row.reason() != job.row.reason();
+  const bool has_changed = is_single() ? row.SerializeAsString() != job.row.SerializeAsString()
+                                       : row.settled_items() != job.row.settled_items() ||
+                                             row.total_items() != job.row.total_items() ||
+                                             row.reason() != job.row.reason();
   job.row = std::move(row);
   if (wire::is_over(job.row.state())) return finish(job);
   if (const Status possible = check_can_run_locally(job.row); !possible) {
     return on_error(job, possible.error());
   }
   job.has_run = true;
+  if (!interrupt_) interrupt_.emplace(pool_);
   if (has_changed) print_event(job, progress_line(job.row));
 }
 
@@ -180,6 +206,8 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
 }
 
 void Sweep::finish(SweepJob& job) {
+  view_.clear();
+  if (is_single()) interrupt_.reset();
   if (job.row.state() == pb::JOB_STATE_DONE && output_.scorer) {
     auto scored = client::score_local_tasks(pool_, *output_.scorer, job.row);
     if (scored) {
@@ -187,6 +215,7 @@ void Sweep::finish(SweepJob& job) {
     } else {
       job.row.set_state(pb::JOB_STATE_FAILED);
       job.row.set_reason(scored.error().message);
+      if (is_single()) return on_error(job, scored.error());
     }
   }
   const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
@@ -203,18 +232,34 @@ void Sweep::finish(SweepJob& job) {
   if (!is_one_model() && !output_.json)
     view_.say(job.model + ": " + summary_line(job.row, job.page));
   if (output_.output_path.empty()) return;
-  JobOutput output = output_;
-  output.names = job.names;
-  const auto written = write_job_files(pool_, runs, output, view_);
+  const auto written = write_job_files(pool_, runs, job.names, output_, view_);
   if (!written) return on_error(job, written.error());
   parts.front().results_file = *written;
+}
+
+// Shows each update as it arrives, and returns the row with which the job ends.
+Result<pb::JobRow> Sweep::stream(SweepJob& job) {
+  pool_.on_unchanged = [this] { show_progress(); };
+  auto last = current_row(pool_, job.row.job(), [&](const pb::JobUpdate& update) {
+    if (!check_can_run_locally(update.row())) return false;
+    is_offline_ = false;
+    if (!update.message().empty()) view_.say(update.message());
+    if (wire::is_over(update.row().state())) return false;
+    on_row(job, update.row());
+    show_progress();
+    return true;
+  });
+  pool_.on_unchanged = nullptr;
+  if (last) MUSTER_TRY_STATUS(check_can_run_locally(*last));
+  if (!last && last.error().code == Code::kUnavailable) last.error().message = kLostServer;
+  return last;
 }
 
 Status Sweep::poll() {
   for (SweepJob& job : jobs_) {
     if (InterruptScope::is_interrupted()) break;
     if (!job.is_running()) continue;
-    auto row = current_row(pool_, job.row.job());
+    auto row = is_single() ? stream(job) : current_row(pool_, job.row.job());
     if (row) {
       is_offline_ = false;
       on_row(job, std::move(*row));
@@ -226,16 +271,19 @@ Status Sweep::poll() {
       on_error(job, row.error());
       continue;
     }
-    if (!std::exchange(is_offline_, true)) view_.say(row.error().message + "; retrying");
+    const char* ending = is_single() && code == Code::kTryLater ? "" : "; retrying";
+    if (!std::exchange(is_offline_, true)) view_.say(row.error().message + ending);
     break;
   }
-  if (InterruptScope::is_interrupted()) return fail(Code::kInterrupted, detach_message());
+  if (InterruptScope::is_interrupted()) return detach();
   InterruptScope::set_last_words(detach_message());
-  if (!output_.json) show_progress();
+  if (!is_single()) show_progress();
   return {};
 }
 
 void Sweep::show_progress() {
+  if (output_.json) return;
+  if (is_single()) return view_.show(jobs_.front().row);
   const auto open = std::ranges::count_if(
       jobs_, [](const SweepJob& job) { return job.is_running() || job.is_unsubmitted(); });
   if (open == 0) return;
@@ -245,14 +293,14 @@ void Sweep::show_progress() {
   view_.show(combined_progress(jobs_));
 }
 
-Status Sweep::pause() const {
+Status Sweep::pause() {
   const std::chrono::milliseconds interval = kPollIntervalPerJob * static_cast<int64_t>(running());
   const auto end = std::chrono::steady_clock::now() + std::max(kMinPollInterval, interval);
   while (!InterruptScope::is_interrupted()) {
     if (std::chrono::steady_clock::now() >= end) return {};
     std::this_thread::sleep_for(kSleepSlice);
   }
-  return fail(Code::kInterrupted, detach_message());
+  return detach();
 }
 
 Status Sweep::wait() {
@@ -263,8 +311,20 @@ Status Sweep::wait() {
   }
 }
 
+Status Sweep::detach() {
+  if (is_single() && !runs_locally() && !output_.detaches_silently) {
+    view_.say(
+        "detached; the job keeps running. Run the same command to attach again, or 'muster "
+        "cancel " +
+        jobs_.front().row.job() + "' to stop the job");
+  }
+  return fail(Code::kInterrupted, detach_message());
+}
+
+// The text of the command's error.
 std::string Sweep::detach_message() const {
-  if (runs_locally()) return kLocalRunInterrupted;
+  if (runs_locally() && !output_.detaches_silently) return kLocalRunInterrupted;
+  if (is_single()) return "";
   std::string ids;
   for (const SweepJob& job : jobs_) {
     if (job.is_running()) ids.append(" ").append(job.row.job().substr(0, 8));

@@ -9,7 +9,8 @@
 
 #include "base/file.h"
 #include "base/result.h"
-#include "cli/jobs/follow_job.h"
+#include "cli/jobs/interrupt.h"
+#include "cli/jobs/job_output.h"
 #include "cli/output/progress.h"
 #include "client/pool_client.h"
 #include "results/results_file.h"
@@ -32,14 +33,25 @@ struct SweepJob {
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
 };
 
-// Follows several jobs with one progress display. It writes the files of each model as soon as its
-// jobs have finished, and the summary at the end. One model's failure does not affect the others.
+// The job's latest run, with its progress. `job` is a whole id. With `keep_watching`, it returns
+// the first update for which that is false.
+Result<pb::JobRow> current_row(
+    client::PoolClient& pool, const std::string& job,
+    const std::function<bool(const pb::JobUpdate&)>& keep_watching = nullptr);
+
+// Follows the jobs of a command with one progress display, through restarts of the server and the
+// coordinator. It scores each model's jobs and writes their files as soon as they have finished.
+// One model's failure does not affect the others.
 //
-// While it exists, Ctrl-C makes poll() and pause() return kInterrupted, and `pool.on_news` prints
-// each message only once.
+// A single job is a sweep of one. It is streamed instead of polled, its lines do not name the
+// model, and its error is the command's.
+//
+// Ctrl-C makes poll() and pause() return kInterrupted, and the jobs keep running. Before a single
+// job is submitted and after it has ended, Ctrl-C ends the program. With several jobs,
+// `pool.on_news` prints each message only once.
 class Sweep {
  public:
-  // `pool` must outlive the sweep. `output.names` is not used.
+  // `pool` must outlive the sweep. `jobs` is not empty.
   Sweep(client::PoolClient& pool, JobOutput output, std::vector<SweepJob> jobs);
   ~Sweep();
   Sweep(const Sweep&) = delete;
@@ -47,16 +59,19 @@ class Sweep {
 
   [[nodiscard]] std::vector<SweepJob>& jobs() { return jobs_; }
   [[nodiscard]] size_t running() const;
+  [[nodiscard]] bool is_single() const { return jobs_.size() == 1; }
 
+  // Submits one of jobs(). A refusal is not recorded, so the caller may try again.
+  Status submit(SweepJob& job, const pb::JobRequest& request);
   // Each of these records what became of one of jobs(), and reports it.
-  void on_accepted(SweepJob& job, const pb::SubmitReply& reply);
   void on_row(SweepJob& job, pb::JobRow row);
   void on_error(SweepJob& job, const Error& error);
 
-  // Asks the server about every running job. An unreachable server is not an error.
+  // Asks the server about every running job, or streams a single job until it ends. An unreachable
+  // server is not an error.
   Status poll();
   // Sleeps until the next poll is due.
-  [[nodiscard]] Status pause() const;
+  Status pause();
   // Polls until no job is running.
   Status wait();
 
@@ -72,7 +87,9 @@ class Sweep {
   std::span<SweepJob> jobs_of_model(const SweepJob& job);
   void print_model_results();
   Status print_summary();
+  Result<pb::JobRow> stream(SweepJob& job);
   void finish(SweepJob& job);
+  Status detach();
   void show_progress();
   void print_event(const SweepJob& job, Json line) const;
   [[nodiscard]] std::string detach_message() const;
@@ -80,7 +97,7 @@ class Sweep {
   client::PoolClient& pool_;
   const JobOutput output_;
   std::vector<SweepJob> jobs_;
-  InterruptScope interrupt_;
+  std::optional<InterruptScope> interrupt_;
   ProgressView view_;
   std::function<void(const std::string&)> earlier_on_news_;
   std::set<std::string> news_;

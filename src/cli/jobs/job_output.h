@@ -1,0 +1,44 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/json.h"
+#include "base/result.h"
+#include "cli/output/progress.h"
+#include "client/local_tasks.h"
+#include "client/pool_client.h"
+#include "results/results_file.h"
+
+namespace muster::cli {
+
+// How a command reports its jobs.
+struct JobOutput {
+  bool json = false;        // JSON lines on stdout instead of the table.
+  std::string output_path;  // Empty: no files.
+  bool log_samples = false;
+  bool prints_ids = false;         // For --detach: the ids go to stdout, and no job is followed.
+  bool detaches_silently = false;  // The calling program tells its user.
+  std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
+};
+
+// Writes the files that `output` asks for, and returns the path of the results file.
+Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                             const results::TypedNames& names, const JobOutput& output,
+                             ProgressView& view);
+
+// "job 3fa9c2d1... accepted", or that it was there already.
+std::string acceptance_text(const pb::SubmitReply& reply);
+// The error for a run that failed or was cancelled.
+Error job_failure(const pb::JobRow& row);
+
+// The lines of --json.
+Json accepted_line(const pb::SubmitReply& reply);
+Json progress_line(const pb::JobRow& row);
+Json results_line(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                  const results::TypedNames& names);
+void print_json_line(const Json& line);
+
+}  // namespace muster::cli
