@@ -52,6 +52,8 @@ def reply_to(step, request, folder):
         time.sleep(3)
     if "unsafe" in tasks and request["stock_only"]:
         return {"error": {"code": "unsupported", "message": "it runs code", "needs_client": True}}
+    if step == "list":
+        return {"tasks": ["quiz"], "groups": ["exam"], "tags": []}
     if step == "resolve":
         return {"tasks": tasks, "kinds": [KINDS.get(task, "generate_until") for task in tasks]}
     if step == "render":

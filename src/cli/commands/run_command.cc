@@ -9,6 +9,7 @@
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
+#include "cli/jobs/submit_job.h"
 #include "cli/local/local_run.h"
 
 namespace muster::cli {
@@ -36,8 +37,13 @@ Status run_job(const RunCommandOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(const auto plans, plan_run(options));
   client::PoolClient pool(server);
-  return options.detach ? submit_and_detach(pool, plans, options.json)
-                        : run_sweep(pool, plans, output_of(options, plans.front()));
+  Status done = options.detach ? submit_and_detach(pool, plans, options.json)
+                               : run_sweep(pool, plans, output_of(options, plans.front()));
+  // A wrong name is the more useful error, because trying again later would not help.
+  if (!done && done.error().code == Code::kUnavailable) {
+    for (const RunPlan& plan : plans) MUSTER_TRY_STATUS(check_task_names_offline(plan));
+  }
+  return done;
 }
 
 }  // namespace

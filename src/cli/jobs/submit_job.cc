@@ -1,8 +1,13 @@
 #include "cli/jobs/submit_job.h"
 
+#include <fnmatch.h>
+
+#include <optional>
+
 #include "base/cause.h"
 #include "cli/local/local_run.h"
 #include "client/job_pages.h"
+#include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "wire/route.h"
 
@@ -63,6 +68,18 @@ Status submit_files(client::PoolClient& pool, const RunPlan& plan, const pb::Job
   return client::upload_job_data(pool, pinned, files, plan.share).and_then(submit);
 }
 
+// `names` is the result of client::list_local_tasks().
+bool matches_listed_name(const std::string& word, const Json& names) {
+  for (const char* kind : {"tasks", "groups", "tags"}) {
+    for (const Json& name : get_or_null(names, kind)) {
+      if (name.is_string() &&
+          fnmatch(word.c_str(), name.get<std::string>().c_str(), FNM_NOESCAPE) == 0)
+        return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
@@ -87,6 +104,17 @@ Status check_task_names(client::PoolClient& pool, const RunPlan& plan,
   Status known = pool.check_job(pinned);
   if (known || known.error().cause != Cause::kNeedsClient) return known;
   return check_can_build_here(plan, known.error().message);
+}
+
+Status check_task_names_offline(const RunPlan& plan) {
+  if (plan.run.tasks.empty() || eval::select_tasks(plan.run.tasks)) return {};
+  const auto names = client::list_local_tasks(plan.chat.local);
+  for (const std::string& word : plan.run.tasks) {
+    const bool is_unknown = names ? !matches_listed_name(word, *names)
+                                  : !eval::is_task_pattern(word) && eval::is_misspelled_task(word);
+    if (is_unknown) MUSTER_TRY_STATUS(eval::select_tasks({word}));
+  }
+  return {};
 }
 
 }  // namespace muster::cli

@@ -20,4 +20,8 @@ Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest 
 Status check_task_names(client::PoolClient& pool, const RunPlan& plan,
                         const pb::JobRequest& pinned);
 
+// The same without a server, as far as this machine can tell. It asks lm-eval if that is installed,
+// which takes seconds. Otherwise it finds only misspellings of built-in tasks.
+Status check_task_names_offline(const RunPlan& plan);
+
 }  // namespace muster::cli

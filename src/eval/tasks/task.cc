@@ -129,6 +129,17 @@ Result<const Task*> find_task(std::string_view name) {
                   (is_close ? "; the closest built-in task is " + nearest->name : ""));
 }
 
+// lm-eval has near neighbours of short names (pisa, arc_es), and variants with a letter in front
+// (cmmlu_anatomy) or inside (mmlu_pro_history beside mmlu_prehistory).
+bool is_misspelled_task(std::string_view name) {
+  return task_named(name) == nullptr && std::ranges::any_of(tasks(), [&](const Task& task) {
+           const size_t length = std::min(name.size(), task.name.size());
+           const size_t max_edits = length < 5 ? 0 : length < 7 || name.size() > length ? 1 : 2;
+           return edit_distance(name.substr(0, 1), task.name.substr(0, 1)) == 0 &&
+                  edit_distance(name.substr(0, 64), task.name) <= max_edits;
+         });
+}
+
 const std::string& main_metric_of(std::string_view name) {
   static const std::string unless_known = "acc";
   const Task* task = task_named(name);

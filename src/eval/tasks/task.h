@@ -54,6 +54,9 @@ const std::vector<Task>& tasks();
 // kUnsupported names the nearest task when there is none of this name.
 Result<const Task*> find_task(std::string_view name);
 
+// Whether the name is so close to a built-in task's that it cannot be another task of lm-eval.
+bool is_misspelled_task(std::string_view name);
+
 // Of the task of this name; acc where there is none.
 const std::string& main_metric_of(std::string_view task);
 

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import unittest
 
+from tests.support import stand_in_lm_eval
 from tests.support.evaluation import score_command, write_requests
 from tests.support.processes import free_port
 from tests.support.programs import MUSTER, NEOX
@@ -29,6 +30,18 @@ class BadInput(PoolTest):
         shutil.copytree(NEOX, folder)
         edit_json(os.path.join(folder, "config.json"), changes)
         return folder
+
+    def test_without_a_server_a_misspelled_task_is_the_error(self):
+        for flags in (["tinyMLU"], ["piqa,tinymmlu"], ["tinyMLU", "--detach"], ["tinyMLU", "--apply_chat_template"]):
+            self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", *flags), 78, "closest built-in task is tinyMMLU")
+        self.assert_fails(self.run_with("--llm_name", "a/b", "a/c", "--tasks", "helalswag"), 78, "is hellaswag")
+        of_lm_eval = "ifeval,pisa,arc_es,cmmlu_anatomy,mmmlu,mmlu_pro_history,gsm8k_cot,hellaswag_*"
+        self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", of_lm_eval), 69, "no muster server")
+
+    def test_without_a_server_the_local_lm_eval_knows_the_names(self):
+        env = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
+        for tasks, code, text in (("quiz,exam,qu*", 69, "no muster server"), ("quiz,exma", 78, "unknown task 'exma'")):
+            self.assert_fails(self.muster("run", "--llm_name", NEOX, "--tasks", tasks, env=env), code, text)
 
     def test_words_that_cannot_work(self):
         self.assert_fails(self.muster("requests", "tinyMLU"), 78, "closest built-in task is tinyMMLU")
