@@ -1,11 +1,15 @@
 // The inputs of `muster ask` (wire/pages/asked_items.h) and `muster report`
 // (wire/results/report.h). The result does not depend on where the input is cut into pieces.
 // Accepted items can be packed and each has a position; an accepted report has only printable names
-// and finite values.
+// and finite values. Read as --gen_kwargs (eval/generation_kwargs.h), it gives only token counts
+// and ids that a request can hold.
 #include <cmath>
 
 #include "base/check.h"
 #include "base/printable.h"
+#include "cli/jobs/ask_input.h"
+#include "eval/generation_kwargs.h"
+#include "eval/generation_settings.h"
 #include "target.h"
 #include "wire/pages/asked_items.h"
 #include "wire/pages/pages.h"
@@ -15,8 +19,9 @@ namespace muster::fuzz {
 namespace {
 
 // The manifest's digest, or the error.
+template <typename Reader>
 std::string outcome(std::string_view input, size_t cut) {
-  wire::AskedItemsReader reader;
+  Reader reader;
   const auto asked = reader.add(input.substr(0, cut))
                          .and_then([&] { return reader.add(input.substr(cut)); })
                          .and_then([&] { return reader.finish(); });
@@ -32,10 +37,21 @@ std::string outcome(std::string_view input, size_t cut) {
   return packed->manifest;
 }
 
+void check_gen_kwargs(std::string_view input) {
+  const auto kwargs = eval::parse_gen_kwargs(input);
+  if (!kwargs) return;
+  const auto generation = eval::to_generation(*kwargs);
+  if (!generation) return;
+  MUSTER_CHECK(generation->max_tokens >= 1 && generation->max_tokens <= eval::kMaxGeneratedTokens);
+  for (const uint32_t id : generation->suppressed_tokens) MUSTER_CHECK(id < eval::kTokenIdLimit);
+}
+
 }  // namespace
 
 void run(std::string_view input) {
-  MUSTER_CHECK(outcome(input, 0) == outcome(input, input.size() / 2));
+  MUSTER_CHECK(outcome<wire::AskedItemsReader>(input, 0) ==
+               outcome<cli::AskInput>(input, input.size() / 2));
+  check_gen_kwargs(input);
   const auto report = wire::parse_report(input);
   if (!report) return;
   for (const wire::ReportedMetric& metric : report->metrics) {
@@ -57,7 +73,15 @@ std::vector<std::string> seeds() {
                  R"("temperature":0.5,"top_p":0.9,"repetition_penalty":1.1,"seed":1,"repeat":2}]})",
       report = R"({"source":"s","metrics":[{"task":"a","metric":"acc","filter":"none",)"
                R"("value":0.5,"stderr":0.1,"higher_is_better":true}]})";
-  return {pairs, rolling, generate, pairs + "\r\n\n" + rolling + "\n" + generate, report};
+  const std::string chat =
+      R"({"task":"a","doc_id":3,"gold":0,"lengths":[1],"messages":[{"role":"user","content":"Q"}],)"
+      R"("requests":[{"kind":"generate_until","context":"Q:","until":[],"max_tokens":5000,)"
+      R"("min_p":0.1,"presence_penalty":1,"suppress_tokens":[7],"think_end_token":"</think>"}]})";
+  MUSTER_CHECK(wire::AskedItemsReader().add(chat + "\n"));
+  const std::string kwargs =
+      R"({"max_gen_toks":9,"until":["a"],"temperature":0.6,"top_k":-1,"suppress_tokens":[7]})";
+  return {chat,  kwargs, pairs, rolling, generate, pairs + "\r\n\n" + rolling + "\n" + generate,
+          report};
 }
 
 std::vector<std::string> words() {

@@ -78,6 +78,7 @@ std::vector<std::string> seeds() {
           utf16,
           (R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
            R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})"),
+          "messages,target\n\"[{'role': 'User', 'content': 'q'}]\",a\n",
           "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
           R"({"context": "a", "target": [1.10, "b"]})",
           with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",
@@ -94,11 +95,28 @@ std::vector<std::string> seeds() {
 }
 
 std::vector<std::string> words() {
-  return {"context",     "choices",  "gold",      "target", "text",
-          "option1",     "sep=",     "\"\"",      "\r\n",   "\t",
-          "|",           "['",       "\\ud83d",   "\\x",    "“",
-          "\xC2\xA0",    "np.str_(", "\"data\":", "1e308",  "\"prompt\":\"\"",
-          "\xEF\xBB\xBF"};
+  return {"context",
+          "choices",
+          "gold",
+          "target",
+          "text",
+          "option1",
+          "sep=",
+          "\"\"",
+          "\r\n",
+          "\t",
+          "|",
+          "['",
+          "\\ud83d",
+          "\\x",
+          "“",
+          "\xC2\xA0",
+          "np.str_(",
+          "\"data\":",
+          "1e308",
+          "\"prompt\":\"\"",
+          "\xEF\xBB\xBF",
+          "\"tool_calls\":"};
 }
 
 }  // namespace muster::fuzz

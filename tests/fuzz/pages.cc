@@ -56,10 +56,13 @@ std::string page_of(size_t scoring) {
                   .words = 1,
                   .bytes = 4};
   item.doc = Json{{"question", "Q"}};
+  item.messages = Json::array({Json{{"role", "user"}, {"content", "Q"}}});
   if (scoring == 3) item.requests = {{"", "text", eval::Kind::kRolling}};
   if (scoring == 4) {
     item.requests = {
         {"Q:", "", eval::Kind::kGenerate, {.until = {"\n"}, .max_tokens = 8, .top_p = 0.5}}};
+    item.requests[0].generation.think_end = "</think>";
+    item.requests[0].generation.suppressed_tokens = {7};
   }
   pb::Page page;
   *page.add_items() = wire::to_page_item(item);

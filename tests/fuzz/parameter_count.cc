@@ -2,13 +2,16 @@
 // (host/model/parameter_count.h). Every count stays within its limit, and every refusal is
 // kDataLoss. A config that is strict JSON is read unchanged. A GGUF header that is complete gives
 // the same count whatever follows it. The generation settings of the config
-// (host/model/generation_config.h) are within their ranges.
+// (host/model/generation_config.h) are within their ranges, and its pin fits a message.
 #include "host/model/parameter_count.h"
 
 #include "base/check.h"
+#include "base/disk/tensor_hasher.h"
 #include "host/model/generation_config.h"
+#include "host/model/model_summary.h"
 #include "input.h"
 #include "target.h"
+#include "wire/bounds.h"
 #include "wire/generation_limits.h"
 
 namespace muster::fuzz {
@@ -29,6 +32,32 @@ void check_generation(const Json& config) {
   MUSTER_CHECK(!generation.has_repetition_penalty() || generation.repetition_penalty() > 0);
   MUSTER_CHECK(static_cast<size_t>(generation.end_tokens_size()) <= wire::kMaxEndTokens);
   for (const uint32_t id : generation.end_tokens()) MUSTER_CHECK(id < wire::kTokenIdLimit);
+}
+
+// TensorHasher reads the same header. Whatever that claims, each digest is that of its range.
+void check_digests(std::string_view file) {
+  TensorHasher hasher;
+  hasher.add(file.substr(0, file.size() / 2));
+  hasher.add(file.substr(file.size() / 2));
+  for (const auto& [range, digest] : hasher.digests()) {
+    MUSTER_CHECK(digest == sha256(file.substr(range.offset, range.bytes)));
+  }
+}
+
+// Every file of the model has the same text. Weights in pickle format are never read.
+void check_summary(std::string_view text) {
+  const host::ModelLayout layout = host::choose_files(
+      {"config.json", "tokenizer.json", "tokenizer_config.json", "pytorch_model.bin"}, {});
+  host::ModelReader reader{.layout = layout, .generation_config_bytes = text.size()};
+  for (const std::string& name : layout.files) reader.sizes[name] = text.size();
+  reader.read_start = [text](const std::string&, uint64_t bytes) -> Result<std::string> {
+    return std::string(text.substr(0, bytes));
+  };
+  const auto summary = host::summarize_model(reader, host::ReadHeaders::kIfNeeded);
+  if (!summary) return;
+  pb::ModelPin pin;
+  summary->fill({}, pin);
+  MUSTER_CHECK(wire::check_bounds(pin));
 }
 
 void check_gguf(std::string_view start) {
@@ -52,7 +81,8 @@ std::string sized(const std::string& text) { return field(text.size(), 8) + text
 
 void run(std::string_view input) {
   Input in(input);
-  const Json config = checked_config(in.text());
+  const std::string_view text = in.text();
+  const Json config = checked_config(text);
   const std::string_view start = in.rest();
   const auto count = host::parameters_in_safetensors(start, start.size(), config);
   MUSTER_CHECK(count ? *count <= host::kMaxParameterCount
@@ -60,6 +90,10 @@ void run(std::string_view input) {
                            count.error().code == Code::kUnsupported);
   check_gguf(start);
   check_generation(config);
+  check_summary(text);
+  check_digests(start);
+  // Few mutations of a whole file leave the header's length right.
+  check_digests(sized(std::string(text)).append(start).append("some tensors"));
 }
 
 std::vector<std::string> seeds() {
@@ -74,8 +108,12 @@ std::vector<std::string> seeds() {
   const std::string generation =
       R"({"eos_token_id":[2,-1],"do_sample":true,"temperature":0.7,"top_k":20,"num_beams":1,)"
       R"("text_config":{"top_p":0.8,"repetition_penalty":1.05,"suppress_tokens":[]}})";
-  return {generation, llama + '\0' + safetensors,
-          std::string(R"({"limit":[0.0,Infinity]})") + '\0' + gguf};
+  const std::string quantized =
+      R"({"model_type":"qwen3","dtype":"float16","max_position_embeddings":64,"max_new_tokens":9,)"
+      R"("quantization_config":{"quant_method":"gptq","load_in_4bit":false},"min_p":0.1,)"
+      R"("rope_scaling":{"rope_type":"yarn"},"suppress_tokens":[7],"chat_template":"t"})";
+  return {quantized, R"({"a":{"data_offsets":[0,4]},"b":{"data_offsets":[4,12]}})", generation,
+          llama + '\0' + safetensors, std::string(R"({"limit":[0.0,Infinity]})") + '\0' + gguf};
 }
 
 std::vector<std::string> words() {

@@ -3,7 +3,8 @@
 // opens, since nobody can sign here; or a body that is signed, which opens if it is a record within
 // its bounds, reads the same when it is passed on, and never again once one bit of it, of its key
 // or of its signature was turned; or the terms of an answer, which count only for the run, the
-// machine and the item that they name.
+// machine and the item that they name. Bytes of the first kind are also tried as the plain text of
+// a batch, and as a message of an older release (compat/phrases.h).
 
 #include <google/protobuf/stubs/logging.h>
 #include <sodium.h>
@@ -11,6 +12,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "compat/phrases.h"
 #include "input.h"
 #include "known_key.h"
 #include "roles/grants.h"
@@ -93,6 +95,40 @@ void check_batch(const pb::Record& record) {
   }
 }
 
+// An author has the batch key, and can therefore encrypt any bytes. Returns the entries that open.
+size_t check_batch_text(std::string_view plain) {
+  Hasher key;
+  key.add_field("key");
+  key.add_field("cipher");
+  std::string box(crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES + plain.size(), '\0');
+  crypto_secretbox_easy(reinterpret_cast<unsigned char*>(box.data()) + crypto_secretbox_NONCEBYTES,
+                        raw(plain), plain.size(), raw(box), raw(key.finish()));
+  pb::Record answer, settled;
+  answer.mutable_answer()->mutable_grant()->set_body("terms");
+  settled.mutable_settled();
+  size_t opened = 0;
+  for (pb::Record* visible : {&answer, &settled}) {
+    visible->set_batch(box);
+    const auto entries = wire::unpack_record(*visible, "key");
+    if (!entries) continue;
+    MUSTER_CHECK(!entries->empty() && entries->size() <= wire::kMostLeaseItems);
+    opened += entries->size();
+    for (const pb::Record& entry : *entries) {
+      MUSTER_CHECK(wire::check_bounds(entry) && entry.has_settled() == visible->has_settled());
+      MUSTER_CHECK(entry.answer().grant().body() == visible->answer().grant().body());
+    }
+  }
+  return opened;
+}
+
+void check_phrases(std::string_view message) {
+  (void)compat::cause_in(message);
+  MUSTER_CHECK(compat::retry_seconds_in(message) <= UINT16_MAX);
+  std::string joined;
+  for (const pb::Note& note : compat::notes_in(message)) joined.append(note.text()).append("; ");
+  MUSTER_CHECK(joined.starts_with(message) && joined.size() <= message.size() + 2);
+}
+
 void check_genuine(const pb::SignedRecord& record) {
   pb::Record body;
   const bool is_record = body.ParseFromString(record.body()) && wire::check_bounds(body);
@@ -163,7 +199,11 @@ void run(std::string_view input) {
   MUSTER_CHECK(talks != nullptr);
   Input in(input);
   const size_t what = in.below(3);
-  if (what == 0) return check_foreign(in.rest());
+  if (what == 0) {
+    check_batch_text(in.rest());
+    check_phrases(in.rest());
+    return check_foreign(in.rest());
+  }
   if (what == 1) return check_terms(in);
   Input change(in.take(4));
   const pb::SignedRecord genuine = signed_by(in.rest(), worker());
@@ -198,6 +238,12 @@ std::vector<std::string> seeds() {
   }
   out.push_back(std::string("\1\0job\1\7\2\3\4\3", 11));
   out.push_back(std::string("\1\3job\1\7\2\3\4\3", 11));
+  pb::Batch batch;
+  *batch.add_answers() = answer.answer();
+  *batch.add_settled() = settled.settled();
+  MUSTER_CHECK(check_batch_text(batch.SerializeAsString()) == 2);
+  out.push_back(std::string(1, '\0') + batch.SerializeAsString());
+  out.push_back(std::string(1, '\0') + "machine a; the Hub's rate limit is reached; retry in 9 s");
   return out;
 }
 

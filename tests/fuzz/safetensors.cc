@@ -11,7 +11,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "base/disk/tensor_hasher.h"
 #include "base/json.h"
 #include "input.h"
 #include "memory.h"
@@ -70,16 +69,6 @@ void check_file(std::string_view file, const std::map<std::string, TensorView>& 
   MUSTER_CHECK(!engine::read_safetensors(std::string(file) + "x"));
 }
 
-// TensorHasher reads the same header. Whatever that claims, each digest is that of its range.
-void check_digests(std::string_view file) {
-  TensorHasher hasher;
-  hasher.add(file.substr(0, file.size() / 2));
-  hasher.add(file.substr(file.size() / 2));
-  for (const auto& [range, digest] : hasher.digests()) {
-    MUSTER_CHECK(digest == sha256(file.substr(range.offset, range.bytes)));
-  }
-}
-
 }  // namespace
 
 void run(std::string_view input) {
@@ -94,7 +83,6 @@ void run(std::string_view input) {
   Result<std::map<std::string, TensorView>> tensors;
   const size_t memory = peak_bytes([&] { tensors = engine::read_safetensors(file); });
   MUSTER_CHECK(memory <= kMemory + kMemoryPerByte * input.size());
-  check_digests(file);
   if (tensors) return check_file(file, *tensors);
   const Code code = tensors.error().code;
   MUSTER_CHECK(code == Code::kDataLoss || code == Code::kUnsupported);

@@ -61,19 +61,21 @@ Card read_card(const Json& entry) {
 
 }  // namespace
 
-CardList list_cards(const Path& program, const std::stop_token& stop) {
-  const Result<Json> listed = run_cards_command(program, stop);
-  if (!listed) {
-    return {.problem = "'" + program.filename().string() + " cards' " + listed.error().message};
-  }
-  CardList list{.runtime = card_text(*listed, "runtime")};
-  for (const Json& entry : listed->at("cards")) {
+CardList read_card_list(const Json& listed) {
+  CardList list{.runtime = card_text(listed, "runtime")};
+  for (const Json& entry : get_or_null(listed, "cards")) {
     if (list.cards.size() < wire::kMaxCards) list.cards.push_back(read_card(entry));
   }
   if (!list.cards.empty()) return list;
-  list.problem = card_text(*listed, "problem");
+  list.problem = card_text(listed, "problem");
   if (list.problem.empty()) list.problem = "PyTorch finds no GPU";
   return list;
+}
+
+CardList list_cards(const Path& program, const std::stop_token& stop) {
+  const Result<Json> listed = run_cards_command(program, stop);
+  if (listed) return read_card_list(*listed);
+  return {.problem = "'" + program.filename().string() + " cards' " + listed.error().message};
 }
 
 }  // namespace muster::io

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/file.h"
+#include "base/json.h"
 
 namespace muster::io {
 
@@ -21,6 +22,9 @@ struct CardList {
   std::string problem{};  // Why there are no cards.
   std::vector<Card> cards{};
 };
+
+// Reads the output of an engine's `cards` command. A list without cards always has a problem.
+CardList read_card_list(const Json& listed);
 
 // Runs an engine's `cards` command, which takes seconds. A failure becomes the list's problem.
 CardList list_cards(const Path& program, const std::stop_token& stop = {});
