@@ -5,8 +5,17 @@
 #include "base/probe.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/voters.h"
+#include "wire/short_id.h"
 
 namespace muster::roles::coordinator {
+namespace {
+
+std::string describe_excluded(const Items& items, const Item& item) {
+  return items.frozen().name_of(item) + " failed twice on each of " + short_ids(item.excluded()) +
+         " (" + item.last_failure + ")";
+}
+
+}  // namespace
 
 // ---- Where nobody can vote.
 
@@ -52,16 +61,16 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
 
 void Failing::excuse(Instant now) {
   stuck_since_.reset();
-  for (const auto& [index, since] : items_.excluded_since()) items_.note_hope(now, index);
+  for (auto& [index, since] : excluded_since_) since = now;
 }
 
 std::optional<Error> Failing::watch_excluded(Instant now, Effects& effects) {
-  for (const auto& [index, since] : items_.excluded_since()) {
+  for (auto& [index, since] : excluded_since_) {
     const Item& item = items_[index];
     const bool may_be_tried = situation_.machines.others_may_come(now) || classes_.is_asking() ||
                               !has_nobody(situation_, item);
     if (may_be_tried) {
-      items_.note_hope(now, index);
+      since = now;
       continue;
     }
     const Instant due = since + quorum_wait_;
@@ -72,6 +81,14 @@ std::optional<Error> Failing::watch_excluded(Instant now, Effects& effects) {
                  describe_excluded(items_, item) + ", and no further machine can try"};
   }
   return std::nullopt;
+}
+
+std::string Failing::waiting_reason() const {
+  for (const auto& [index, since] : excluded_since_) {
+    if (!has_nobody(situation_, items_[index])) continue;
+    return describe_excluded(items_, items_[index]) + "; waiting for another machine";
+  }
+  return "";
 }
 
 // ---- Where machines say that it cannot work.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -29,12 +31,12 @@ class Failing {
   static constexpr Duration kMissingDirectoryWait = seconds(5);
 
   // What `situation` looks at, and the other parts, outlive the object.
-  Failing(size_t redundancy, Duration quorum_wait, const Situation& situation, Items& items,
-          Settling& settling, ReferenceClasses& classes)
+  Failing(size_t redundancy, Duration quorum_wait, const Situation& situation, Settling& settling,
+          ReferenceClasses& classes)
       : redundancy_(redundancy),
         quorum_wait_(quorum_wait),
         situation_(situation),
-        items_(items),
+        items_(situation.items),
         settling_(settling),
         classes_(classes) {}
 
@@ -46,6 +48,8 @@ class Failing {
   void expect_local_model() { is_local_model_ = true; }
   // It has the model after all.
   void withdraw(const std::string& machine) { objections_.withdraw(machine); }
+  // The item has excluded a machine, so watch_excluded() covers it from now on.
+  void note_exclusion(Instant now, uint32_t index) { excluded_since_.emplace(index, now); }
   // Nobody could come meanwhile: the quorum wait begins anew.
   void excuse(Instant now);
 
@@ -56,8 +60,10 @@ class Failing {
 
   // Nobody could vote when it was last looked.
   [[nodiscard]] bool is_stuck() const { return stuck_since_.has_value(); }
+  // Describes the first watched item that no machine can try; empty if there is none.
+  [[nodiscard]] std::string waiting_reason() const;
 
-  void check() const { objections_.check(items_.index_limit()); }
+  void check() const { objections_.check(items_.frozen().index_limit()); }
 
  private:
   [[nodiscard]] bool cannot_go_on(Instant now) const;
@@ -67,12 +73,13 @@ class Failing {
   size_t redundancy_;
   Duration quorum_wait_;
   Situation situation_;
-  Items& items_;
+  const Items& items_;
   Settling& settling_;
   ReferenceClasses& classes_;
   Objections objections_;
   bool is_local_model_ = false;
   std::optional<Instant> stuck_since_;
+  std::map<uint32_t, Instant> excluded_since_;  // By item: when a machine could last try it.
 };
 
 }  // namespace muster::roles::coordinator

@@ -36,7 +36,7 @@ class FailingTest : public SituationStage {
                     setting.adaptive,
                     {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, kQuorumWait, situation(), items, settling, classes};
+  Failing failing{setting.redundancy, kQuorumWait, situation(), settling, classes};
 };
 
 // ---- Machines that say that it cannot work.
@@ -113,7 +113,7 @@ TEST_F(FailingTest, WhatHasAVoteSettlesWhereNobodyElseCan) {
 TEST_F(FailingTest, AnItemThatEveryMachineFailsOnFailsTheJob) {
   ready({"a1"});
   exclude(1, "a1");
-  items.watch_excluded(now, 1);
+  failing.note_exclusion(now, 1);
   EXPECT_EQ(wait_for_attempts(kQuorumWait - milliseconds(1)), "");
   ready({"b1"});
   EXPECT_EQ(wait_for_attempts(milliseconds(1)), "") << "b1 may try";
@@ -122,6 +122,19 @@ TEST_F(FailingTest, AnItemThatEveryMachineFailsOnFailsTheJob) {
   EXPECT_EQ(
       wait_for_attempts(milliseconds(1)),
       "task item 11 failed twice on each of a1, b1 (crashed), and no further machine can try");
+}
+
+TEST_F(FailingTest, TheJobWaitsForAnotherMachineFromTheFirstExclusion) {
+  ready({"a1", "b1"});
+  exclude(1, "a1");
+  failing.note_exclusion(now, 1);
+  EXPECT_EQ(failing.waiting_reason(), "") << "b1 has not tried";
+  exclude(1, "b1");
+  failing.note_exclusion(now + seconds(1), 1);
+  for (const char* machine : {"a1", "b1"}) exclude(0, machine);  // Not watched.
+  EXPECT_EQ(failing.waiting_reason(),
+            "task item 11 failed twice on each of a1, b1 (crashed); waiting for another machine");
+  EXPECT_NE(wait_for_attempts(kQuorumWait), "");
 }
 
 TEST_F(FailingTest, ADirectoryThatNobodyHasFailsTheJobWithinSeconds) {

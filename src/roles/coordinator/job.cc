@@ -53,7 +53,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
                 {items_, leases_, machines_, owners_, standings_, journal_, leasing_,
                  wire::route_of(row_).is_upload()}),
       classes_(key_),
-      failing_(redundancy(), quorum_wait(), situation(), items_, settling_, classes_),
+      failing_(redundancy(), quorum_wait(), situation(), settling_, classes_),
       supervising_(key_, row_.assignments(),
                    {items_, leases_, machines_, leasing_, owners_, standings_, settling_, journal_,
                     grants_, failing_, report_}) {
@@ -94,22 +94,22 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   for (const std::string& machine : standings_.quarantined()) {
     for (const Item& item : items_) (void)items_.distrust(item.index(), machine);
   }
-  if (const std::string why = items_.too_large(); !why.empty()) {
+  if (const std::string& why = items_.frozen().too_large(); !why.empty()) {
     return give_up({Code::kUnsupported, why}, effects);
   }
   chunks_.cut(items_);
-  if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.digest()) {
+  if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.frozen().digest()) {
     return give_up({Code::kFailed,
                     "data set changed: the requests differ from those that the job started with"},
                    effects);
   }
   effects.note("job " + short_id(key_.job()) + ": " + std::to_string(items_.size()) + " items of " +
-                   std::to_string(items_.tasks().size()) + " tasks",
+                   std::to_string(items_.frozen().tasks().size()) + " tasks",
                {.job = key_.job()});
   phase_ = Phase::kCommitting;
   pb::Envelope commit = envelope_to_server();
   *commit.mutable_commit_frozen()->mutable_key() = key_;
-  commit.mutable_commit_frozen()->set_digest(items_.digest());
+  commit.mutable_commit_frozen()->set_digest(items_.frozen().digest());
   commit.mutable_commit_frozen()->set_items(static_cast<int64_t>(items_.size()));
   commit.mutable_commit_frozen()->set_manifest(frozen.manifest);
   request_.say(std::move(commit));
@@ -266,7 +266,7 @@ void Job::on_put_done(Instant now, const std::string& store, const pb::PutDone& 
   for (uint32_t item : acknowledged.items) items_.acknowledge(item);
   if (!acknowledged.seal || phase_ != Phase::kSealing) return;
   phase_ = Phase::kReading;
-  journal_.begin_reading(now, items_.index_limit());
+  journal_.begin_reading(now, items_.frozen().index_limit());
 }
 
 // The store is there, but at another view, which the server will tell of; or a later coordinator
@@ -303,7 +303,8 @@ void Job::on_answer(Instant now, const OpenedRecord& opened, const std::string& 
                     Effects& effects) {
   if (settling_.take_answer(now, opened, owner, effects)) return;
   report_.note_event(now, opened.machine,
-                     "an answer to " + items_.name_of(items_[opened.record.answer().item()]) +
+                     "an answer to " +
+                         items_.frozen().name_of(items_[opened.record.answer().item()]) +
                          " does not match its requests and is ignored");
 }
 
@@ -443,8 +444,9 @@ void Job::report(Instant now, Effects& effects) {
   pb::JobProgress& said = *progress.mutable_job_progress();
   *said.mutable_key() = key_;
   const bool has_items = phase_ != Phase::kFreezing;
-  said.set_settled(has_items ? static_cast<int64_t>(items_.acknowledged() + items_.provisional())
-                             : row_.settled_items());
+  said.set_settled(has_items
+                       ? static_cast<int64_t>(items_.acknowledged() + items_.demand().provisional())
+                       : row_.settled_items());
   said.set_total(has_items ? static_cast<int64_t>(items_.size()) : row_.total_items());
   const WaitReason reason = waiting_reason(now);
   said.set_reason(reason.text);
@@ -462,9 +464,9 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   pb::Activity activity;
   activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
   activity.set_items_done(static_cast<double>(items_.size()) -
-                          static_cast<double>(items_.votes_wanted()) /
+                          static_cast<double>(items_.demand().votes_wanted()) /
                               static_cast<double>(redundancy()));
-  activity.set_open_tokens(items_.open_tokens());
+  activity.set_open_tokens(items_.texts().open_tokens());
   activity.set_limit(bottlenecks_.warning());
   if (!activity.limit().empty() && activity.limit() != before)
     report_.note_event(now, "", activity.limit());
@@ -490,6 +492,7 @@ WaitReason Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kSealing) return {"preparing the run on the storage nodes"};
   if (phase_ == Phase::kReading) return {"reading the run's records from the storage nodes"};
   if (chunks_.is_unheard()) return {"waiting for the server to store the item results"};
+  if (std::string reason = failing_.waiting_reason(); !reason.empty()) return {std::move(reason)};
   return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());
 }
 

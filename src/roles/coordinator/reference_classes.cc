@@ -32,7 +32,7 @@ Speeds speeds_here(const Situation& s) {
 // come again. Empty: there is none.
 std::string fastest_class(const Situation& s) {
   Speeds speeds = speeds_here(s);
-  for (uint32_t i : s.items.wanting()) {
+  for (uint32_t i : s.items.demand().wanting()) {
     if (!speeds.empty() && !s.machines.lent().empty()) break;
     if (!s.items[i].votes.lacks_candidate()) continue;
     for (const Vote& vote : s.items[i].votes.all()) speeds[vote.numeric_class] += 1;
@@ -60,7 +60,7 @@ std::optional<std::vector<std::string>> givers_here(const Situation& s) {
 }
 
 bool some_wanting_lacks_candidate(const Situation& s) {
-  const auto& wanting = s.items.wanting();
+  const auto& wanting = s.items.demand().wanting();
   return std::any_of(wanting.begin(), wanting.end(),
                      [&](uint32_t i) { return s.items[i].votes.lacks_candidate(); });
 }
@@ -89,16 +89,16 @@ bool is_class_lost(const Situation& s) {
       return s.holders(item).contains(name) || may_vote(s, name, item);
     });
   };
-  const auto& outvoted = s.items.outvoted();
+  const auto& outvoted = s.items.demand().outvoted();
   if (std::any_of(outvoted.begin(), outvoted.end(), cannot_be_given)) return true;
   if (givers->empty()) return some_wanting_lacks_candidate(s);
-  const auto& tried = s.items.tried_without_candidate();
+  const auto& tried = s.items.demand().tried_without_candidate();
   return std::any_of(tried.begin(), tried.end(), cannot_be_given);
 }
 
 // From one look at the items to the next: ten times what the first takes, or more.
 Duration time_between_looks(const Items& items) {
-  return milliseconds((items.wanting().size() + items.outvoted().size()) / 100);
+  return milliseconds((items.demand().wanting().size() + items.demand().outvoted().size()) / 100);
 }
 
 // Whether a class may give values without a wait: two of its machines are ready, of two owners

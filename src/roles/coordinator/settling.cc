@@ -80,7 +80,8 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   // What was there when this coordinator came was in time, for all that it can know.
   const bool is_late = running_ && !has_lease;
   if (parts_.items.has(index)) return add_vote(now, opened, owner, is_late, effects);
-  if (index < parts_.items.index_limit()) early_answers_[index].push_back({opened, owner, is_late});
+  if (index < parts_.items.frozen().index_limit())
+    early_answers_[index].push_back({opened, owner, is_late});
   return true;
 }
 
@@ -139,7 +140,7 @@ void Settling::withdraw_repaired(Instant now, const Item& item,
   MUSTER_PROBE("a text is repaired");
   parts_.items.repair(item.index(), machines);
   for (const std::string& machine : machines) {
-    effects.note(parts_.items.name_of(item) + ": the text of " + short_id(machine) +
+    effects.note(parts_.items.frozen().name_of(item) + ": the text of " + short_id(machine) +
                      " was repaired, and is checked again",
                  {.job = key_.job(), .machine = machine});
     for (const LeaseId& id : std::set(parts_.leases.of(machine))) {
@@ -152,7 +153,7 @@ void Settling::take_settled(const OpenedRecord& opened) {
   const pb::Settled& settled = opened.record.settled();
   const uint64_t epoch = opened.record.epoch();
   const bool believed =
-      epoch < key_.epoch() && settled.item() < parts_.items.index_limit() &&
+      epoch < key_.epoch() && settled.item() < parts_.items.frozen().index_limit() &&
       settled.responses_size() == parts_.items[settled.item()].requests.requests_size();
   if (!believed || running_) return;
   Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
@@ -219,8 +220,9 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   settled.set_trusted_alone(item.provisional && votes == 1);
   settle(settled, votes);
   if (!item.generates() || !value.responses.front().continues()) {
-    effects.count(Count::What::kItemSettled,
-                  parts_.is_upload ? Count::kUploadedTask : parts_.items.tasks()[item.task].task);
+    effects.count(Count::What::kItemSettled, parts_.is_upload
+                                                 ? Count::kUploadedTask
+                                                 : parts_.items.frozen().tasks()[item.task].task);
   }
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
   parts_.leasing.stop_needless(item, effects);
@@ -229,8 +231,8 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
 // Everything else is settled, and every check has come out well: what trusted machines said alone
 // stands.
 void Settling::settle_provisional(Instant now, Effects& effects) {
-  if (parts_.items.provisional() == 0) return;
-  if (parts_.items.settled() + parts_.items.provisional() < parts_.items.size()) return;
+  if (parts_.items.demand().provisional() == 0) return;
+  if (parts_.items.settled() + parts_.items.demand().provisional() < parts_.items.size()) return;
   for (const Item& item : parts_.items) {
     if (item.provisional) settle_if_agreed(now, item, 1, effects);
   }
@@ -278,19 +280,20 @@ void Settling::recount_all(Instant now, Effects& effects) {
 }
 
 void Settling::look_again_at_disputes() {
-  for (uint32_t i : parts_.items.wanting()) {
-    if (parts_.items[i].votes.disputed()) parts_.items.leave_alone(i);
+  for (uint32_t i : parts_.items.demand().wanting()) {
+    if (parts_.items[i].votes.disputed()) disputes_to_recount_.insert(i);
   }
 }
 
 void Settling::watch_owners(Instant now, Effects& effects) {
   if (!running_) return;
-  for (uint32_t i : parts_.items.take_left_alone()) {
+  disputes_to_recount_.merge(parts_.leasing.take_ended_disputes());
+  for (uint32_t i : std::exchange(disputes_to_recount_, {})) {
     if (parts_.items[i].is_settled()) continue;
     recount(parts_.items[i]);
     settle_if_agreed(now, parts_.items[i], redundancy_, effects);
   }
-  const bool wants_votes = !parts_.items.wanting().empty();
+  const bool wants_votes = !parts_.items.demand().wanting().empty();
   if (!parts_.owners.look(now, parts_.machines, parts_.leases, parts_.standings, wants_votes,
                           effects))
     return;
@@ -321,7 +324,8 @@ void Settling::credit(const Item& item, const Vote& vote) {
 
 void Settling::charge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
   MUSTER_PROBE("a machine is charged");
-  const std::string where = parts_.items.name_of(item) + ", " + difference(vote, item.value);
+  const std::string where =
+      parts_.items.frozen().name_of(item) + ", " + difference(vote, item.value);
   effects.warn(short_id(vote.machine) + " was outvoted: " + where,
                {.job = key_.job(), .machine = vote.machine});
   effects.count(Count::What::kVoteDisagreed);
@@ -389,7 +393,7 @@ bool Settling::ask_voters_again(const Item& item, Effects& effects) {
   parts_.items.repair(item.index(), machines);
   recount(item);
   for (const std::string& machine : machines) {
-    effects.warn(parts_.items.name_of(item) + ": no further machine can vote, so " +
+    effects.warn(parts_.items.frozen().name_of(item) + ": no further machine can vote, so " +
                      short_id(machine) + " checks the other text",
                  {.job = key_.job(), .machine = machine});
   }
@@ -398,7 +402,7 @@ bool Settling::ask_voters_again(const Item& item, Effects& effects) {
 
 bool Settling::settle_like_previous_segments(Instant now, Effects& effects) {
   bool has_settled = false;
-  for (const uint32_t i : Items::Indices(parts_.items.continued())) {
+  for (const uint32_t i : ItemIndices(parts_.items.demand().continued())) {
     const Item& item = parts_.items[i];
     const size_t enough = item.previous->votes_at_settling;
     if (enough >= redundancy_ || item.votes.size() < enough) continue;
@@ -419,7 +423,8 @@ void Settling::count_by_machine(Instant now, const Item& item, Effects& effects)
 Error Settling::dispute_on(const Item& item) const {
   std::set<std::string> machines = item.repaired;
   for (const Vote& vote : item.votes.all()) machines.insert(vote.machine);
-  return {Code::kFailed, parts_.items.name_of(item) + ": the answers of " + short_ids(machines) +
+  return {Code::kFailed, parts_.items.frozen().name_of(item) + ": the answers of " +
+                             short_ids(machines) +
                              " do not agree, and no further machine can vote"};
 }
 

@@ -120,6 +120,7 @@ class Settling {
   bool adaptive_;
   Parts parts_;
   bool running_ = false;
+  ItemIndices disputes_to_recount_;  // Their last possible voter may have left.
   // By Settled.item and Settled.request_digest, until begin() or until the segment opens.
   std::map<std::pair<uint32_t, std::string>, Adopted> adopted_;
   std::map<uint32_t, std::vector<Answer>> early_answers_;  // To segments that are not open yet.

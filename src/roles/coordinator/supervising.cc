@@ -240,7 +240,7 @@ std::optional<Error> Supervising::note_failure(Instant now, const std::string& n
                    failed.message(),
                {.job = key_.job(), .machine = name, .lease = name_of(to_lease_id(failed.lease()))});
   const Item& item = parts_.items[failed.item()];
-  const std::string where = parts_.items.name_of(item);
+  const std::string where = parts_.items.frozen().name_of(item);
   parts_.report.note_event(now, name, where + " failed: " + failed.message());
   const int weight = failed.users_fault() ? Item::kExcludedAt : alone ? 1 : 0;
   parts_.items.fail(item.index(), name, weight, failed.message());
@@ -251,7 +251,7 @@ std::optional<Error> Supervising::note_failure(Instant now, const std::string& n
   }
   if (item.failures.at(name) != Item::kExcludedAt) return std::nullopt;
   parts_.report.note_event(now, name, "excluded from " + where + " after two failures on it alone");
-  parts_.items.watch_excluded(now, failed.item());
+  parts_.failing.note_exclusion(now, failed.item());
   return std::nullopt;
 }
 

@@ -61,7 +61,7 @@ class SupervisingTest : public SituationStage {
                     setting.adaptive,
                     {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, seconds(30), situation(), items, settling, classes};
+  Failing failing{setting.redundancy, seconds(30), situation(), settling, classes};
   Grants grants{keys};
   Report report;
   Assignments assignments;
@@ -104,7 +104,7 @@ TEST_F(SupervisingTest, WhoFailsTwiceOnAnItemAloneIsExcludedFromIt) {
   EXPECT_FALSE(items[0].excludes("a1")) << "in a list it may have been another item";
   fails("a1", hold("a1", {0}), 0);
   EXPECT_TRUE(items[0].excludes("a1"));
-  EXPECT_TRUE(items.excluded_since().contains(0)) << "whoever could try it is looked for";
+  EXPECT_NE(failing.waiting_reason(), "") << "whoever could try it is looked for";
 }
 
 TEST_F(SupervisingTest, TwoMachinesThatBlameTheItemEndTheJob) {

@@ -37,7 +37,7 @@ void ItemChunks::cut(const Items& items) {
   changed_.assign(items.size(), 0);
   size_t bytes = 0;
   for (const Item& item : items) {
-    const size_t own = most_bytes(item, items.tasks()[item.task].scoring);
+    const size_t own = most_bytes(item, items.frozen().tasks()[item.task].scoring);
     bytes += own;
     Chunk* last = chunks_.empty() ? nullptr : &chunks_.back();
     const bool is_of_last = last != nullptr && last->task == item.task &&
@@ -54,7 +54,7 @@ void ItemChunks::cut(const Items& items) {
     last->end = item.index() + 1;
     ++last->open;
   }
-  for (const FrozenTask& task : items.tasks()) tasks_.push_back(task.task);
+  for (const FrozenTask& task : items.frozen().tasks()) tasks_.push_back(task.task);
 }
 
 ItemChunks::Chunk& ItemChunks::chunk_of(uint32_t item) {
@@ -64,7 +64,7 @@ ItemChunks::Chunk& ItemChunks::chunk_of(uint32_t item) {
   return *std::prev(after);
 }
 
-void ItemChunks::note(const Items::Indices& changed) {
+void ItemChunks::note(const ItemIndices& changed) {
   for (const uint32_t item : changed) {
     Chunk& chunk = chunk_of(item);
     if (chunk.is_kept()) --kept_;
@@ -157,12 +157,12 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
   *commit.mutable_key() = key_;
   commit.set_revision(chunk.revision);
   pb::ItemChunk& out = chunk.is_whole() ? *commit.mutable_chunk() : *commit.mutable_begun();
-  const FrozenTask& task = items.tasks()[chunk.task];
+  const FrozenTask& task = items.frozen().tasks()[chunk.task];
   out.set_task(task.task);
   out.set_chunk(chunk.number);
   out.set_first(chunk.first);
   out.set_items(static_cast<uint32_t>(task.items.size()));
-  out.set_task_digest(items.task_digest(chunk.task));
+  out.set_task_digest(items.frozen().task_digest(chunk.task));
   for (uint32_t i = chunk.begin; i < chunk.end; ++i) {
     pb::ItemResult& result = *out.add_results();
     const bool is_new = changed_[i] > chunk.committed;

@@ -42,7 +42,7 @@ class ItemChunks {
   // Once, when the items are frozen.
   void cut(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
-  void note(const Items::Indices& changed);
+  void note(const ItemIndices& changed);
   // The scores of all items of a task, once they are settled. Its chunks are then sent again.
   void add_scores(const pb::ItemScores& scores);
   [[nodiscard]] bool has_scores() const { return !scores_.empty(); }

@@ -99,7 +99,7 @@ TEST_F(ItemChunksTest, EachIsSaidOnceItIsSettledAndUntilItIsKept) {
   settle(0, 256);
   EXPECT_EQ(said(), Names{"task1/0 from 0: 256"});
   EXPECT_EQ(last_.chunk().items(), 300u);
-  EXPECT_EQ(last_.chunk().task_digest(), items_.task_digest(0));
+  EXPECT_EQ(last_.chunk().task_digest(), items_.frozen().task_digest(0));
   EXPECT_EQ(said(), Names{}) << "not again at once";
   now_ += kRepeatEvery;
   EXPECT_FALSE(chunks_.is_unheard());

@@ -101,7 +101,7 @@ TEST_F(ItemResultTest, MarksSayWhatBecameOfIt) {
   };
   for (const auto& row : rows) {
     Items its{2, [](const Item&) { return 2; }};
-    auto tasks = std::make_shared<FrozenTasks>(items.tasks());
+    auto tasks = std::make_shared<FrozenTasks>(items.frozen().tasks());
     Rng rng(1);
     its.freeze(tasks, rng);
     its.settle(0, vote_of("a", row.value), row.votes, row.trusted_alone);
@@ -126,7 +126,7 @@ TEST_F(ItemResultTest, MarksAreByTheMainMetric) {
   };
   for (const auto& row : rows) {
     Items its{2, [](const Item&) { return 2; }};
-    auto tasks = std::make_shared<FrozenTasks>(items.tasks());
+    auto tasks = std::make_shared<FrozenTasks>(items.frozen().tasks());
     tasks->front().items.front().lengths = row.lengths;
     Rng rng(1);
     its.freeze(tasks, rng);

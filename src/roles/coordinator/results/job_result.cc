@@ -219,12 +219,12 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
                          const wire::Notes& notes) {
   pb::JobResult out;
   auto first = items.begin();
-  for (size_t index = 0; index < items.tasks().size(); ++index) {
-    const FrozenTask& task = items.tasks()[index];
+  for (size_t index = 0; index < items.frozen().tasks().size(); ++index) {
+    const FrozenTask& task = items.frozen().tasks()[index];
     const std::span<const Item> own(first, task.items.size());
     first += static_cast<std::ptrdiff_t>(own.size());
     pb::TaskResult& added = *out.add_tasks() = describe_task(task);
-    added.set_task_digest(items.task_digest(index));
+    added.set_task_digest(items.frozen().task_digest(index));
     added.set_uploaded(wire::route_of(row).is_upload());
     add_votes(own, row.request().redundancy(), added);
     add_classes(own, items.rules(), added);
@@ -237,7 +237,7 @@ pb::JobResult job_result(const pb::JobRow& row, const Items& items, double secon
     wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
   }
   wire::set_notes(notes, out);
-  wire::add_notes({note_on_template(row, items.tasks())}, out);
+  wire::add_notes({note_on_template(row, items.frozen().tasks())}, out);
   *out.mutable_model() = row.model();
   out.set_seconds(seconds);
   for (const std::string& name : items.answered_classes()) out.add_numeric_classes(name);
@@ -251,7 +251,7 @@ std::map<std::string, std::string> contested_votes(const Items& items) {
       if (!item->votes.disputed()) continue;
       for (const Vote& vote : item->votes.all()) {
         if (found.contains(vote.machine) || !judgement_of(*item, vote).is_contested) continue;
-        found[vote.machine] = items.name_of(*item) + ", " + difference(vote, item->value);
+        found[vote.machine] = items.frozen().name_of(*item) + ", " + difference(vote, item->value);
       }
     }
   }

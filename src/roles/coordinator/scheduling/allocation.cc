@@ -45,7 +45,7 @@ bool continues_at(const Situation& s, const Item& last, uint32_t position) {
 
 // Whether another machine is checking a segment that this one would continue.
 bool awaits_check(const Situation& s, const std::string& machine) {
-  return std::ranges::any_of(s.items.wanting(), [&](uint32_t i) {
+  return std::ranges::any_of(s.items.demand().wanting(), [&](uint32_t i) {
     const Vote* vote = s.items[i].is_lengthy ? s.items[i].votes.find(machine) : nullptr;
     return vote != nullptr && vote->responses.front().continues() && !s.holders(s.items[i]).empty();
   });
@@ -74,9 +74,9 @@ Allocator::Allocator(const Situation& s, const Pace& pace, Instant now)
   }
   size_t leased = 0;
   for (const auto& [id, lease] : s.leases.all()) leased += lease.items.size();
-  if (s.items.wanting().size() > leased) return;
+  if (s.items.demand().wanting().size() > leased) return;
   unleased_.emplace();
-  for (const uint32_t i : s.items.wanting()) {
+  for (const uint32_t i : s.items.demand().wanting()) {
     const Item& item = s.items[i];
     if (item.needs_lot() || (pending_answers(s, item) < item.needed && !is_answered_alone(s, item)))
       unleased_->insert(item.position);
@@ -87,11 +87,11 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   if (open().empty()) return std::nullopt;
   const Situation& s = situation_;
   LeaseDraft draft(s, pace_, machine, now_);
-  for (const uint32_t i : s.items.by_lot()) {
+  for (const uint32_t i : s.items.demand().by_lot()) {
     if (s.items[i].chosen == machine) offer(s.items[i], Scope::kOwnItems, draft);
   }
   // Texts that have begun come before new ones. Their checkers are still chosen at random.
-  for (const uint32_t i : s.items.continued()) {
+  for (const uint32_t i : s.items.demand().continued()) {
     if (s.items[i].votes.size() == 0) offer(s.items[i], Scope::kOwnItems, draft);
   }
   const auto found = open().lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
@@ -116,9 +116,9 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
 
 std::optional<Lease> Allocator::cached_segments(const std::string& machine) const {
   const Situation& s = situation_;
-  if (s.items.continued().empty()) return std::nullopt;
+  if (s.items.demand().continued().empty()) return std::nullopt;
   LeaseDraft draft(s, pace_, machine, now_);
-  for (const uint32_t i : s.items.continued()) {
+  for (const uint32_t i : s.items.demand().continued()) {
     if (has_cached_prefix(s.items[i], machine)) offer(s.items[i], Scope::kOwnItems, draft);
   }
   return std::move(draft).finish();
@@ -175,14 +175,14 @@ bool Allocator::is_left_to_faster(const Item& item, const std::string& machine) 
 }
 
 bool is_useful(const Situation& s, const std::string& machine) {
-  const auto& wanting = s.items.wanting();
+  const auto& wanting = s.items.demand().wanting();
   return !s.leases.of(machine).empty() ||
          std::any_of(wanting.begin(), wanting.end(),
                      [&](uint32_t i) { return may_vote(s, machine, s.items[i]); });
 }
 
 size_t machines_wanted(const Situation& s, Instant now) {
-  size_t wanted = s.items.votes_wanted() + s.machines.loading_long(now);
+  size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now);
   for (const auto& [id, lease] : s.leases.all()) wanted += lease.is_copy ? 0 : 1;
   return wanted;
 }

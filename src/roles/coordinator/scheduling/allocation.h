@@ -47,7 +47,7 @@ class Allocator {
   [[nodiscard]] size_t claims(const Item& item, const std::string& except) const;
   [[nodiscard]] bool is_left_to_faster(const Item& item, const std::string& machine) const;
   [[nodiscard]] const std::set<uint32_t>& open() const {
-    return unleased_ ? *unleased_ : situation_.items.wanting_positions();
+    return unleased_ ? *unleased_ : situation_.items.demand().wanting_positions();
   }
 
   Situation situation_;

@@ -25,7 +25,7 @@ std::string dominant_owner(const Situation& s, size_t redundancy,
                            const std::vector<std::string>& released) {
   constexpr double kMinSlowdown = 1.2;
   if (!s.items.rules().distinct_owners || s.owners.able().size() + released.size() < 2) return "";
-  if (!s.owners.are_many() || s.items.provisional() > 0) return "";
+  if (!s.owners.are_many() || s.items.demand().provisional() > 0) return "";
   std::map<std::string, std::pair<double, size_t>> by_owner;  // Speed and machines.
   double total = 0;
   const std::set<std::string> idle(released.begin(), released.end());
@@ -55,7 +55,7 @@ Bottleneck find_bottleneck(const Situation& s, size_t redundancy,
                 "; stop them, or start its worker with --priority normal",
             true};
   }
-  if (s.items.wanting().empty()) return {"limited by storing the results"};
+  if (s.items.demand().wanting().empty()) return {"limited by storing the results"};
   const auto& lent = s.machines.lent();
   const auto loading =
       static_cast<size_t>(std::count_if(lent.begin(), lent.end(), [](const auto& entry) {

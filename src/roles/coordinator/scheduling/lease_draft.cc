@@ -46,9 +46,9 @@ LeaseDraft::LeaseDraft(const Situation& s, const Pace& pace, const std::string& 
   max_generating_cost_ =
       speed * (is_first && is_alone ? kLoneFirstGeneratingSeconds : kGeneratingLeaseSeconds);
   const auto share = static_cast<size_t>(pace.fair_share(machine) / (is_first ? 8 : 2));
-  const size_t lone_share = lent.engines == 1
-                                ? kMostLeaseItems
-                                : (s.items.wanting().size() + lent.engines - 1) / lent.engines;
+  const size_t lone_share =
+      lent.engines == 1 ? kMostLeaseItems
+                        : (s.items.demand().wanting().size() + lent.engines - 1) / lent.engines;
   max_items_ = std::clamp<size_t>(is_alone ? lone_share : share, 1, kMostLeaseItems);
 }
 

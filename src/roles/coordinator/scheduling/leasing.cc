@@ -87,7 +87,7 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
 }
 
 void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
-  for (uint32_t i : items_.by_lot()) {
+  for (uint32_t i : items_.demand().by_lot()) {
     const Item& item = items_[i];
     const bool is_at_it = leases_.holders(i).contains(item.chosen) &&
                           !(item.is_lengthy && item.votes.has(item.chosen));
@@ -111,7 +111,8 @@ bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine
   const size_t engines = engines_to_fill(machine);
   if (held.size() < engines) return true;
   // Near the end, a waiting lease would keep one engine busy while the others are idle.
-  const bool is_near_end = engines > 1 && items_.wanting().size() < 2 * engines * kMostLeaseItems;
+  const bool is_near_end =
+      engines > 1 && items_.demand().wanting().size() < 2 * engines * kMostLeaseItems;
   if (held.size() >= 2 * engines || is_near_end) return false;
   const Lease& lease = *leases_.find(*held.begin());
   return lease.items.size() == kMostLeaseItems && !lease.is_long &&
@@ -302,7 +303,7 @@ std::optional<Lease> Leasing::end(const LeaseId& id) {
   auto lease = leases_.end(id);
   if (!lease) return lease;
   for (uint32_t i : lease->items) {
-    if (items_[i].votes.disputed()) items_.leave_alone(i);
+    if (items_[i].votes.disputed()) ended_disputes_.insert(i);
   }
   return lease;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/rng.h"
@@ -55,6 +56,8 @@ class Leasing {
   void close(const LeaseId& id);
   // Its machine is gone, and may be back with it.
   void suspend(const LeaseId& id);
+  // The disputed items whose leases have ended since the last call.
+  [[nodiscard]] ItemIndices take_ended_disputes() { return std::exchange(ended_disputes_, {}); }
 
   struct Expired {
     Lease lease;
@@ -78,7 +81,7 @@ class Leasing {
   void say_withdraw(const std::string& machine, const LeaseId& id, Effects& effects) const;
   [[nodiscard]] bool may_go_on(const std::string& machine, uint32_t item) const;
   [[nodiscard]] uint64_t changes() const {
-    return items_.changes() + leases_.changes() + machines_.changes();
+    return items_.demand().changes() + leases_.changes() + machines_.changes();
   }
 
   const pb::JobKey& key_;
@@ -87,6 +90,7 @@ class Leasing {
   Leases& leases_;
   Machines& machines_;
   Rng& rng_;
+  ItemIndices ended_disputes_;
   std::string run_secret_;      // See wire/records/record_batch.h.
   uint64_t seen_ = UINT64_MAX;  // Changes, when it was last looked.
   Instant due_{};               // When something else would be found all the same.

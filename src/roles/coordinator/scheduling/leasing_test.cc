@@ -218,12 +218,12 @@ TEST_F(LeasingTest, ALeaseEndsWhenAllItsAnswersAreThereAndTellsTheSpeed) {
 
 TEST_F(DisputedTest, AnItemThatNobodyIsAtAnyMoreIsLookedAtAgain) {
   leasing.close(hold("a1", {0}));
-  EXPECT_EQ(items.take_left_alone(), Items::Indices{0});
+  EXPECT_EQ(leasing.take_ended_disputes(), ItemIndices{0});
 }
 
 TEST_F(LeasingTest, AnItemThatNobodyDisputesIsNot) {
   leasing.close(hold("a1", {0}));
-  EXPECT_EQ(items.take_left_alone(), Items::Indices{});
+  EXPECT_EQ(leasing.take_ended_disputes(), ItemIndices{});
 }
 
 TEST_F(LeasingTest, WhoWorksOnNothingButSettledItemsIsToldToStop) {

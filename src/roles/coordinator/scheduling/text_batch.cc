@@ -13,12 +13,12 @@ TextBatch::TextBatch(const Situation& s, const Pace& pace, const std::string& ma
   constexpr double kTokensPerSecondAndText = 2, kMinTexts = 4, kMaxTexts = 64;
   for (const Item* item : open_items(s.items, s.leases, machine)) ++held_[kind_of(*item)];
   engines_ = s.machines.find(machine)->engines;
-  if (speed <= 0 || s.items.wanting().empty()) return;
+  if (speed <= 0 || s.items.demand().wanting().empty()) return;
   const double tokens_per_second = speed / static_cast<double>(kGeneratedTokenCost);
   capacity_ = static_cast<size_t>(
       std::clamp(tokens_per_second / kTokensPerSecondAndText, kMinTexts, kMaxTexts));
   const double share =
-      std::ceil(pace.fraction_of(machine) * static_cast<double>(s.items.wanting().size()));
+      std::ceil(pace.fraction_of(machine) * static_cast<double>(s.items.demand().wanting().size()));
   share_ = std::clamp<size_t>(static_cast<size_t>(share), 1, capacity_);
 }
 

@@ -43,7 +43,7 @@ bool was_answered(const Situation& s) {
 
 // Whether items are waiting, and each of them already has an answer.
 bool only_lacks_further_votes(const Situation& s) {
-  const auto& wanting = s.items.wanting();
+  const auto& wanting = s.items.demand().wanting();
   return !wanting.empty() && std::all_of(wanting.begin(), wanting.end(),
                                          [&](uint32_t i) { return s.items[i].votes.size() > 0; });
 }
@@ -51,8 +51,8 @@ bool only_lacks_further_votes(const Situation& s) {
 }  // namespace
 
 bool is_stuck(const Situation& s, Instant now) {
-  const bool others_may_vote =
-      s.items.wanting().empty() ? s.machines.may_return(now) : s.machines.others_may_come(now);
+  const bool others_may_vote = s.items.demand().wanting().empty() ? s.machines.may_return(now)
+                                                                  : s.machines.others_may_come(now);
   if (!s.leases.empty() || others_may_vote) return false;
   const auto& lent = s.machines.lent();
   const bool can_go_on = std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
@@ -77,22 +77,10 @@ const Error* nobody_has_the_model(const Situation& s) {
   return missing != nullptr ? missing : cannot;
 }
 
-const Item* crashes_all(const Situation& s) {
-  for (const auto& [index, since] : s.items.excluded_since()) {
-    if (has_nobody(s, s.items[index])) return &s.items[index];
-  }
-  return nullptr;
-}
-
-std::string describe_excluded(const Items& items, const Item& item) {
-  return items.name_of(item) + " failed twice on each of " + short_ids(item.excluded()) + " (" +
-         item.last_failure + ")";
-}
-
 std::string pace_note(const Situation& s, size_t redundancy) {
   constexpr double kMuchFaster = 5;
   constexpr size_t kItemsToMeasure = 20;  // The first leases mostly measure latency.
-  if (s.items.settled() < kItemsToMeasure || s.items.wanting().empty()) return "";
+  if (s.items.settled() < kItemsToMeasure || s.items.demand().wanting().empty()) return "";
   std::vector<double> speeds;
   // A fast machine is given back once it has voted on every item.
   for (const auto& [name, machine] : s.machines.known()) {
@@ -106,9 +94,6 @@ std::string pace_note(const Situation& s, size_t redundancy) {
 }
 
 WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
-  if (const Item* item = crashes_all(s)) {
-    return {describe_excluded(s.items, *item) + "; waiting for another machine"};
-  }
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
   if (lent.empty() && !s.machines.nobody_can().empty())

@@ -19,11 +19,6 @@ bool is_stuck(const Situation& situation, Instant now);
 // answered, or there is hope.
 const Error* nobody_has_the_model(const Situation& situation);
 
-// An item that nobody can try any more; null: none.
-const Item* crashes_all(const Situation& situation);
-// Which it is, for a person, and who has failed on it.
-std::string describe_excluded(const Items& items, const Item& item);
-
 // For `muster why`: says so if there are fewer fast machines than votes per item; otherwise empty.
 std::string pace_note(const Situation& situation, size_t redundancy);
 

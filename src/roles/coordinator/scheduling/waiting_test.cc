@@ -119,21 +119,6 @@ TEST_F(WaitingTest, AnAnswerOfWhoeverIsQuarantinedIsNoProofThatThereIsAModel) {
   EXPECT_EQ(verdict(), "not here");
 }
 
-// ---- An item that crashes all.
-
-TEST_F(WaitingTest, AnItemCrashesAllWhenEveryMachineIsExcludedFromIt) {
-  ready({"a1", "b1"});
-  exclude(1, "a1");
-  items.watch_excluded(now, 1);
-  EXPECT_EQ(crashes_all(situation()), nullptr) << "b1 has not tried";
-  exclude(1, "b1");
-  exclude(0, "a1");
-  exclude(0, "b1");
-  EXPECT_EQ(crashes_all(situation()), &items[1]) << "nobody watches the other";
-  EXPECT_EQ(describe_excluded(items, items[1]),
-            "task item 11 failed twice on each of a1, b1 (crashed)");
-}
-
 // ---- Each sentence that a person can be shown, and what goes before what.
 
 TEST_F(WaitingTest, NothingIsWaitedForWhileSomebodyIsAtWork) {
@@ -144,15 +129,6 @@ TEST_F(WaitingTest, NothingIsWaitedForWhileSomebodyIsAtWork) {
   EXPECT_EQ(reason(), "");
   give_back("b1");
   EXPECT_EQ(reason(), "");
-}
-
-TEST_F(WaitingTest, ForAnotherMachineWhereAnItemCrashesAll) {
-  ready({"a1"});
-  hold("a1", {1});
-  exclude(0, "a1");
-  items.watch_excluded(now, 0);
-  EXPECT_EQ(reason(true),
-            "task item 10 failed twice on each of a1 (crashed); waiting for another machine");
 }
 
 TEST_F(WaitingTest, ForAMachine) {

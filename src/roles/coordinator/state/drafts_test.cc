@@ -346,7 +346,7 @@ class SegmentsTest : public DraftsTest {
 
 TEST_F(SegmentsTest, TheSameMachinesContinueAText) {
   EXPECT_EQ(items.settled(), 0u);
-  EXPECT_EQ(items.open_tokens(), kSegmentTokens);
+  EXPECT_EQ(items.texts().open_tokens(), kSegmentTokens);
   ready({"c1", "d1", "e1", "f1", "g1"});
   ASSERT_EQ(grant(), MachineNames{"a1"});
   EXPECT_EQ(grants["a1"].items(0).prefix_size(), 4096);
@@ -425,7 +425,7 @@ class OneLongTextTest : public DraftsTest {
 
   const pb::Response full_segment = with_logprobs(kSegmentTokens, -1, true);
   ReferenceClasses classes{key};
-  Failing failing{setting.redundancy, kWait, situation(), items, settling, classes};
+  Failing failing{setting.redundancy, kWait, situation(), settling, classes};
 };
 
 TEST_F(OneLongTextTest, WithoutAThirdMachineTheGeneratorChecksTheOtherText) {
@@ -568,25 +568,6 @@ TEST_F(ThreeVotesDraftsTest, AcceptingATextAtTheEdgeOfTheToleranceIsNotCharged) 
   ask_and_reply("b1", generated({1, 3}, -3, false));
   for (const char* machine : {"c1", "d1", "e1"}) ask_and_reply(machine, generated({1, 2}));
   EXPECT_EQ(charged(), MachineNames{"a1"});
-}
-
-TEST(GenerationLimits, AnItemThatNoRecordCanHoldFailsTheJob) {
-  const auto verdict = [](const std::vector<eval::Request>& requests) {
-    auto tasks = std::make_shared<FrozenTasks>();
-    tasks->push_back({.task = "task", .items = {{.requests = requests}}});
-    Items items(2, [](const Item&) { return 2; });
-    Rng rng(1);
-    items.freeze(tasks, rng);
-    return items.too_large();
-  };
-  eval::Request request{"a", "", eval::Kind::kGenerate, {.max_tokens = 4096}};
-  EXPECT_EQ(verdict({request}), "");
-  EXPECT_EQ(verdict({request, request}), "task item 0 has other requests beside a generation");
-  request.generation.until.assign(65, "x");
-  EXPECT_THAT(verdict({request}), testing::HasSubstr("Generation.until"));
-  request.generation.max_tokens = 131'073;
-  EXPECT_EQ(verdict({request}),
-            "task item 0 asks for 131073 tokens; max_gen_toks must be 1 to 131072");
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 namespace muster::roles::coordinator {
 namespace {
 
-using Indices = Items::Indices;
+using Indices = ItemIndices;
 
 std::vector<pb::Response> answer(double loglikelihood) {
   pb::Response out;
@@ -54,13 +54,13 @@ class ItemsTest : public ::testing::Test {
 };
 
 TEST_F(ItemsTest, WantVotesUntilSoManyAgree) {
-  EXPECT_EQ(items.wanting(), (Indices{0, 1, 2}));
-  EXPECT_EQ(items.votes_wanted(), 6u);
+  EXPECT_EQ(items.demand().wanting(), (Indices{0, 1, 2}));
+  EXPECT_EQ(items.demand().votes_wanted(), 6u);
   EXPECT_EQ(add(1, vote("a", -3)), ItemVotes::Added::kNew);
   EXPECT_EQ(add(1, vote("a", -3)), ItemVotes::Added::kRepeat);
   EXPECT_EQ(items[1].needed, 1u);
   add(1, vote("b", -3));
-  EXPECT_EQ(items.wanting(), (Indices{0, 2}));
+  EXPECT_EQ(items.demand().wanting(), (Indices{0, 2}));
   EXPECT_EQ(items.settled(), 0u) << "whoever asks for it settles it";
   items.settle(1, vote("", -3), 2);
   EXPECT_EQ(items.settled(), 1u);
@@ -87,39 +87,40 @@ TEST_F(FiveMustAgreeTest, NobodyIsAskedOnceNineHaveVoted) {
   for (int i = 1; i < 9; ++i) add(0, vote("m" + std::to_string(i), -i));
   EXPECT_EQ(items[0].needed, 4u);
   add(0, vote("m9", -9));
-  EXPECT_EQ(items.wanting(), (Indices{1, 2}));
+  EXPECT_EQ(items.demand().wanting(), (Indices{1, 2}));
 }
 
 TEST_F(ItemsTest, DrawTheNextVoterWhereAnswersDifferOrAnAttemptFailed) {
   add(0, vote("a", -3));
-  EXPECT_EQ(items.by_lot(), Indices{});
+  EXPECT_EQ(items.demand().by_lot(), Indices{});
   add(0, vote("b", -4));
   items.fail(2, "c", 0, "out of memory");
-  EXPECT_EQ(items.by_lot(), (Indices{0, 2}));
+  EXPECT_EQ(items.demand().by_lot(), (Indices{0, 2}));
   items.choose(0, "d", Instant() + seconds(30));
   EXPECT_EQ(items[0].chosen, "d");
   items.settle(0, vote("", -3), 2);
-  EXPECT_EQ(items.by_lot(), Indices{2});
+  EXPECT_EQ(items.demand().by_lot(), Indices{2});
 }
 
 TEST_F(ItemsTest, KnowWhichHaveBeenTriedWithoutAnAnswerThatGivesAValue) {
   add(0, vote("a", -3, "B"));
   items.fail(1, "a", 1, "crashed");
-  EXPECT_EQ(items.tried_without_candidate(), (Indices{0, 1}));
+  EXPECT_EQ(items.demand().tried_without_candidate(), (Indices{0, 1}));
   add(0, vote("b", -3));
-  EXPECT_EQ(items.tried_without_candidate(), Indices{1});
+  EXPECT_EQ(items.demand().tried_without_candidate(), Indices{1});
 }
 
 TEST_F(ItemsTest, KnowWhereTheReferenceClassIsOutvoted) {
   add(0, vote("a", -3));
   add(0, vote("b", -5, "B"));
-  EXPECT_EQ(items.outvoted(), Indices{});
+  EXPECT_EQ(items.demand().outvoted(), Indices{});
   add(0, vote("c", -5, "B"));
-  EXPECT_EQ(items.outvoted(), Indices{0});
+  EXPECT_EQ(items.demand().outvoted(), Indices{0});
   items.set_classes({"A", "B"});
   items.recount(0, false);
-  EXPECT_EQ(items.outvoted(), Indices{});
-  EXPECT_EQ(items.wanting(), (Indices{1, 2})) << "two of a class that may give the value now";
+  EXPECT_EQ(items.demand().outvoted(), Indices{});
+  EXPECT_EQ(items.demand().wanting(), (Indices{1, 2}))
+      << "two of a class that may give the value now";
 }
 
 TEST_F(ItemsTest, ExcludeAMachineAfterTwoFailuresOnOneAlone) {
@@ -130,26 +131,21 @@ TEST_F(ItemsTest, ExcludeAMachineAfterTwoFailuresOnOneAlone) {
   EXPECT_TRUE(items[0].excludes("a"));
   EXPECT_EQ(items[0].excluded(), (std::set<std::string>{"a"}));
   EXPECT_EQ(items[0].last_failure, "alone again");
-  items.watch_excluded(Instant() + seconds(1), 0);
-  items.watch_excluded(Instant() + seconds(2), 0);
-  EXPECT_EQ(items.excluded_since().at(0), Instant() + seconds(1));
-  items.note_hope(Instant() + seconds(3), 0);
-  EXPECT_EQ(items.excluded_since().at(0), Instant() + seconds(3));
 }
 
 TEST_F(ItemsTest, AreProvisionalWhileATrustedAnswerIsEnough) {
   add(0, vote("a", -3));
-  EXPECT_EQ(items.provisional(), 0u);
+  EXPECT_EQ(items.demand().provisional(), 0u);
   enough = 1;
   items.refresh_votes_of("a");
   EXPECT_TRUE(items[0].provisional);
-  EXPECT_EQ(items.wanting(), (Indices{1, 2}));
+  EXPECT_EQ(items.demand().wanting(), (Indices{1, 2}));
   enough = 2;
   items.refresh_votes_of("b");
   EXPECT_TRUE(items[0].provisional) << "b has not voted on it";
   items.refresh_votes_of("a");
-  EXPECT_EQ(items.provisional(), 0u);
-  EXPECT_EQ(items.wanting(), (Indices{0, 1, 2}));
+  EXPECT_EQ(items.demand().provisional(), 0u);
+  EXPECT_EQ(items.demand().wanting(), (Indices{0, 1, 2}));
 }
 
 TEST_F(ItemsTest, AVoteThatIsDistrustedIsWantedAgain) {
@@ -189,22 +185,6 @@ TEST_F(ItemsTest, RememberWhoWasFirst) {
   add(0, vote("b", -3));
   EXPECT_TRUE(items[0].is_first("a"));
   EXPECT_FALSE(items[0].is_first("b"));
-}
-
-TEST_F(ItemsTest, AreNamedAsAPersonKnowsThem) {
-  EXPECT_EQ(items.name_of(items[2]), "task item 12");
-}
-
-TEST(Items, AnItemThatNoGrantHasRoomForIsTooLarge) {
-  Items items(2, [](const Item&) { return 2; });
-  auto tasks = std::make_shared<FrozenTasks>();
-  tasks->push_back({.task = "task"});
-  eval::Item& item = tasks->back().items.emplace_back();
-  item.doc_id = 7;
-  item.requests.push_back({std::string(300 << 10, 'x'), " yes"});
-  Rng rng(1);
-  items.freeze(tasks, rng);
-  EXPECT_EQ(items.too_large(), "task item 7 asks for 300 KiB of text; an item may have 256 KiB");
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace {
 // Some machine could still bring another owner to what most say.
 bool another_may_join(const Situation& s, const Item& item) {
   const auto leading = item.votes.leading_owners();
-  const bool is_full = s.items.is_full(item);
+  const bool is_full = s.items.demand().is_full(item);
   const auto& lent = s.machines.lent();
   return std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
     const std::string& name = entry.first;

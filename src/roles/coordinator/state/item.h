@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+#include "eval/item.h"
+#include "roles/coordinator/state/votes.h"
+
+namespace muster::roles::coordinator {
+
+using ItemIndices = std::set<uint32_t>;
+
+// One item of a job: what is asked, who has answered, what came of it.
+//
+// Each segment of a long text is voted on as an item of its own. The text's place among the job's
+// items holds the open segment, and in the end the whole text, which has no votes of its own.
+struct Item {
+  static constexpr int kExcludedAt = 2;  // Failures of one machine on it.
+
+  [[nodiscard]] uint32_t index() const { return requests.item(); }
+  [[nodiscard]] bool is_settled() const { return votes_at_settling > 0; }
+  // It is a settled part of a text, which does not count as a settled item.
+  [[nodiscard]] bool is_settled_segment() const;
+  // Its only request is for generated text.
+  [[nodiscard]] bool generates() const { return max_tokens > 0; }
+  [[nodiscard]] bool excludes(const std::string& machine) const;
+  [[nodiscard]] std::set<std::string> excluded() const;
+  // Its next voter is drawn by lot: some answers do not agree, an attempt has failed, or a text was
+  // repaired.
+  [[nodiscard]] bool needs_lot() const {
+    return votes.disputed() || !failures.empty() || repairs > 0;
+  }
+  // A proven machine may not answer it alone. Later segments cannot rest on a provisional one.
+  [[nodiscard]] bool needs_all_votes() const;
+  // A machine whose vote was withdrawn has not voted again.
+  [[nodiscard]] bool awaits_recheck() const;
+  // The items that were voted on: a whole text's segments, or else itself.
+  [[nodiscard]] std::vector<const Item*> parts() const {
+    return segments.empty() ? std::vector{this} : segments;
+  }
+  // Nobody had answered before this machine, or nobody has yet.
+  [[nodiscard]] bool is_first(const std::string& machine) const {
+    return first == machine || (first.empty() && votes.size() == 0);
+  }
+  [[nodiscard]] size_t text_bytes() const;  // Of its requests.
+
+  // Derives `requests` and the measures of work from `item` and `segment`.
+  void set_requests(uint32_t index, std::string_view digest);
+
+  const eval::Item* item = nullptr;
+  size_t task = 0;
+  uint32_t prefix = 0;    // The first item whose context begins like this one's; at most index().
+  uint32_t position = 0;  // In lease order, where the items of one prefix follow each other.
+  // The position at which its block begins: up to 64 items of one prefix, which the same machines
+  // should answer.
+  uint32_t block = 0;
+  pb::ItemRequests requests;
+  size_t bytes = 0;  // The measure of work: its text, plus 64 per token that may be generated.
+  uint32_t max_tokens = 0;  // That may be generated.
+  bool is_long = false;     // It has a rolling or generate request, which takes many passes.
+  ItemVotes votes;
+  std::map<std::string, int> failures;  // By machine.
+  std::string last_failure;             // What the engine said.
+  Vote value;                           // Once settled; of no machine. Its tolerance is the item's.
+  std::string first;                    // Who answered when nobody else had.
+  size_t votes_at_settling = 0;         // 0: open.
+  size_t needed = 0;                    // Agreeing votes it still wants, open leases not counted.
+  bool is_check = false;                // Adaptive: it gets all votes, whoever answers.
+  bool provisional = false;             // Adaptive: one trusted answer is all it wants.
+  bool by_machine = false;              // Every owner has voted: votes of machines count.
+  bool trusted_alone = false;           // Settled so: one trusted answer was all it wanted.
+  bool acknowledged = false;
+  bool is_reused = false;  // An earlier job computed its value. It has no votes.
+  std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
+  Instant chosen_until{};
+
+  // The members below describe a generation.
+  bool is_lengthy = false;            // See wire::is_lengthy().
+  bool has_next_sample = false;       // The next item has the same document and prompt.
+  uint32_t segment = 0;               // Its number within the text.
+  const Item* previous = nullptr;     // The segment before it.
+  std::vector<const Item*> segments;  // Of a whole text that has several.
+  uint32_t repairs = 0;
+  std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
+  bool was_deadlocked = false;     // Votes were withdrawn because no further machine could decide.
+};
+
+}  // namespace muster::roles::coordinator

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "roles/coordinator/state/item.h"
+
+namespace muster::roles::coordinator {
+
+// Which items need votes, and how many. Scheduling reads these sets instead of scanning the job.
+//
+// Invariants: wanting() = {i : needed > 0}; votes_wanted() = sum of needed; an item is provisional
+// only while it is open and needs no vote.
+class VoteDemand {
+ public:
+  // How many agreeing votes are enough for an item: --redundancy, or 1 where a trusted answer is.
+  using Enough = std::function<size_t(const Item&)>;
+
+  VoteDemand(size_t redundancy, Enough enough)
+      : redundancy_(redundancy), enough_(std::move(enough)) {}
+
+  // Sets the item's `needed` and `provisional`, and updates the sets, in logarithmic time. It must
+  // follow every change of the item or of what `enough` returns for it.
+  void refresh(Item& item);
+
+  // So many have voted on it that nobody else is asked, though they may not agree.
+  [[nodiscard]] bool is_full(const Item& item) const {
+    return item.votes.size() >= ItemVotes::most_asked(redundancy_);
+  }
+  // The items that need votes, by index and by Item::position.
+  [[nodiscard]] const ItemIndices& wanting() const { return wanting_; }
+  [[nodiscard]] const std::set<uint32_t>& wanting_positions() const { return positions_; }
+  // Subsets of wanting(): Item::needs_lot(); later segments; tried, but no answer can give a value.
+  [[nodiscard]] const ItemIndices& by_lot() const { return by_lot_; }
+  [[nodiscard]] const ItemIndices& continued() const { return continued_; }
+  [[nodiscard]] const ItemIndices& tried_without_candidate() const { return tried_; }
+  // The open items on which a majority disagrees with the reference classes.
+  [[nodiscard]] const ItemIndices& outvoted() const { return outvoted_; }
+  [[nodiscard]] size_t votes_wanted() const { return votes_wanted_; }
+  [[nodiscard]] size_t provisional() const { return provisional_; }
+  // Rises with each change that may give work, or take it away.
+  [[nodiscard]] uint64_t changes() const { return changes_; }
+
+  // Recomputes everything from the job's items.
+  void check(const std::vector<Item>& items) const;
+
+ private:
+  [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
+  void update_sets(const Item& item);
+
+  size_t redundancy_;
+  Enough enough_;
+  ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_;
+  std::set<uint32_t> positions_;
+  size_t votes_wanted_ = 0, provisional_ = 0;
+  uint64_t changes_ = 0;
+};
+
+}  // namespace muster::roles::coordinator
