@@ -9,6 +9,8 @@ if(MUSTER_SANITIZE)
 elseif(MUSTER_WHOLE)
   # A hundred pools under faults; thousands by ./dev sim.
   add_test(NAME sim.seeds COMMAND sim_seeds 1 100)
+  # A storage node retires from one researcher's job, and does not go to the other researcher.
+  add_test(NAME sim.retiring_store COMMAND sim_seeds 592951249 1)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
   add_test(NAME sim.liars COMMAND muster sim --liars 5000)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)

@@ -34,10 +34,11 @@ class MachinesAreShared final : public Checker {
     std::string coordinator;
     std::set<std::string> has, released;
     std::map<std::string, Instant> promised;  // To others, of what it has.
+    size_t barred = 0;  // Of those: storage nodes that could read its answers.
     size_t wants = 0;
   };
   struct Side {  // A researcher.
-    size_t has = 0, promised = 0, lacks = 0;
+    size_t has = 0, promised = 0, barred = 0, lacks = 0;
     std::vector<const Share*> jobs;
   };
 
@@ -45,6 +46,9 @@ class MachinesAreShared final : public Checker {
     const bool any_intruder = std::any_of(plan_.nodes.begin(), plan_.nodes.end(),
                                           [](const NodePlan& one) { return !one.acts.empty(); });
     return !any_intruder && world_.now() > plan_.healed + kSoon;
+  }
+  [[nodiscard]] bool is_store(const std::string& machine) const {
+    return std::ranges::count(members(), machine, &Node::machine) > 0;
   }
   void note(const pb::Lend& lend, const std::string& coordinator) {
     Share& share = shares_[wire::run_key(lend.key())];
@@ -57,6 +61,11 @@ class MachinesAreShared final : public Checker {
       promised[machine] = before == share.promised.end() ? world_.now() : before->second;
     }
     share.promised = std::move(promised);
+    share.barred = 0;
+    for (const pb::Loan& loan : lend.loans()) {
+      const bool retires = share.promised.contains(loan.machine());
+      if (retires && loan.reads_answers() && is_store(loan.machine())) ++share.barred;
+    }
   }
   void note(const pb::WantWorkers& want, const std::string& coordinator) {
     Share& share = shares_[wire::run_key(want.key())];
@@ -71,6 +80,7 @@ class MachinesAreShared final : public Checker {
       Side& side = sides[world_.node("server").database.rows.at(run.job).researcher()];
       side.has += share.has.size();
       side.promised += share.promised.size();
+      side.barred += share.barred;
       side.lacks += share.wants > share.has.size() ? share.wants - share.has.size() : 0;
       side.jobs.push_back(&share);
     }
@@ -78,11 +88,6 @@ class MachinesAreShared final : public Checker {
   }
   // Whether one of its machines is of use to the other; stores are lent by a rule of their own.
   [[nodiscard]] bool has_for(const Side& rich, const Side& poor) const {
-    const auto stores = members();
-    const auto is_store = [&](const std::string& machine) {
-      return std::any_of(stores.begin(), stores.end(),
-                         [&](const Node* store) { return store->machine == machine; });
-    };
     for (const Share* from : rich.jobs) {
       for (const std::string& machine : from->has) {
         if (from->promised.contains(machine) || is_store(machine)) continue;
@@ -95,11 +100,12 @@ class MachinesAreShared final : public Checker {
     }
     return false;
   }
-  // There are two researchers: what one is to give back goes to the other, but for a machine that
-  // is to become a store where one is missing. That one is his until it has worked off its lease.
+  // What one of the two researchers gives back goes to the other, unless it retires for storage:
+  // it is barred, or replaces a missing storage node. Such a machine counts for its present holder.
+  // Once it is given back, the shares must be even without it.
   [[nodiscard]] bool is_unfair(const Side& rich, const Side& poor) const {
-    const size_t to_store = poor.promised > 0 && members().size() < 2 ? 1 : 0;
-    const size_t to_rich = poor.promised - to_store;
+    const size_t to_store = poor.promised > poor.barred && members().size() < 2 ? 1 : 0;
+    const size_t to_rich = poor.promised - poor.barred - to_store;
     const size_t of_rich = rich.has - rich.promised + to_rich,
                  of_poor = poor.has - to_rich + rich.promised;
     return of_rich >= of_poor + 2 && poor.lacks > rich.promised && has_for(rich, poor);

@@ -147,5 +147,25 @@ TEST_F(FairShareTest, ItsCoordinatorIsTold) {
   EXPECT_EQ(lend_message(pool_.situation(), pool_.jobs.at("k1").row).retiring_size(), 0);
 }
 
+// The workers are of a release that does not encrypt its answers.
+TEST(FairShare, AStorageNodeThatCouldReadAnswersRetiresToNobody) {
+  PoolForTest pool({"a"});
+  for (const std::string job : {"j", "k"}) {
+    pool.commit(job, [&](pb::JobRow& row) { row.set_researcher(job); });
+    pool.want(job, 9);
+  }
+  for (const std::string machine : {"a", "b", "c", "d"}) {
+    pool.join(machine);
+    pool.loans.lend(machine, machine < "c" ? "j" : "k");
+  }
+  const pb::Lend lend = lend_message(pool.situation(), pool.jobs.at("j").row);
+  ASSERT_EQ(lend.retiring_size(), 1);
+  EXPECT_EQ(lend.retiring(0), "a");
+  EXPECT_TRUE(recalls(pool.situation()).empty()) << "2 against 2";
+  (void)pool.loans.take_back("a");
+  EXPECT_TRUE(next_loans(pool.situation(), true).empty());
+  EXPECT_TRUE(recalls(pool.situation()).empty()) << "1 against 2";
+}
+
 }  // namespace
 }  // namespace muster::roles::server
