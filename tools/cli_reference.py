@@ -35,9 +35,8 @@ USAGE_WITHOUT_ARGUMENTS = re.compile(r"^Usage: [a-z -]+ \[OPTIONS\]\n", re.MULTI
 COMMAND_ROWS = re.compile(r"(?:^ {2,4}[a-z].*\n(?: {9,}.*\n)*)+", re.MULTILINE)
 # The flags that an earlier command describes: "  As for 'muster run': --ip, --port".
 CROSS_REFERENCE = re.compile(r"^  As for '[^']+':(.*(?:\n {9,}.*)*)", re.MULTILINE)
-# Stands for every flag of an earlier command: "  All flags of 'muster status'".
-ALL_FLAGS = re.compile(r"^  All flags of '([^']+)'$", re.MULTILINE)
-ARGUMENT_ROW = re.compile(r"^  [A-Z_]+ {2,}.*\n(?: {9,}.*\n)*", re.MULTILINE)
+# Fewer shared flags are described again, which saves the reader a look-up.
+MIN_REFERENCED_FLAGS = 3
 # The only part of the description of --config that differs between commands.
 CONFIG_SECTION = re.compile(r"such as \[\w+\]")
 HELP_WIDTH = 100
@@ -92,29 +91,23 @@ def row_key(row: str) -> str:
 
 
 class SharedRows:
-    """Remembers the rows of earlier commands, so that each is printed once."""
+    """Remembers the rows of earlier commands, so that long runs of shared flags are printed once."""
 
     def __init__(self) -> None:
         self._first_use: dict[str, Command] = {}
-        self._options: dict[Command, set[str]] = {}
 
     def replace(self, text: str, command: Command) -> str:
-        """Drops the arguments that an earlier command describes, and replaces such options by references."""
-        for row in ARGUMENT_ROW.findall(text):
-            if self._first_use.setdefault(row_key(row), command) != command:
+        """Replaces options by a reference to the earlier command that describes them, if they are many."""
+        shared: dict[Command, list[str]] = {}
+        for row in OPTION_ROW.findall(text):
+            shared.setdefault(self._first_use.setdefault(row_key(row), command), []).append(row)
+        lines = []
+        for source, rows in shared.items():
+            if source == command or len(rows) < MIN_REFERENCED_FLAGS:
+                continue
+            for row in rows:
                 text = text.replace(row, "")
-        rows = {row_key(row): row for row in OPTION_ROW.findall(text)}
-        included = [other for other, keys in self._options.items() if len(keys) > 1 and keys.issubset(rows)]
-        base = max(included, key=lambda other: len(self._options[other]), default=None)
-        self._options[command] = set(rows)
-        names: dict[Command, list[str]] = {}
-        for key, row in rows.items():
-            if (source := self._first_use.setdefault(key, command)) != command:
-                text = text.replace(row, "")
-                if base is None or key not in self._options[base]:
-                    names.setdefault(source, []).extend(OPTION_NAMES.findall(row))
-        lines = [f"  All flags of '{' '.join(base)}'"] if base else []
-        lines += [f"  As for '{' '.join(source)}': {', '.join(flags)}" for source, flags in names.items()]
+            lines.append(f"  As for '{' '.join(source)}': {', '.join(OPTION_NAMES.findall(''.join(rows)))}")
         return text + "\n" + "".join(wrap(line, DESCRIPTION_INDENT) for line in lines)
 
 
@@ -159,8 +152,6 @@ def read_flags(page: str) -> dict[Command, set[str]]:
     flags: dict[Command, set[str]] = {}
     for title, text in SECTION.findall(split_page(page)[1]):
         rows = ["-h, --help", *OPTION_NAMES.findall(text), *CROSS_REFERENCE.findall(text)]
-        for base in ALL_FLAGS.findall(text):
-            rows.extend(flags[tuple(base.split())])
         flags[tuple(title.split())] = {name.strip() for row in rows for name in row.split(",")}
     return flags
 

@@ -65,12 +65,19 @@ class Reference(Tree):
         self.assertTrue(text.startswith("# Commands\n") and text.endswith("The end.\n"))
         self.assertNotIn(str(self.root), text)
 
-    def test_describes_a_shared_flag_once_and_omits_examples(self):
+    def test_describes_a_single_shared_flag_again(self):
         self.write("bin/muster", MUSTER.replace("-h,--help  Help", "--all  All"))
+        self.generate()
+        self.assertEqual(self.page.read_text().count("--all  All"), 2)
+
+    def test_refers_directly_to_many_shared_flags_and_omits_examples(self):
+        rows = "--all  All\n  --ip  Host\n  --port  Port"
+        self.write("bin/muster", MUSTER.replace("--all  All", rows).replace("-h,--help  Help", rows))
+        self.write("bin/muster-engine", ENGINE.replace("--model DIR  Model", rows))
         self.generate()
         text = self.page.read_text()
         self.assertEqual(text.count("--all  All"), 1)
-        self.assertIn("Usage: ls\n\n  As for 'muster run': --all\n```", text)
+        self.assertEqual(text.count("\n\n  As for 'muster run': --all, --ip, --port\n```"), 2)
         self.assertIn("Subcommands:\n  ls|list\n```", text)
 
     def test_check_fails_when_a_help_text_changes_and_writes_nothing(self):
