@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 #include <vector>
-#include "eval/foreign_settings.h"
+#include "base/generation/foreign_settings.h"
 #include "eval/generation_settings.h"
 
 namespace muster::eval {
@@ -13,32 +13,21 @@ namespace {
 
 constexpr size_t kMaxKwargsBytes = 2048, kMaxStopStrings = 16, kMaxStopStringBytes = 256;
 
-// In lm-eval's order of priority.
-constexpr const char* kLengthKeys[] = {"max_gen_toks", "max_new_tokens", "max_tokens",
-                                       "max_completion_tokens"};
-
 tl::unexpected<Error> bad_setting(const std::string& key, const std::string& expected) {
   return fail(Code::kUnsupported, key + " must be " + expected);
 }
 
 Status check_setting_key(const std::string& key, const Json& value, bool samples) {
   const auto is_key = [&](const char* known) { return key == known; };
-  if (std::ranges::any_of(kLengthKeys, is_key) || key == "until" || key == "do_sample" ||
+  if (std::ranges::any_of(kTokenLimitKeys, is_key) || key == "until" || key == "do_sample" ||
       key == "suppress_tokens" ||
       std::ranges::any_of(kGenerationSettings, is_key, &GenerationSetting::name)) {
     return {};
   }
   for (const ForeignSetting& foreign : kForeignSettings) {
-    if (key != foreign.name) continue;
-    if (!foreign.has_effect(value) || (foreign.is_for_sampling && !samples)) return {};
+    if (key == foreign.name && !foreign.has_effect(value, samples)) return {};
   }
-  std::string applied = "until, max_gen_toks, suppress_tokens, do_sample";
-  for (const GenerationSetting& setting : kGenerationSettings) {
-    applied.append(&setting == std::end(kGenerationSettings) - 1 ? " and " : ", ")
-        .append(setting.name);
-  }
-  return fail(Code::kUnsupported,
-              "'" + key.substr(0, 64) + "' is not supported; the pool applies " + applied);
+  return fail(Code::kUnsupported, unsupported_setting(key));
 }
 
 Result<std::vector<std::string>> stop_strings(const Json& until) {
@@ -56,7 +45,7 @@ Result<std::vector<std::string>> stop_strings(const Json& until) {
 }
 
 Result<uint32_t> token_budget(const Json& kwargs) {
-  for (const char* key : kLengthKeys) {
+  for (const char* key : kTokenLimitKeys) {
     if (get_or_null(kwargs, key).is_null()) continue;
     const double tokens = kwargs[key].is_number() ? kwargs[key].get<double>() : 0;
     if (tokens >= 1 && tokens <= kMaxGeneratedTokens && tokens == std::floor(tokens))
@@ -88,6 +77,19 @@ Status read_sampling(const Json& kwargs, Generation& generation) {
 
 }  // namespace
 
+std::string applied_settings() {
+  std::string names = "until, max_gen_toks, suppress_tokens, do_sample";
+  for (const GenerationSetting& setting : kGenerationSettings) {
+    names.append(&setting == std::end(kGenerationSettings) - 1 ? " and " : ", ")
+        .append(setting.name);
+  }
+  return names;
+}
+
+std::string unsupported_setting(const std::string& key) {
+  return "'" + key.substr(0, 64) + "' is not supported; the pool applies " + applied_settings();
+}
+
 Result<Json> parse_gen_kwargs(std::string_view text) {
   if (text.empty()) return Json::object();
   auto kwargs = parse_json(text, kMaxKwargsBytes);
@@ -97,7 +99,7 @@ Result<Json> parse_gen_kwargs(std::string_view text) {
 
 std::vector<std::string> token_limit_keys(const Json& kwargs) {
   std::vector<std::string> keys;
-  for (const char* key : kLengthKeys) {
+  for (const char* key : kTokenLimitKeys) {
     if (!get_or_null(kwargs, key).is_null()) keys.emplace_back(key);
   }
   return keys;

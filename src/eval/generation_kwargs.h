@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/json.h"
@@ -10,6 +11,16 @@
 namespace muster::eval {
 
 constexpr uint32_t kDefaultGeneratedTokens = 256;  // lm-eval's max_gen_toks.
+
+// The names of max_gen_toks, in lm-eval's order of priority.
+inline constexpr const char* kTokenLimitKeys[] = {"max_gen_toks", "max_new_tokens", "max_tokens",
+                                                  "max_completion_tokens"};
+
+// "until, max_gen_toks, ... and frequency_penalty"
+std::string applied_settings();
+
+// The message for a generation setting that the pool does not apply, on every route.
+std::string unsupported_setting(const std::string& key);
 
 // The JSON object of pb::JobRequest.gen_kwargs. Empty text is an empty object.
 Result<Json> parse_gen_kwargs(std::string_view text);

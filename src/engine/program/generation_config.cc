@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/generation/foreign_settings.h"
 #include "base/json.h"
 #include "engine/program/requests.h"
 
@@ -10,37 +11,17 @@ namespace {
 
 constexpr size_t kMaxGenerationConfigBytes = 16u << 20;
 
-// Each of these has no effect if it is null or has the given value.
 Status check_generation_settings(const Json& settings) {
-  const Json none, empty = Json::array();
-  const Json neutral = {{"min_length", 0},
-                        {"min_new_tokens", 0},
-                        {"no_repeat_ngram_size", 0},
-                        {"encoder_no_repeat_ngram_size", 0},
-                        {"encoder_repetition_penalty", 1},
-                        {"guidance_scale", 1},
-                        {"penalty_alpha", 0},
-                        {"token_healing", false},
-                        {"remove_invalid_values", false},
-                        {"suppress_tokens", empty},
-                        {"begin_suppress_tokens", empty},
-                        {"bad_words_ids", none},
-                        {"force_words_ids", none},
-                        {"constraints", none},
-                        {"sequence_bias", none},
-                        {"forced_bos_token_id", none},
-                        {"forced_eos_token_id", none},
-                        {"exponential_decay_length_penalty", none},
-                        {"stop_strings", none},
-                        {"force_bos_token_to_be_generated", false},
-                        {"dola_layers", none},
-                        {"watermarking_config", none}};
-  for (const auto& setting : neutral.items()) {
-    const Json& value = get_or_null(settings, setting.key());
-    if (value.is_null() || value == setting.value()) continue;
-    return fail(Code::kUnsupported, setting.key() + " is not implemented");
+  for (const ForeignSetting& foreign : kForeignSettings) {
+    // No engine applies these two, so falling back to another one would change nothing.
+    const std::string name(foreign.name);
+    if (name == "max_time" || name == "num_return_sequences") continue;
+    if (foreign.has_effect(get_or_null(settings, foreign.name), /*samples=*/false))
+      return fail(Code::kUnsupported, name + " is not implemented");
   }
-  return {};
+  // This engine takes suppressed tokens only from a request, which is where a pool puts them.
+  if (get_or_null(settings, "suppress_tokens").empty()) return {};
+  return fail(Code::kUnsupported, "suppress_tokens is not implemented");
 }
 
 Result<GenerationConfig> parse_generation_config(std::string_view text) {

@@ -3,8 +3,8 @@
 #include <optional>
 
 #include <algorithm>
+#include "base/generation/foreign_settings.h"
 #include "base/model_file.h"
-#include "eval/foreign_settings.h"
 #include "eval/generation_settings.h"
 #include "wire/generation_limits.h"
 #include "wire/pages/item_requests.h"
@@ -23,8 +23,8 @@ class GenerationReader {
       : file_(file), config_(config), fallback_(fallback) {}
 
   GenerationDefaults read() && {
-    for (const eval::ForeignSetting& foreign : eval::kForeignSettings) {
-      if (!foreign.has_effect(setting(foreign.name))) continue;
+    for (const ForeignSetting& foreign : kForeignSettings) {
+      if (!foreign.has_effect(setting(foreign.name), /*samples=*/true)) continue;
       object("sets", foreign.name, foreign.is_for_sampling ? kSampledText : kAllText);
     }
     pb::Generation& generation = defaults_.generation = wire::to_message(read_numeric());

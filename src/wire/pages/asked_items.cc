@@ -4,6 +4,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/generation/foreign_settings.h"
 #include "base/printable.h"
 #include "eval/generation_kwargs.h"
 #include "eval/generation_settings.h"
@@ -90,6 +91,12 @@ Status read_asked_generate(const Json& json, pb::Request& out) {
                                         "max_tokens", "do_sample",       "seed",
                                         "repeat",     "suppress_tokens", "think_end_token"};
   for (const auto& setting : eval::kGenerationSettings) keys.emplace_back(setting.name);
+  const bool may_sample = get_or_null(json, "do_sample") != false;
+  for (const ForeignSetting& foreign : kForeignSettings) {
+    if (foreign.has_effect(get_or_null(json, foreign.name), may_sample))
+      return fail(Code::kDataLoss, eval::unsupported_setting(foreign.name));
+    keys.emplace_back(foreign.name);
+  }
   MUSTER_TRY_STATUS(check_keys(json, keys));
   out.set_kind(pb::REQUEST_KIND_GENERATE);
   MUSTER_TRY(*out.mutable_context(), get_string(json, "context"));

@@ -1,29 +1,30 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "base/json.h"
 
-namespace muster::eval {
+namespace muster {
 
-// A generation setting of transformers that the pool does not apply.
+// A generation setting of transformers that neither the pool nor the native engine applies.
+// Requests, a model's generation_config.json and the Python code are all checked against this
+// table. eval/generation_settings.h has the settings that are applied.
 struct ForeignSetting {
   const char* name;
   std::optional<double> neutral = std::nullopt;  // A value with which it has no effect.
   bool is_for_sampling = false;                  // It has no effect on greedy decoding.
+  std::optional<double> also_neutral = std::nullopt;
 
-  [[nodiscard]] bool has_effect(const Json& value) const {
+  [[nodiscard]] bool has_effect(const Json& value, bool samples) const {
+    if (is_for_sampling && !samples) return false;
     if (!value.is_number()) return value.is_boolean() ? value.get<bool>() : !value.empty();
-    // min_length counts the prompt, which has at least one token.
-    return value.get<double>() != neutral &&
-           !(name == std::string_view("min_length") && value == 1);
+    return value.get<double>() != neutral && value.get<double>() != also_neutral;
   }
 };
 
 // lm-eval overrides max_length and pad_token_id.
 inline constexpr ForeignSetting kForeignSettings[] = {
-    {"min_length", 0},
+    {"min_length", 0, false, 1},  // It counts the prompt, which has at least one token.
     {"min_new_tokens", 0},
     {"max_time"},
     {"stop_strings"},
@@ -47,9 +48,9 @@ inline constexpr ForeignSetting kForeignSettings[] = {
     {"exponential_decay_length_penalty"},
     {"begin_suppress_tokens"},
     {"sequence_bias"},
-    {"token_healing"},
+    {"token_healing", 0},
     {"guidance_scale", 1},
     {"watermarking_config"},
 };
 
-}  // namespace muster::eval
+}  // namespace muster
