@@ -104,18 +104,8 @@ bool has_unbundled_default(const eval::Task& task) {
   return task.is_bundled && task.default_fewshot > 0;
 }
 
-Status set_tasks_and_options(const RunOptions& run, pb::JobRequest& request) {
-  if (run.limit) request.set_limit(*run.limit);
-  if (run.num_fewshot) request.set_num_fewshot(static_cast<int32_t>(*run.num_fewshot));
-  if (run.fewshot_seed) request.set_fewshot_seed(*run.fewshot_seed);
-  if (run.sampling_seed) request.set_sampling_seed(*run.sampling_seed);
-  request.set_gen_kwargs(run.gen_kwargs);
-  if (run.repeats > 1) request.set_repeats(run.repeats);
-  request.set_think_end_token(run.think_end_token);
+Status set_selected_tasks(const RunOptions& run, pb::JobRequest& request) {
   if (run.lm_eval) {
-    *request.mutable_lm_eval() = *run.lm_eval;
-    if (run.python_seed) request.mutable_lm_eval()->set_python_seed(*run.python_seed);
-    if (run.numpy_seed) request.mutable_lm_eval()->set_numpy_seed(*run.numpy_seed);
     request.mutable_lm_eval()->mutable_selection()->Assign(run.tasks.begin(), run.tasks.end());
     for (const std::string& word : run.tasks) request.add_tasks(wire::fit_text(word, 64));
     return {};
@@ -156,9 +146,17 @@ std::optional<pb::JobRequest> without_default_examples(const pb::JobRequest& req
   return fallback;
 }
 
+pb::JobRequest job_options_of(const RunOptions& run) {
+  pb::JobRequest request = run.options;
+  if (run.limit) request.set_limit(*run.limit);
+  if (run.num_fewshot) request.set_num_fewshot(static_cast<int32_t>(*run.num_fewshot));
+  if (!run.lm_eval) request.clear_lm_eval();  // Its seeds are for other tasks of the command.
+  return request;
+}
+
 Result<pb::JobRequest> make_request(const RunOptions& options) {
-  pb::JobRequest request;
-  MUSTER_TRY_STATUS(set_tasks_and_options(options, request));
+  pb::JobRequest request = job_options_of(options);
+  MUSTER_TRY_STATUS(set_selected_tasks(options, request));
   MUSTER_TRY_STATUS(set_model_and_options(options, request));
   request.set_adaptive(options.redundancy == "auto");
   if (!options.redundancy.empty())

@@ -19,20 +19,17 @@ struct RunOptions {
   std::vector<std::string> tasks;  // Names of tasks and groups, and patterns.
   std::optional<double> limit;
   std::optional<int64_t> num_fewshot;
-  std::optional<uint32_t> fewshot_seed;             // Absent: 1234.
-  std::optional<uint64_t> sampling_seed;            // Absent: 1234.
-  std::optional<uint32_t> python_seed, numpy_seed;  // As in pb::LmEvalOptions.
-  std::string gen_kwargs;                           // As in pb::JobRequest.
+  pb::JobRequest options;  // Only the fields of wire::kJobOptions, except the two above.
+  bool lm_eval = false;    // lm-eval makes the prompts, so no name in `tasks` is a built-in task.
   std::string redundancy;  // Votes per item, "auto", or empty for the pool's default.
   double quorum_wait_seconds = 30;
   std::string username;
   bool force = false;
   bool is_private = false;
-  // These three are as in pb::JobRequest. With `lm_eval`, no name in `tasks` is a built-in task.
-  std::optional<pb::LmEvalOptions> lm_eval;
-  uint32_t repeats = 0;
-  std::string think_end_token;
 };
+
+// A request with only the job options.
+pb::JobRequest job_options_of(const RunOptions& run);
 
 // Checks the words and turns them into a request: tasks and shots are known, a directory is a model
 // that muster-engine reads, and is pinned by its bytes. kUnsupported or kNotFound says what cannot

@@ -4,6 +4,7 @@
 #include "eval/model_name.h"
 #include "results/run_settings.h"
 #include "results/score_sections.h"
+#include "wire/job_options.h"
 #include "wire/model/option_values.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
@@ -52,7 +53,7 @@ void add_environment(const pb::JobRow& row, Json& out) {
   if (const uint32_t length = row.model().options().max_length()) out["max_length"] = length;
 }
 
-void add_chat_settings(const pb::LmEvalOptions& chat, const Json& configs, Json& out) {
+void add_chat_settings(const pb::JobRequest& request, const Json& configs, Json& out) {
   const auto add_with_hash = [&](const std::string& key, const std::string& text) {
     out[key] = text.empty() ? Json() : Json(text);
     out[key + "_sha"] = text.empty() ? Json() : Json(sha256(text).hex());
@@ -62,9 +63,14 @@ void add_chat_settings(const pb::LmEvalOptions& chat, const Json& configs, Json&
     const Json& text = get_or_null(config, "chat_template");
     if (text.is_string()) chat_template = text.get<std::string>();
   }
-  add_with_hash("system_instruction", chat.system_instruction());
-  out["fewshot_as_multiturn"] =
-      chat.apply_chat_template() ? Json(chat.fewshot_as_multiturn()) : Json();
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (!option.is_prompt_argument) continue;
+    const Json value = option.get(request);
+    if (option.type == wire::JobOption::Type::kText)
+      add_with_hash(option.key, value.is_null() ? "" : wire::plain_text(value));
+    if (option.follows_template)
+      out[option.key] = request.lm_eval().apply_chat_template() ? Json(value == true) : Json();
+  }
   add_with_hash("chat_template", chat_template);
 }
 
@@ -176,7 +182,7 @@ Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& co
   out["model_source"] = "hf";
   out["model_name"] = names.result_name();
   out["model_name_sanitized"] = folder_name(names.result_name());
-  add_chat_settings(row.request().lm_eval(), configs, out);
+  add_chat_settings(row.request(), configs, out);
   out["total_evaluation_time_seconds"] = std::to_string(wire::seconds_taken(row));
   out["muster"] = about_muster(row);
   return out;

@@ -5,6 +5,8 @@
 
 #include "base/digest.h"
 #include "base/printable.h"
+#include "eval/text.h"
+#include "wire/job_options.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -27,13 +29,15 @@ std::string brief_value(const Json& value) {
 }
 
 std::string setting_phrase(const std::string& key, const Json& value) {
-  if (key == "apply_chat_template")
-    return "chat template" + (value.is_string() ? " " + brief_value(value) : "");
-  if (key == "system_instruction") return "system prompt " + brief_value(value);
-  if (key == "fewshot_as_multiturn") return "examples as turns";
-  if (key == "think_end_token") return "thinking ends at " + brief_value(value);
-  if (key == "repeats") return brief_value(value) + " samples";
-  return "lm-eval " + printable(value.get<std::string>());
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (key != option.key || value.is_boolean() != (option.type == wire::JobOption::Type::kSwitch))
+      continue;
+    const std::string phrase = option.phrase;
+    return phrase.find("{}") != std::string::npos
+               ? eval::replace_all(phrase, "{}", brief_value(value))
+               : eval::replace_all(phrase, "{text}", printable(wire::plain_text(value)));
+  }
+  return key;
 }
 
 Phrases setting_phrases(const Json& settings) {
@@ -64,42 +68,39 @@ std::string join_phrases(const Phrases& phrases, const Phrases& except = {}) {
 
 Json run_settings(const pb::JobRequest& request) {
   Json settings = Json::object();
-  const auto add_text = [&](const char* key, const std::string& text) {
-    if (!text.empty()) settings[key] = text;
-  };
-  const auto add_object = [&](const char* key, const std::string& text) {
-    const auto object = parse_json(text, text.size());
-    if (object && object->is_object() && !object->empty()) settings[key] = *object;
-  };
-  const pb::LmEvalOptions& chat = request.lm_eval();
-  if (chat.apply_chat_template()) settings["apply_chat_template"] = true;
-  add_text("apply_chat_template", chat.template_name());
-  add_text("system_instruction", chat.system_instruction());
-  if (chat.fewshot_as_multiturn()) settings["fewshot_as_multiturn"] = true;
-  add_object("chat_template_args", chat.template_args());
-  add_text("think_end_token", request.think_end_token());
-  add_object("gen_kwargs", request.gen_kwargs());
-  if (request.repeats() > 1) settings["repeats"] = request.repeats();
-  add_text("lm_eval_version", chat.version());
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.comparison != wire::JobOption::Comparison::kSeparates) continue;
+    if (Json value = option.get(request); !value.is_null()) settings[option.key] = std::move(value);
+  }
   return settings;
 }
 
 Json public_settings(const pb::JobRequest& request) {
   Json settings = run_settings(request);
-  const std::string& prompt = request.lm_eval().system_instruction();
-  if (wire::route_of(request).read_by == wire::ReadBy::kOwner && !prompt.empty())
-    settings["system_instruction"] = digest_tag(prompt);
+  if (wire::route_of(request).read_by != wire::ReadBy::kOwner) return settings;
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.is_private && settings.contains(option.key))
+      settings[option.key] = digest_tag(wire::plain_text(settings[option.key]));
+  }
   return settings;
 }
 
 Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task) {
   Json settings = public_settings(request);
-  if (task.num_fewshot() == 0) settings.erase("fewshot_as_multiturn");
-  const auto output = eval::to_output(task.output_type());
-  if (output != eval::Output::kGenerate && output != eval::Output::kUnscored) {
-    for (const char* key : {"think_end_token", "gen_kwargs", "repeats"}) settings.erase(key);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (!option.applies_to(task)) settings.erase(option.key);
   }
   return settings;
+}
+
+std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task) {
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.comparison != wire::JobOption::Comparison::kUnranks || !option.applies_to(task))
+      continue;
+    const Json value = option.get(request);
+    if (!value.is_null() && (!option.fallback || value != *option.fallback)) return option.phrase;
+  }
+  return "";
 }
 
 std::string settings_id(const Json& settings) {

@@ -5,14 +5,8 @@
 #include "base/json.h"
 #include "wire/pb.h"
 
-// The settings of chat and generation that make scores incomparable. They form a JSON object with
-// those of these keys that are set, so that of a default run is empty:
-//
-//   apply_chat_template   true, or the template's name
-//   system_instruction, think_end_token, lm_eval_version   text
-//   fewshot_as_multiturn  true
-//   chat_template_args, gen_kwargs   objects
-//   repeats               at least 2
+// Which scores are comparable, by the rows of wire::kJobOptions. The settings of a run are a JSON
+// object with the options that separate scores, by key. That of a default run is empty.
 namespace muster::results {
 
 Json run_settings(const pb::JobRequest& request);
@@ -22,6 +16,9 @@ Json public_settings(const pb::JobRequest& request);
 
 // Those of public_settings() that can change the score of this task or group.
 Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task);
+
+// Why an option, such as a seed, keeps this score from being ranked. Empty if none does.
+std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task);
 
 // 16 hex digits that identify the settings. Empty for a default run.
 std::string settings_id(const Json& settings);

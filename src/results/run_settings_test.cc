@@ -7,6 +7,7 @@
 
 #include "results/main_scores.h"
 #include "results/summary.h"
+#include "wire/job_options.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 
@@ -53,6 +54,26 @@ TEST(RunSettings, SeparateExactlyTheScoresThatTheyCanChange) {
     EXPECT_EQ(ids.size(), distinct);
     EXPECT_EQ(labels.size(), distinct);
     EXPECT_EQ(keys.size(), distinct);
+  }
+}
+
+TEST(RunSettings, SweepsRankingsAndComparisonsFollowTheTable) {
+  using Comparison = wire::JobOption::Comparison;
+  const Json examples = Json::parse(R"([true, "x", {"a": 1}, 2, 7])");  // By JobOption::Type.
+  pb::JobRow plain = chat_run("generate_until");
+  plain.clear_request();
+  const pb::TaskResult& task = plain.result().tasks(0);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    SCOPED_TRACE(option.field);
+    pb::JobRow run = plain;
+    option.set(examples[static_cast<size_t>(option.type)], *run.mutable_request());
+    const Json settings = score_settings(run.request(), task);
+    const bool separates = option.comparison == Comparison::kSeparates;
+    EXPECT_EQ(!settings_id(settings).empty(), separates);
+    EXPECT_EQ(!describe_difference(settings, Json::object()).empty(), separates);
+    EXPECT_TRUE(!separates || main_scores(run).at(0).key != main_scores(plain).at(0).key);
+    EXPECT_EQ(!why_not_default(run.request(), task).empty(),
+              option.comparison == Comparison::kUnranks);
   }
 }
 

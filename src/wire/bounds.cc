@@ -13,6 +13,7 @@
 #include "base/model_options.h"
 #include "base/printable.h"
 #include "wire/generation_limits.h"
+#include "wire/job_options.h"
 #include "wire/join.h"
 #include "wire/most_asked.h"
 #include "wire/score_limits.h"
@@ -37,7 +38,7 @@ constexpr size_t kTokens = 1000, kUses = 1000;
 constexpr size_t kSharedFiles = 256;                // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
 constexpr size_t kDrafts = 16;                      // Of one item: one per vote at most.
-constexpr size_t kMetrics = kMaxMetrics, kGroups = 64, kGenKwargs = 4096, kKinds = 8;
+constexpr size_t kMetrics = kMaxMetrics, kGroups = 64, kKinds = 8;
 constexpr size_t kFeatures = 128;
 
 constexpr Bound name(const char* field) { return {field, kName}; }
@@ -89,15 +90,9 @@ const std::vector<Bound> kListedBounds = {
     name("JobRequest.username"),
     binary("JobRequest.manifest"),
     list("JobRequest.kinds", kKinds),
-    {"JobRequest.gen_kwargs", kGenKwargs},
     names("JobRequest.groups", kGroups),
-    {"JobRequest.think_end_token", kClass},
     list("JobRequest.features", kFeatures),
-    name("LmEvalOptions.version"),
     {"LmEvalOptions.selection", kBinary, kItems},
-    name("LmEvalOptions.template_name"),
-    {"LmEvalOptions.system_instruction", 8192},
-    {"LmEvalOptions.template_args", kGenKwargs},
     name("ResolvedTasks.version"),
     names("ResolvedTasks.tasks", kTasks),
     names("ResolvedTasks.groups", kGroups),
@@ -573,6 +568,10 @@ const std::vector<Bound>& bounds() {
       if (option.type != ModelOption::Type::kText) continue;
       rows.push_back(
           {option_names.emplace_back("ModelOptions.").append(option.field).c_str(), kModel});
+    }
+    for (const JobOption& option : kJobOptions) {
+      if (option.type == JobOption::Type::kText || option.type == JobOption::Type::kObject)
+        rows.push_back({option_names.emplace_back(option.qualified_field()).c_str(), option.bound});
     }
     return rows;
   }();

@@ -16,7 +16,7 @@
 #: test install        install the wheel, the .deb, the tarball and the source outside the checkout, and run a job with each, also on glibc 2.28
 #: test versions       the Python code with the oldest and the newest supported packages; needs micromamba
 #: test arm            the native engine gives the same bits on aarch64 (under qemu), with clang, and on each instruction set
-#: test --rewrite      accept new output of the interaction scripts; then read the diff
+#: test --rewrite      accept new output of the interaction scripts, and regenerate Python's option tables; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
 source tools/dev/lib/conda.sh
@@ -106,7 +106,7 @@ test_reference() {  # [statistics]
 cmd_test() {
   local names=${1:-}
   case "$names" in
-    --rewrite) setup_build; setup_tests; build sanitize; MUSTER_REWRITE=1 run ctest --test-dir build/sanitize -R interaction --output-on-failure; return ;;
+    --rewrite) setup_build; setup_tests; build sanitize; MUSTER_REWRITE=1 run ctest --test-dir build/sanitize -R 'interaction|PythonHasTheSameTables' --output-on-failure; return ;;
     reference) test_reference "${2:-}"; return ;;
     install) test_install; return ;;
     versions) test_versions; return ;;

@@ -5,11 +5,13 @@ export const kGenerationFields = [
   ['max_gen_toks', 'Token limit'], ['temperature', 'Temperature'], ['top_p', 'top_p'], ['top_k', 'top_k'], ['min_p', 'min_p'],
   ['presence_penalty', 'Presence penalty'], ['frequency_penalty', 'Frequency penalty'], ['repetition_penalty', 'Repetition penalty'],
 ] as const;
+// The options that add text to the prompts. `name` is the one in the URL, and `key` the one in the API.
+export const kPromptTexts = [{ name: 'system', key: 'system_instruction', label: 'System prompt' }] as const;
 const kGenerationNames = kGenerationFields.map(([name]) => name);
-const kNames = ['chat', 'system', 'single_turn', 'thinking', 'think_end', 'repeats', ...kGenerationNames] as const;
+const kNames = ['chat', ...kPromptTexts.map(({ name }) => name), 'single_turn', 'thinking', 'think_end', 'repeats', ...kGenerationNames] as const;
 
 export type Settings = Record<(typeof kNames)[number], string>;
-type Fields = Pick<Schemas['SubmitRequest'], 'apply_chat_template' | 'system_instruction' | 'fewshot_as_multiturn' | 'enable_thinking' | 'think_end_token' | 'gen_kwargs' | 'repeats'>;
+type Fields = Pick<Schemas['SubmitRequest'], 'apply_chat_template' | (typeof kPromptTexts)[number]['key'] | 'fewshot_as_multiturn' | 'enable_thinking' | 'think_end_token' | 'gen_kwargs' | 'repeats'>;
 
 export function settings_from(query: URLSearchParams): Settings {
   return Object.fromEntries(kNames.map((name) => [name, query.get(name) ?? ''])) as Settings;
@@ -46,7 +48,7 @@ export function request_fields(settings: Settings): Fields {
     if (settings.single_turn !== '') fields.fewshot_as_multiturn = false;
     if (settings.thinking !== '') fields.enable_thinking = settings.thinking === 'true';
   }
-  if (settings.system !== '') fields.system_instruction = settings.system;
+  for (const { name, key } of kPromptTexts) if (settings[name] !== '') fields[key] = settings[name];
   if (settings.think_end !== '') fields.think_end_token = settings.think_end;
   if (Object.keys(gen_kwargs).length > 0) fields.gen_kwargs = gen_kwargs;
   if (Number(settings.repeats) > 1 && !setting_problems(settings).repeats) fields.repeats = Number(settings.repeats);
@@ -60,10 +62,11 @@ export function settings_of_run(run: Schemas['RunSettings']): Settings | null {
   const settings: Settings = {
     ...settings_from(new URLSearchParams(kGenerationNames.map((name) => [name, text(generation[name])]))),
     chat: run.apply_chat_template ? '1' : '', single_turn: run.apply_chat_template && !run.fewshot_as_multiturn ? '1' : '',
-    system: run.system_instruction ?? '', thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: text(run.repeats),
+    thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: text(run.repeats),
   };
+  for (const { name, key } of kPromptTexts) settings[name] = run[key] ?? '';
   const repeated = generation_arguments(settings);
   const generates_alike = Object.keys({ ...repeated, ...generation }).every((name) => repeated[name] === generation[name]);
   const has_more = typeof run.apply_chat_template === 'string' || Object.keys(other_arguments).length > 0 || (run.fewshot_seed ?? run.sampling_seed) !== undefined;
-  return generates_alike && !has_more && fits_url(settings.system) ? settings : null;
+  return generates_alike && !has_more && Object.values(settings).every(fits_url) ? settings : null;
 }

@@ -12,7 +12,7 @@
   import { Form } from '../lib/form.svelte.ts';
   import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
-  import { add_to_query, request_fields, setting_problems, settings_from } from '../lib/run_settings.ts';
+  import { add_to_query, kPromptTexts, request_fields, setting_problems, settings_from } from '../lib/run_settings.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
   import { sign_in_path } from '../lib/way_back.ts';
@@ -63,7 +63,8 @@
   const wrong = $derived({
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
     Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot'),
-    'System prompt': refused('system_instruction'), Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
+    ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, refused(key)])),
+    Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
   });
   const all_wrong = $derived(Object.entries(wrong).flatMap(([what, text]) => (text === '' ? [] : [`${what}: ${text}`])).join(' · '));
   const model_hint = $derived(

@@ -95,7 +95,7 @@ bool has_generation(const eval::TaskData& task) {
 Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   MUSTER_TRY(client::RunOptions run, resolve_ask_options(options));
-  const bool thinks = !std::exchange(run.think_end_token, "").empty();
+  const bool thinks = !std::exchange(*run.options.mutable_think_end_token(), "").empty();
   if (std::ranges::any_of(asked.tasks, has_generation)) {
     if (thinks)
       return fail(Code::kUnsupported,

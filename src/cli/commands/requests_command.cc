@@ -55,17 +55,7 @@ Json request_line(const eval::Request& request) {
   return Json{{"context", request.context}, {"continuation", request.continuation}};
 }
 
-bool needs_pool_decoding(const eval::Item& item) {
-  const eval::Generation& generation = item.requests.front().generation;
-  return generation.do_sample.value_or(false) || generation.repetition_penalty.value_or(1) != 1;
-}
-
 void print_task_requests(const eval::TaskData& task) {
-  if (std::ranges::any_of(task.items, needs_pool_decoding)) {
-    print_requests_note(task.task +
-                        ": 'muster-engine generate' ignores the settings for sampling "
-                        "and repetition_penalty; only a pool applies them");
-  }
   for (const eval::Item& item : task.items) {
     for (const eval::Request& request : item.requests) {
       std::printf("%s\n", printable_json(request_line(request).dump()).c_str());
@@ -119,6 +109,11 @@ Result<eval::TaskOptions> resolve_task_options(const RequestsOptions& options) {
 // With a model, the tasks are planned as for `muster run`, which adds chat templates and lm-eval.
 Status print_model_requests(const RequestsOptions& options) {
   MUSTER_TRY(auto plans, plan_run(options));
+  const auto thinks = [](const RunPlan& plan) {
+    return !plan.run.options.think_end_token().empty();
+  };
+  if (std::ranges::any_of(plans, thinks))
+    print_requests_note("these lines omit think_end_token; to apply it, add the key think_end");
   for (RunPlan& plan : plans) {
     if (plan.files.empty() && !plan.run.lm_eval) {
       MUSTER_TRY_STATUS(
@@ -184,15 +179,15 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
   add_prompt_flags(*command, options->lm_eval.chat);
   add_benchmark_flags(*command, options->benchmark);
   command->footer(
-      "The lines are the input of 'muster-engine score' and 'muster-engine generate'.\n\n"
+      "The lines are the input of 'muster-engine score' and 'muster-engine generate'.\n"
+      "The latter samples with a line's noise_seed (default: 0), so its texts are not a pool's.\n\n"
       "Example:\n  muster requests tinyMMLU --limit 2");
   commands["requests"] = [options] {
     LmEvalFlags& flags = options->lm_eval;
     flags.llm_names = {flags.llm_name};
     const ChatFlags& chat = flags.chat;
     const bool is_plain = flags.llm_name.empty() && flags.model_args.empty() &&
-                          !chat.apply_chat_template && !chat.fewshot_as_multiturn &&
-                          chat.system_instruction.empty() && chat.local.include_path.empty();
+                          chat.options.empty() && chat.local.include_path.empty();
     return is_plain ? print_requests(*options) : print_model_requests(*options);
   };
 }

@@ -4,6 +4,7 @@
 
 #include "base/printable.h"
 #include "client/benchmark_file.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -93,14 +94,11 @@ Result<TaskWords> split_task_words(const std::vector<std::string>& words,
 }
 
 eval::TaskOptions task_options_of(const client::RunOptions& run) {
-  const pb::LmEvalOptions chat = run.lm_eval.value_or(pb::LmEvalOptions());
-  return {
-      .limit = run.limit,
-      .num_fewshot = run.num_fewshot,
-      .fewshot_seed = run.fewshot_seed.value_or(eval::kDefaultSeed),
-      .gen_kwargs = run.gen_kwargs,
-      .sampling_seed = run.sampling_seed.value_or(eval::kDefaultSeed),
-      .chat = {chat.apply_chat_template(), chat.fewshot_as_multiturn(), chat.system_instruction()}};
+  eval::TaskOptions options = wire::task_options(client::job_options_of(run));
+  const pb::LmEvalOptions& chat = run.options.lm_eval();
+  options.chat = {chat.apply_chat_template(), chat.fewshot_as_multiturn(),
+                  chat.system_instruction()};
+  return options;
 }
 
 Result<std::vector<eval::TaskData>> load_benchmarks(const std::vector<std::string>& files,

@@ -1,25 +1,28 @@
 #include "cli/flags/chat_flags.h"
 
+#include <optional>
+#include <utility>
+
 #include "base/printable.h"
-#include "wire/score_limits.h"
+#include "wire/job_options.h"
 
 namespace muster::cli {
 namespace {
 
 constexpr const char* kChatGroup = "Chat models and lm-eval's tasks";
-constexpr size_t kMaxSystemInstructionBytes = 8192;
 
-void add_switch_with_value(CLI::App& command, const char* name, const char* type,
-                           std::optional<std::string>& value, const char* help) {
-  const auto store = [&value](const CLI::results_t& values) {
-    value = values.empty() ? "" : values.back();
+void add_option_flag(CLI::App& command, const wire::JobOption& option, ChatFlags& flags) {
+  const auto store = [&flags, &option](const CLI::results_t& values) {
+    const std::string text = values.empty() ? "" : values.back();
+    if (!text.empty() || option.type == wire::JobOption::Type::kSwitch)
+      flags.options[option.key] = text;
     return true;
   };
-  command.add_option(name, store, help)
-      ->type_name(type)
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->expected(0, 1)
-      ->group(kChatGroup);
+  CLI::Option* flag = command.add_option(option.flag(), store, option.help);
+  flag->type_name(option.value_name)->take_last()->group(kChatGroup);
+  if (option.type == wire::JobOption::Type::kSwitch) flag->take_all()->expected(0, 1);
+  if (option.type == wire::JobOption::Type::kCount)
+    flag->check(CLI::Range(1u, static_cast<unsigned>(option.bound)));
 }
 
 std::optional<bool> switch_value(const std::string& text) {
@@ -29,39 +32,49 @@ std::optional<bool> switch_value(const std::string& text) {
   return std::nullopt;
 }
 
-Result<pb::LmEvalOptions> read_chat_options(const ChatFlags& flags) {
-  pb::LmEvalOptions options;
-  const std::string name = flags.apply_chat_template.value_or("false");
-  options.set_apply_chat_template(switch_value(name).value_or(true));
-  if (!switch_value(name).has_value()) options.set_template_name(name);
-  const std::optional<bool> multiturn = flags.fewshot_as_multiturn
-                                            ? switch_value(*flags.fewshot_as_multiturn)
-                                            : options.apply_chat_template();
-  if (!multiturn)
-    return fail(Code::kInvalidArgument, "--fewshot_as_multiturn must be true or false");
-  if (*multiturn && !options.apply_chat_template()) {
-    return fail(Code::kUnsupported, "--fewshot_as_multiturn requires --apply_chat_template");
+Result<Json> flag_value(const wire::JobOption& option, const std::string& text) {
+  if (option.type == wire::JobOption::Type::kSwitch) {
+    if (const auto value = switch_value(text)) return Json(*value);
+    return fail(Code::kInvalidArgument, option.flag() + " must be true or false");
   }
-  options.set_fewshot_as_multiturn(*multiturn);
-  if (flags.system_instruction.size() > kMaxSystemInstructionBytes ||
-      !is_utf8(flags.system_instruction)) {
-    return fail(Code::kUnsupported, "--system_instruction must be UTF-8 of at most 8192 bytes");
+  if (option.type == wire::JobOption::Type::kCount) {
+    unsigned count = 0;
+    CLI::detail::lexical_cast(text, count);  // The parser has checked it.
+    return Json(count);
   }
-  options.set_system_instruction(flags.system_instruction);
-  return options;
+  if (text.size() > option.bound || !is_utf8(text)) {
+    return fail(Code::kUnsupported, option.flag() + " must be UTF-8 of at most " +
+                                        std::to_string(option.bound) + " bytes");
+  }
+  if (option.type == wire::JobOption::Type::kText) return Json(text);
+  if (auto object = parse_json(text, option.bound); object && object->is_object()) return object;
+  return fail(Code::kInvalidArgument, option.flag() + " must be a JSON object");
+}
+
+Status read_option_flags(std::map<std::string, std::string> typed, pb::JobRequest& request) {
+  if (const auto name = typed.find("apply_chat_template");
+      name != typed.end() && !switch_value(name->second).has_value()) {
+    request.mutable_lm_eval()->set_template_name(std::exchange(name->second, "true"));
+  }
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    const bool has_template = request.lm_eval().apply_chat_template();
+    if (option.follows_template) option.set(has_template, request);
+    if (option.help == nullptr || !typed.contains(option.key)) continue;
+    MUSTER_TRY(const Json value, flag_value(option, typed[option.key]));
+    if (option.follows_template && value == true && !has_template)
+      return fail(Code::kUnsupported, option.flag() + " requires --apply_chat_template");
+    option.set(value, request);
+  }
+  return {};
 }
 
 }  // namespace
 
 void add_prompt_flags(CLI::App& command, ChatFlags& flags) {
-  add_switch_with_value(command, "--apply_chat_template", "[NAME]", flags.apply_chat_template,
-                        "Put each prompt into the model's chat template");
-  add_switch_with_value(command, "--fewshot_as_multiturn", "[BOOL]", flags.fewshot_as_multiturn,
-                        "Give each example its own turns (default: true with a template)");
-  command.add_option("--system_instruction", flags.system_instruction, "The system prompt")
-      ->type_name("TEXT")
-      ->take_last()
-      ->group(kChatGroup);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.help != nullptr && option.is_prompt_argument)
+      add_option_flag(command, option, flags);
+  }
   command
       .add_option("--include_path", flags.local.include_path,
                   "A directory with your own lm-eval tasks")
@@ -70,15 +83,12 @@ void add_prompt_flags(CLI::App& command, ChatFlags& flags) {
       ->group(kChatGroup);
 }
 
-void add_chat_flags(CLI::App& command, ChatFlags& flags, client::RunOptions& run) {
+void add_chat_flags(CLI::App& command, ChatFlags& flags) {
   add_prompt_flags(command, flags);
-  command
-      .add_option("--repeats", run.repeats,
-                  "Sample K texts per document, and report avg@K, pass@k and maj@K")
-      ->type_name("K")
-      ->take_last()
-      ->check(CLI::Range(1u, wire::kMaxRepeats))
-      ->group(kChatGroup);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.help != nullptr && !option.is_prompt_argument)
+      add_option_flag(command, option, flags);
+  }
   command
       .add_flag("--confirm_run_unsafe_code", flags.local.confirm_run_unsafe_code,
                 "Allow a task to execute generated code on this machine")
@@ -90,16 +100,16 @@ void add_chat_flags(CLI::App& command, ChatFlags& flags, client::RunOptions& run
 }
 
 Status apply_chat_flags(const ChatFlags& flags, ModelArgs& model, client::RunOptions& run) {
-  MUSTER_TRY(pb::LmEvalOptions options, read_chat_options(flags));
-  run.think_end_token = model.think_end_token;
-  if (!model.template_args.empty() && !options.apply_chat_template()) {
+  MUSTER_TRY_STATUS(read_option_flags(flags.options, run.options));
+  run.options.set_think_end_token(model.think_end_token);
+  if (!model.template_args.empty() && !run.options.lm_eval().apply_chat_template()) {
     model.notes.push_back("--model_args " + model.template_args.begin().key() +
                           " has no effect without --apply_chat_template");
   } else if (!model.template_args.empty()) {
-    options.set_template_args(model.template_args.dump());
+    run.options.mutable_lm_eval()->set_template_args(model.template_args.dump());
   }
-  if (options.ByteSizeLong() > 0 || flags.score_locally || !flags.local.include_path.empty())
-    run.lm_eval = std::move(options);
+  run.lm_eval = run.options.lm_eval().ByteSizeLong() > 0 || flags.score_locally ||
+                !flags.local.include_path.empty();
   return {};
 }
 

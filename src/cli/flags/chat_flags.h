@@ -1,7 +1,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <optional>
+#include <map>
 #include <string>
 
 #include "base/result.h"
@@ -13,18 +13,19 @@
 namespace muster::cli {
 
 struct ChatFlags {
-  std::optional<std::string> apply_chat_template, fewshot_as_multiturn;  // Empty: the bare flag.
-  std::string system_instruction;
+  // The flags of wire::kJobOptions as they were typed, by key. Empty: a bare switch.
+  std::map<std::string, std::string> options;
   client::LocalLmEval local;
   bool score_locally = false;
 };
 
 // Only those that change prompts. `flags` must outlive `command`.
 void add_prompt_flags(CLI::App& command, ChatFlags& flags);
-// Parsing stores --repeats in `run`. Both must outlive `command`.
-void add_chat_flags(CLI::App& command, ChatFlags& flags, client::RunOptions& run);
+// All of them.
+void add_chat_flags(CLI::App& command, ChatFlags& flags);
 
-// Sets `run.lm_eval` if the flags leave every task to lm-eval. Notes go to `model.notes`.
+// Sets `run.options`, and `run.lm_eval` if the flags leave every task to lm-eval. Notes go to
+// `model.notes`.
 Status apply_chat_flags(const ChatFlags& flags, ModelArgs& model, client::RunOptions& run);
 
 }  // namespace muster::cli

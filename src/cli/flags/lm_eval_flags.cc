@@ -7,6 +7,8 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/task_flags.h"
+#include "eval/generation_kwargs.h"
+#include "wire/job_options.h"
 
 namespace muster::cli {
 namespace {
@@ -57,21 +59,10 @@ constexpr OtherFlag kOtherFlags[] = {
      "muster reads no configuration file; pass its settings as flags"},
 };
 
-constexpr std::string_view kAppliedFlags[] = {"--model",
-                                              "--model_args",
-                                              "--tasks",
-                                              "--limit",
-                                              "--num_fewshot",
-                                              "--output_path",
-                                              "--log_samples",
-                                              "--predict_only",
-                                              "--seed",
-                                              "--gen_kwargs",
-                                              "--apply_chat_template",
-                                              "--fewshot_as_multiturn",
-                                              "--system_instruction",
-                                              "--include_path",
-                                              "--confirm_run_unsafe_code"};
+constexpr std::string_view kAppliedFlags[] = {
+    "--model",       "--model_args",  "--tasks",        "--limit",
+    "--num_fewshot", "--output_path", "--log_samples",  "--predict_only",
+    "--seed",        "--gen_kwargs",  "--include_path", "--confirm_run_unsafe_code"};
 
 void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags) {
   const std::string name(flag.name);
@@ -137,9 +128,8 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
       ->group(kModelGroup);
   command
       .add_option("--gen_kwargs", flags.gen_kwargs,
-                  "Settings for tasks that generate text, as KEY=VALUE pairs or a JSON object: "
-                  "until, max_gen_toks, do_sample, temperature, top_k, top_p, min_p, "
-                  "repetition_penalty, presence_penalty, frequency_penalty and suppress_tokens")
+                  "Settings for tasks that generate text, as KEY=VALUE pairs or a JSON object: " +
+                      eval::applied_settings())
       ->type_name("ARGS")
       ->group(kModelGroup);
 }
@@ -248,8 +238,14 @@ void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions
       ->group(kModelGroup);
   add_backend_flags(command, flags);
   add_task_flags(command, flags, run);
-  add_chat_flags(command, flags.chat, run);
+  add_chat_flags(command, flags.chat);
   add_output_flags(command, flags);
+  command.final_callback([&command, &flags] {
+    for (const CLI::Option* option : command.get_options()) {
+      if (option->count() > 0 && option->nonpositional())
+        flags.given.push_back("--" + option->get_single_name());
+    }
+  });
 }
 
 void add_other_lm_eval_flags(CLI::App& command, LmEvalFlags& flags) {
@@ -283,11 +279,14 @@ Status check_plugin_flags(const LmEvalFlags& flags) {
 
 std::string find_lm_eval_flag(const std::string& word) {
   if (word.size() <= 2 || !word.starts_with("--")) return "";
-  std::vector<std::string_view> names(std::begin(kAppliedFlags), std::end(kAppliedFlags));
-  for (const OtherFlag& flag : kOtherFlags) names.push_back(flag.name);
+  std::vector<std::string> names(std::begin(kAppliedFlags), std::end(kAppliedFlags));
+  for (const OtherFlag& flag : kOtherFlags) names.emplace_back(flag.name);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.is_prompt_argument) names.push_back(option.flag());
+  }
   if (std::ranges::count(names, word) > 0) return word;
   std::erase_if(names, [&](std::string_view name) { return !name.starts_with(word); });
-  return names.size() == 1 ? std::string(names.front()) : "";
+  return names.size() == 1 ? names.front() : "";
 }
 
 }  // namespace muster::cli

@@ -26,6 +26,7 @@ struct LmEvalFlags {
   // The flags that are not applied, by long name, with their last value.
   std::map<std::string, std::string> others;
   ChatFlags chat;
+  std::vector<std::string> given;  // The long names of all flags on the command line.
 };
 
 // Declares --llm_name, --model and --model_args alone. `flags` must outlive `command`.

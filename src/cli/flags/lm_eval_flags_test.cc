@@ -10,6 +10,7 @@
 #include "cli/flags/arguments.h"
 #include "cli/flags/model_args.h"
 #include "cli/jobs/plugin_command.h"
+#include "wire/job_options.h"
 
 namespace muster::cli {
 namespace {
@@ -202,12 +203,13 @@ TEST(LmEvalFlags, ChatFlagsHaveTheDefaultsOfLmEval) {
   for (const auto& [flags, options] : cases) {
     const Parsed parsed = parse_with_model(flags);
     ASSERT_TRUE(parsed.notes) << flags << ": " << parsed.notes.error().message;
-    EXPECT_EQ(parsed.run.lm_eval ? parsed.run.lm_eval->ShortDebugString() : "built in", options);
+    EXPECT_EQ(parsed.run.lm_eval ? parsed.run.options.lm_eval().ShortDebugString() : "built in",
+              options);
   }
   const Parsed parsed = parse_with_model(
       R"(--apply_chat_template -a enable_thinking=True,think_end_token=</think>,chat_template_args={"enable_thinking":false,"a":1})");
-  EXPECT_EQ(parsed.run.lm_eval.value().template_args(), R"({"a":1,"enable_thinking":true})");
-  EXPECT_EQ(parsed.run.think_end_token, "</think>");
+  EXPECT_EQ(parsed.run.options.lm_eval().template_args(), R"({"a":1,"enable_thinking":true})");
+  EXPECT_EQ(parsed.run.options.think_end_token(), "</think>");
 }
 
 TEST(LmEvalFlags, MistakesAreUsageErrors) {
@@ -222,15 +224,16 @@ TEST(LmEvalFlags, MistakesAreUsageErrors) {
 }
 
 TEST(LmEvalFlags, SeedsAndGenerationSettingsAreApplied) {
-  EXPECT_EQ(parse_with_model("--seed 42").run.fewshot_seed, 42);
-  EXPECT_EQ(parse_with_model("--seed 1,2,3").run.fewshot_seed, 1234);
+  EXPECT_EQ(parse_with_model("--seed 42").run.options.fewshot_seed(), 42);
+  EXPECT_EQ(parse_with_model("--seed 1,2,3").run.options.fewshot_seed(), 1234);
   const Parsed parsed = parse_with_model(
       R"(-t gsm8k --seed 1,2,3,4 --gen_kwargs temperature=.5,do_sample=True until=["a,b"])");
   ASSERT_TRUE(parsed.notes) << parsed.notes.error().message;
   EXPECT_THAT(*parsed.notes, ElementsAre());
-  EXPECT_EQ(parsed.run.sampling_seed, 3);
-  EXPECT_EQ(parsed.run.fewshot_seed, 4);
-  EXPECT_EQ(parsed.run.gen_kwargs, R"({"do_sample":true,"temperature":0.5,"until":["a,b"]})");
+  EXPECT_EQ(parsed.run.options.sampling_seed(), 3);
+  EXPECT_EQ(parsed.run.options.fewshot_seed(), 4);
+  EXPECT_EQ(parsed.run.options.gen_kwargs(),
+            R"({"do_sample":true,"temperature":0.5,"until":["a,b"]})");
   EXPECT_THAT(*parse_with_model("-t gsm8k --gen_kwargs temperature=1").notes,
               ElementsAre(HasSubstr("without do_sample=True")));
 }
@@ -241,11 +244,28 @@ TEST(LmEvalFlags, ThePluginCommandAsksForTheSameRun) {
                                "--system_instruction", "Don't guess", "-o", "out"});
   EXPECT_EQ(
       plugin_command(
-          {.run = parsed.run, .lm_eval = parsed.flags, .server = {.ip = "pool", .port = 30001}}),
+          {.run = parsed.run, .lm_eval = parsed.flags, .server = {.ip = "pool", .port = 30001}})
+          .text,
       "lm_eval --model muster --model_args "
       "pretrained=lab/m,revision=step1,dtype=half,server=pool:30001 --tasks 'drop,arc_*' "
       R"(--limit 5 --apply_chat_template --system_instruction 'Don'\''t guess' )"
       "--output_path out");
+}
+
+TEST(LmEvalFlags, ThePluginAdviceDropsNoFlagSilently) {
+  const auto advice = [](const std::string& flags) {
+    const Parsed parsed = parse_with_model(flags);
+    return with_plugin_advice({Code::kUnsupported, ""},
+                              plugin_command({.run = parsed.run, .lm_eval = parsed.flags}))
+        .message;
+  };
+  EXPECT_THAT(advice("--repeats 4 -b 8 -L 5 -a token=secret"),
+              HasSubstr("but without --repeats and --batch_size and the Hub token, install"));
+  EXPECT_THAT(advice("-L 5 --apply_chat_template -E x"), Not(HasSubstr("without")));
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.help == nullptr) continue;
+    EXPECT_THAT(advice(option.flag() + " 2"), HasSubstr(option.flag()));
+  }
 }
 
 TEST(LmEvalFlags, ThePluginCommandKeepsASweepAndItsSharing) {
@@ -255,7 +275,7 @@ TEST(LmEvalFlags, ThePluginCommandKeepsASweepAndItsSharing) {
   flags.share_weights = true;
   flags.share.owners = {"a", "b"};
   flags.run.quorum_wait_seconds = 5;
-  EXPECT_EQ(plugin_command(flags),
+  EXPECT_EQ(plugin_command(flags).text,
             "for model in pretrained=lab/m@step1 pretrained=lab/m@step2; do lm_eval --model muster "
             R"(--model_args "$model"',quorum_wait=5,share_weights=True,share_with="a,b"' )"
             "--tasks drop; done");

@@ -29,8 +29,9 @@ TaskNeeds needs_of_tasks(const client::RunOptions& run) {
         });
     return {run.num_fewshot != 0, true, true, uses_lm_eval};
   }
-  const eval::TaskOptions options{
-      .num_fewshot = run.num_fewshot, .default_fewshot = true, .gen_kwargs = run.gen_kwargs};
+  const eval::TaskOptions options{.num_fewshot = run.num_fewshot,
+                                  .default_fewshot = true,
+                                  .gen_kwargs = run.options.gen_kwargs()};
   TaskNeeds needs;
   for (const eval::Task& task : eval::tasks()) {
     if (std::ranges::count(selection->tasks, task.name) == 0) continue;
@@ -88,16 +89,20 @@ Result<std::vector<std::string>> apply_seed(const std::string& text, client::Run
   const TaskNeeds needs = needs_of_tasks(run);
   // "None" allows any seed, so it keeps the default.
   if (needs.shuffles && seeds[0].value_or(0) != 0) {
-    MUSTER_TRY(run.python_seed, fixed_seed(seeds[0], "Python"));
+    MUSTER_TRY(const uint32_t seed, fixed_seed(seeds[0], "Python"));
+    run.options.mutable_lm_eval()->set_python_seed(seed);
   }
   if (needs.shuffles && seeds[1].value_or(eval::kDefaultSeed) != eval::kDefaultSeed) {
-    MUSTER_TRY(run.numpy_seed, fixed_seed(seeds[1], "NumPy"));
+    MUSTER_TRY(const uint32_t seed, fixed_seed(seeds[1], "NumPy"));
+    run.options.mutable_lm_eval()->set_numpy_seed(seed);
   }
   if (needs.samples) {
-    MUSTER_TRY(run.sampling_seed, fixed_seed(seeds[2], "sampling"));
+    MUSTER_TRY(const uint32_t seed, fixed_seed(seeds[2], "sampling"));
+    run.options.set_sampling_seed(seed);
   }
   if (needs.fewshot_seed) {
-    MUSTER_TRY(run.fewshot_seed, fixed_seed(seeds[3], "few-shot examples"));
+    MUSTER_TRY(const uint32_t seed, fixed_seed(seeds[3], "few-shot examples"));
+    run.options.set_fewshot_seed(seed);
   }
   if (needs.samples || needs.fewshot_seed) return {};
   return std::vector<std::string>{
@@ -122,7 +127,7 @@ Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>
   if (const auto generation = eval::to_generation(kwargs); !generation) {
     return fail(generation.error().in("--gen_kwargs"));
   }
-  run.gen_kwargs = kwargs.empty() ? "" : kwargs.dump();
+  run.options.set_gen_kwargs(kwargs.empty() ? "" : kwargs.dump());
   const Json& temperature = get_or_null(kwargs, "temperature");
   std::vector<std::string> notes;
   if (!needs_of_tasks(run).samples && temperature.is_number() && temperature != 0) {

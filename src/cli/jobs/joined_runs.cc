@@ -4,6 +4,7 @@
 #include <span>
 
 #include "client/job_pages.h"
+#include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
 #include "wire/route.h"
@@ -43,12 +44,10 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
     // A request omits the settings that its own tasks do not use.
     pb::JobRequest& request = *joined.mutable_request();
     const pb::JobRequest& other = run.request();
-    if (!other.gen_kwargs().empty()) request.set_gen_kwargs(other.gen_kwargs());
-    if (other.has_fewshot_seed()) request.set_fewshot_seed(other.fewshot_seed());
-    if (other.has_sampling_seed()) request.set_sampling_seed(other.sampling_seed());
     if (!request.has_lm_eval() && other.has_lm_eval()) *request.mutable_lm_eval() = other.lm_eval();
-    if (!other.think_end_token().empty()) request.set_think_end_token(other.think_end_token());
-    request.set_repeats(std::max(request.repeats(), other.repeats()));
+    for (const wire::JobOption& option : wire::kJobOptions) {
+      if (option.get(request).is_null()) option.set(option.get(other), request);
+    }
     // Either run may be an old one, so the time between them does not count.
     const auto duration_ms = run.ended_at_ms() - run.accepted_at_ms();
     joined.set_ended_at_ms(std::max(joined.ended_at_ms(), joined.accepted_at_ms() + duration_ms));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <vector>
 
 #include "base/json.h"
@@ -10,6 +11,7 @@
 #include "cli/local/local_run.h"
 #include "cli/output/shell_word.h"
 #include "eval/model_name.h"
+#include "wire/job_options.h"
 
 namespace muster::cli {
 namespace {
@@ -83,7 +85,8 @@ std::string plugin_model_args(const RunFlags& flags, std::vector<std::string> ar
   return CLI::detail::join(args, ",");
 }
 
-std::string plugin_task_flags(const LmEvalFlags& flags, const client::RunOptions& run) {
+std::vector<std::string> plugin_task_flags(const LmEvalFlags& flags,
+                                           const client::RunOptions& run) {
   std::vector<std::string> words;
   const auto add = [&](const std::string& flag, const std::string& value) {
     words.push_back(flag);
@@ -98,22 +101,39 @@ std::string plugin_task_flags(const LmEvalFlags& flags, const client::RunOptions
     if (is_plugin_flag(flag) || flag == "--metadata") add(flag, value);
   }
   const ChatFlags& chat = flags.chat;
-  if (chat.apply_chat_template) add("--apply_chat_template", *chat.apply_chat_template);
-  if (chat.fewshot_as_multiturn) add("--fewshot_as_multiturn", *chat.fewshot_as_multiturn);
-  if (!chat.system_instruction.empty()) add("--system_instruction", chat.system_instruction);
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.is_prompt_argument && chat.options.contains(option.key))
+      add(option.flag(), chat.options.at(option.key));
+  }
   if (!chat.local.include_path.empty()) add("--include_path", chat.local.include_path);
   if (chat.local.confirm_run_unsafe_code) add("--confirm_run_unsafe_code", "");
   if (!flags.output_path.empty()) add("--output_path", flags.output_path);
   if (flags.log_samples) add("--log_samples", "");
-  return CLI::detail::join(words, shell_word, " ");
+  return words;
 }
 
-}  // namespace
+// A flag counts as omitted unless it is known to be carried over, so a new one cannot get lost.
+std::vector<std::string> omitted_flags(const RunFlags& flags,
+                                       const std::vector<std::string>& words) {
+  std::set<std::string> carried = {"--llm_name",   "--revisions",     "--model",
+                                   "--model_args", "--local",         "--force",
+                                   "--private",    "--score_locally", "--predict_only"};
+  if (!runs_locally()) {
+    carried.insert({"--ip", "--port", "--token_file", "--insecure", "--redundancy", "--quorum_wait",
+                    "--username", "--share_weights", "--share_with"});
+  }
+  carried.insert(words.begin(), words.end());
+  std::vector<std::string> omitted = flags.lm_eval.given;
+  std::erase_if(omitted, [&](const std::string& flag) { return carried.contains(flag); });
+  if (std::ranges::count(typed_model_args(flags), "token", &KeyValue::key) > 0)
+    omitted.emplace_back("the Hub token");
+  return omitted;
+}
 
-std::string plugin_command(const RunFlags& flags) {
+std::string plugin_command_text(const RunFlags& flags, const std::vector<std::string>& words) {
   const auto command = [&](const std::string& model_args) {
     return "lm_eval --model muster --model_args " + model_args + " " +
-           plugin_task_flags(flags.lm_eval, flags.run);
+           CLI::detail::join(words, shell_word, " ");
   };
   const std::vector<std::string> models = plugin_models(flags);
   if (models.size() == 1) {
@@ -127,11 +147,18 @@ std::string plugin_command(const RunFlags& flags) {
          command("\"$model\"" + (shared.empty() ? "" : shell_word("," + shared))) + "; done";
 }
 
-Error with_plugin_advice(Error error, const std::string& command) {
-  error.message +=
-      ". To run it on the pool through lm-eval, install muster's wheel with the extra [lm-eval] "
-      "and use: " +
-      command;
+}  // namespace
+
+PluginCommand plugin_command(const RunFlags& flags) {
+  const std::vector<std::string> words = plugin_task_flags(flags.lm_eval, flags.run);
+  return {plugin_command_text(flags, words), omitted_flags(flags, words)};
+}
+
+Error with_plugin_advice(Error error, const PluginCommand& command) {
+  error.message += ". To run it on the pool through lm-eval";
+  if (!command.omitted.empty())
+    error.message += ", but without " + CLI::detail::join(command.omitted, " and ");
+  error.message += ", install muster's wheel with the extra [lm-eval] and use: " + command.text;
   return error;
 }
 

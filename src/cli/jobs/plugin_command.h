@@ -1,17 +1,22 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/jobs/run_plan.h"
 
 namespace muster::cli {
 
-// The `lm_eval --model muster ...` command that does what these flags of `muster run` ask for,
-// quoted for a POSIX shell. It omits a Hub token and the flags that have no effect.
+struct PluginCommand {
+  std::string text;                  // Quoted for a POSIX shell.
+  std::vector<std::string> omitted;  // Every given flag that `text` lacks, and a Hub token.
+};
+
+// The `lm_eval --model muster ...` command that does what these flags of `muster run` ask for.
 // lm-eval takes one model, so a sweep becomes a loop.
-std::string plugin_command(const RunFlags& flags);
+PluginCommand plugin_command(const RunFlags& flags);
 
 // The error, followed by that command as the remedy.
-Error with_plugin_advice(Error error, const std::string& command);
+Error with_plugin_advice(Error error, const PluginCommand& command);
 
 }  // namespace muster::cli

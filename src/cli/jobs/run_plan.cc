@@ -83,9 +83,7 @@ Result<RunPlan> plan_built_in_tasks(RunFlags flags, std::vector<std::string> tas
   flags.run.tasks = plan.run.tasks = std::move(tasks);
   MUSTER_TRY_STATUS(check_built_in_tasks(flags));
   MUSTER_TRY_STATUS(apply_lm_eval_flags(flags.lm_eval, flags.run));
-  plan.run.gen_kwargs = flags.run.gen_kwargs;
-  plan.run.fewshot_seed = flags.run.fewshot_seed;
-  plan.run.sampling_seed = flags.run.sampling_seed;
+  plan.run.options = flags.run.options;
   return plan;
 }
 
@@ -108,7 +106,7 @@ Result<RunPlan> plan_lm_eval_tasks(const RunFlags& flags, std::vector<std::strin
         {Code::kUnsupported, "--metadata is not supported for tasks that lm-eval builds"}, flags));
   }
   plan.run.tasks = std::move(tasks);
-  if (!plan.run.lm_eval) plan.run.lm_eval.emplace();
+  plan.run.lm_eval = true;
   return plan;
 }
 
@@ -139,14 +137,14 @@ bool may_generate_text(const RunPlan& plan) {
 void drop_unused_generation_options(std::vector<RunPlan>& plans) {
   if (std::ranges::none_of(plans, may_generate_text)) {
     const std::string why = " has no effect: it applies only to tasks that generate text";
-    if (plans.front().run.repeats > 1) print_run_note("--repeats" + why);
-    if (!plans.front().run.think_end_token.empty())
+    if (plans.front().run.options.repeats() > 1) print_run_note("--repeats" + why);
+    if (!plans.front().run.options.think_end_token().empty())
       print_run_note("--model_args think_end_token" + why);
   }
   for (RunPlan& plan : plans) {
     if (may_generate_text(plan)) continue;
-    plan.run.repeats = 0;
-    if (!plan.run.lm_eval) plan.run.think_end_token.clear();
+    plan.run.options.clear_repeats();
+    if (!plan.run.lm_eval) plan.run.options.clear_think_end_token();
   }
 }
 

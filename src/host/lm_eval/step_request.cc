@@ -4,8 +4,8 @@
 #include "base/installed_file.h"
 #include "eval/bundle.h"
 #include "eval/generation_kwargs.h"
+#include "wire/job_options.h"
 #include "wire/model/shared_weights.h"
-#include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
@@ -58,22 +58,16 @@ Json settings_request(const LmEvalSettings& settings) {
 Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job) {
   const pb::JobRequest& request = job.request();
   const pb::LmEvalOptions& chat = request.lm_eval();
-  const eval::TaskOptions options = wire::task_options(request);
   const auto& words = chat.selection().empty() ? request.tasks() : chat.selection();
   Json json = settings_request(settings);
   json["tasks"] = std::vector<std::string>(words.begin(), words.end());
-  if (options.num_fewshot) json["num_fewshot"] = *options.num_fewshot;
-  if (options.limit) json["limit"] = *options.limit;
-  json["python_seed"] = chat.python_seed();
-  json["numpy_seed"] = wire::numpy_seed(request);
-  json["fewshot_seed"] = options.fewshot_seed;
-  json["sampling_seed"] = options.sampling_seed;
-  MUSTER_TRY(json["gen_kwargs"], eval::parse_gen_kwargs(request.gen_kwargs()));
-  MUSTER_TRY(json["template_args"], eval::parse_gen_kwargs(chat.template_args()));
-  json["apply_chat_template"] = chat.apply_chat_template();
-  json["fewshot_as_multiturn"] = chat.fewshot_as_multiturn();
-  if (!chat.template_name().empty()) json["template_name"] = chat.template_name();
-  if (!chat.system_instruction().empty()) json["system_instruction"] = chat.system_instruction();
+  MUSTER_TRY_STATUS(eval::parse_gen_kwargs(request.gen_kwargs()));
+  MUSTER_TRY_STATUS(eval::parse_gen_kwargs(chat.template_args()));
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.type == wire::JobOption::Type::kObject) json[option.field] = Json::object();
+    if (option.fallback) json[option.field] = *option.fallback;
+    if (Json value = option.get(request); !value.is_null()) json[option.field] = std::move(value);
+  }
   if (Json tokenizer = tokenizer_of_job(job.model(), settings.stock_only); !tokenizer.is_null()) {
     json["tokenizer"] = std::move(tokenizer);
   } else if (chat.apply_chat_template()) {

@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "eval/scoring.h"
+#include "wire/job_options.h"
 #include "wire/json_fields.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
@@ -129,21 +130,12 @@ Result<GroupScores> read_group_scores(const Json& json) {
 }
 
 pb::JobRequest read_reported_settings(const Json& json, const std::string& source) {
-  const auto object_text = [&](const char* key) {
-    const Json& value = get_or_null(json, key);
-    return value.is_object() && !value.empty() ? nlohmann::json(value).dump() : "";
-  };
   pb::JobRequest request;
-  request.set_gen_kwargs(object_text("gen_kwargs"));
-  if (const Json& token = get_or_null(json, "think_end_token"); !token.is_null()) {
-    request.set_think_end_token(token.is_string() ? token.get<std::string>() : token.dump());
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.comparison == wire::JobOption::Comparison::kSeparates)
+      option.set(get_or_null(json, option.field), request);
   }
-  pb::LmEvalOptions& options = *request.mutable_lm_eval();
-  options.set_version(source.substr(source.rfind(' ') + 1));
-  options.set_apply_chat_template(get_or_null(json, "apply_chat_template") == true);
-  options.set_fewshot_as_multiturn(get_or_null(json, "fewshot_as_multiturn") == true);
-  options.set_system_instruction(get_string(json, "system_instruction").value_or(""));
-  options.set_template_args(object_text("template_args"));
+  request.mutable_lm_eval()->set_version(source.substr(source.rfind(' ') + 1));
   return request;
 }
 

@@ -2,8 +2,8 @@
 
 #include "base/printable.h"
 #include "eval/generation_kwargs.h"
+#include "wire/job_options.h"
 #include "wire/route.h"
-#include "wire/score_limits.h"
 #include "wire/task_options.h"
 
 namespace muster::roles::server {
@@ -25,9 +25,11 @@ Status check_selection(const google::protobuf::RepeatedPtrField<std::string>& wo
 }  // namespace
 
 Status check_chat_options(const pb::JobRequest& request) {
-  if (request.repeats() > wire::kMaxRepeats) {
-    return fail(Code::kInvalidArgument,
-                "--repeats must be at most " + std::to_string(wire::kMaxRepeats));
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.type != wire::JobOption::Type::kCount) continue;
+    if (const Json count = option.get(request); count.is_number() && count > option.bound)
+      return fail(Code::kInvalidArgument,
+                  option.flag() + " must be at most " + std::to_string(option.bound));
   }
   const pb::LmEvalOptions& options = request.lm_eval();
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {

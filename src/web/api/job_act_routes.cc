@@ -17,6 +17,7 @@
 #include "web/json/task_facts.h"
 #include "web/request/body.h"
 #include "web/request/parameters.h"
+#include "wire/job_options.h"
 #include "wire/job_state.h"
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
@@ -70,9 +71,9 @@ Status expand_tasks(pb::JobRequest& request) {
   request.mutable_groups()->Assign(selection.groups.begin(), selection.groups.end());
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) return {};
   // Settings without an effect must not change the job's id.
-  request.clear_gen_kwargs();
-  request.clear_think_end_token();
-  request.clear_repeats();
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.scope == wire::JobOption::Scope::kGeneration) option.set(nullptr, request);
+  }
   return {};
 }
 
@@ -124,11 +125,10 @@ std::string key_of(const Caller& caller, std::string_view key) {
 }
 
 Answer submit(const ApiSources& sources, const Request& request, const Caller& caller) {
-  MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "default_fewshot", "redundancy", "force", "private",
-                                                "apply_chat_template", "system_instruction",
-                                                "fewshot_as_multiturn", "enable_thinking",
-                                                "think_end_token", "gen_kwargs", "repeats"}));
+  MUSTER_ANSWER(Body body,
+                Body::read(request, with_setting_fields({"model", "tasks", "limit", "num_fewshot",
+                                                         "default_fewshot", "redundancy", "force",
+                                                         "private"})));
   pb::Submit asked;
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
@@ -341,11 +341,10 @@ std::string command_for(pb::JobRequest request) {
 }
 
 Answer estimate(const ApiSources& sources, const Request& request, const Caller& caller) {
-  MUSTER_ANSWER(Body body, Body::read(request, {"model", "tasks", "limit", "num_fewshot",
-                                                "default_fewshot", "redundancy", "private",
-                                                "apply_chat_template", "system_instruction",
-                                                "fewshot_as_multiturn", "enable_thinking",
-                                                "think_end_token", "gen_kwargs", "repeats"}));
+  MUSTER_ANSWER(
+      Body body,
+      Body::read(request, with_setting_fields({"model", "tasks", "limit", "num_fewshot",
+                                               "default_fewshot", "redundancy", "private"})));
   pb::JobRequest asked = read_request(body, 0);
   MUSTER_ANSWER_CHECK(body);
   MUSTER_ANSWER(const auto now, pool_now(sources));

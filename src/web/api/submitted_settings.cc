@@ -1,35 +1,29 @@
 #include "web/api/submitted_settings.h"
 
 #include <algorithm>
-#include <map>
 #include <string>
 
 #include "eval/generation_kwargs.h"
 #include "web/live/pool_now.h"
-#include "wire/score_limits.h"
+#include "wire/job_options.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
 namespace {
 
-// As in wire/bounds.cc.
-constexpr size_t kMaxSystemPromptBytes = 8192, kMaxMarkerBytes = 100, kMaxKwargsBytes = 4096;
+// Of the template's arguments, the API takes only this one.
+constexpr const char* kThinkingField = "enable_thinking";
 
-std::string within_bytes(Body& body, const char* name, std::string text, size_t max_bytes) {
-  if (text.size() <= max_bytes) return text;
-  body.refuse(name, "This field is limited to " + std::to_string(max_bytes) + " bytes.");
-  return "";
-}
-
-std::string optional_text(Body& body, const char* name, size_t max_bytes) {
-  return body.has(name) ? within_bytes(body, name, body.text(name, {0, max_bytes}), max_bytes) : "";
-}
-
-// With sorted keys, because the text is part of the job's id.
-std::string read_gen_kwargs(Body& body) {
-  const auto sorted = body.object_if_any("gen_kwargs").get<std::map<std::string, Json>>();
-  return sorted.empty() ? ""
-                        : within_bytes(body, "gen_kwargs", Json(sorted).dump(), kMaxKwargsBytes);
+Json submitted_value(Body& body, const wire::JobOption& option) {
+  using Type = wire::JobOption::Type;
+  if (option.type == Type::kSwitch) return body.flag(option.key);
+  if (option.type == Type::kCount)
+    return body.number_if_any(option.key, 1, static_cast<int64_t>(option.bound)).value_or(1);
+  Json value = option.type == Type::kObject ? body.object_if_any(option.key)
+                                            : Json(body.text(option.key, {0, option.bound}));
+  if (wire::plain_text(value).size() <= option.bound) return value;
+  body.refuse(option.key, "This field is limited to " + std::to_string(option.bound) + " bytes.");
+  return nullptr;
 }
 
 }  // namespace
@@ -42,27 +36,33 @@ bool has_lm_eval(const ApiSources& sources) {
          });
 }
 
+std::vector<std::string_view> with_setting_fields(std::vector<std::string_view> others) {
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.is_in_api) others.emplace_back(option.key);
+    if (option.field == std::string_view("template_args")) others.emplace_back(kThinkingField);
+  }
+  return others;
+}
+
 void read_settings(Body& body, pb::JobRequest& request) {
-  pb::LmEvalOptions chat;
-  chat.set_apply_chat_template(body.has("apply_chat_template") && body.flag("apply_chat_template"));
-  chat.set_fewshot_as_multiturn(body.has("fewshot_as_multiturn") ? body.flag("fewshot_as_multiturn")
-                                                                 : chat.apply_chat_template());
-  chat.set_system_instruction(optional_text(body, "system_instruction", kMaxSystemPromptBytes));
-  if (body.has("enable_thinking"))
-    chat.set_template_args(Json{{"enable_thinking", body.flag("enable_thinking")}}.dump());
-  if (chat.ByteSizeLong() > 0) *request.mutable_lm_eval() = std::move(chat);
-  request.set_think_end_token(optional_text(body, "think_end_token", kMaxMarkerBytes));
-  request.set_gen_kwargs(read_gen_kwargs(body));
-  const int64_t repeats = body.number_if_any("repeats", 1, wire::kMaxRepeats).value_or(1);
-  if (repeats > 1) request.set_repeats(static_cast<uint32_t>(repeats));
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.follows_template) option.set(request.lm_eval().apply_chat_template(), request);
+    if (option.is_in_api && body.has(option.key))
+      option.set(submitted_value(body, option), request);
+  }
+  if (!body.has(kThinkingField)) return;
+  request.mutable_lm_eval()->set_template_args(
+      Json{{kThinkingField, body.flag(kThinkingField)}}.dump());
 }
 
 void check_settings(const pb::JobRequest& request, Body& body) {
   const pb::LmEvalOptions& chat = request.lm_eval();
   if (!chat.apply_chat_template()) {
     const char* why = "This setting requires apply_chat_template.";
-    if (chat.fewshot_as_multiturn()) body.refuse("fewshot_as_multiturn", why);
-    if (!chat.template_args().empty()) body.refuse("enable_thinking", why);
+    for (const wire::JobOption& option : wire::kJobOptions) {
+      if (option.follows_template && option.get(request) == true) body.refuse(option.key, why);
+    }
+    if (!chat.template_args().empty()) body.refuse(kThinkingField, why);
   }
   if (wire::enables_thinking(request).value_or(false) && request.think_end_token().empty()) {
     body.refuse("think_end_token", "Enter the text that ends the thinking, such as </think>.");

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <string_view>
+#include <vector>
+
 #include "web/api/api.h"
 #include "web/request/body.h"
 #include "wire/pb.h"
@@ -9,6 +12,9 @@ namespace muster::web {
 
 // Whether a coordinator that is online has lm-eval.
 bool has_lm_eval(const ApiSources& sources);
+
+// `others`, followed by the names of these fields.
+std::vector<std::string_view> with_setting_fields(std::vector<std::string_view> others);
 
 // Copies the fields to `request`, and refuses those of a wrong type or size in `body`. A field that
 // changes the prompts sets `lm_eval`.

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "results/run_settings.h"
 #include "results/step_series.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
@@ -73,7 +74,7 @@ Json step_series_json(const results::StepSeries& series) {
                        ? "The submitter reported these scores, and the pool has not checked them."
                    : wire::route_of(first.run->request(), task).is_own_benchmark()
                        ? "This task is from a researcher's own file."
-                       : why_not_default(first.run->request(), task)},
+                       : results::why_not_default(first.run->request(), task)},
           {"task", task.task()},
           {"metric", metric.metric},
           {"filter", metric.filter},

@@ -15,7 +15,6 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/route.h"
-#include "wire/task_options.h"
 #include "wire/visibility.h"
 
 namespace muster::web {
@@ -66,22 +65,7 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   if (task.items_revoked() > 0 && task.least_votes() == 0) {
     return "Some answers came only from machines that were later quarantined or removed.";
   }
-  return why_not_default(run.request(), task);
-}
-
-std::string why_not_default(const pb::JobRequest& request, const pb::TaskResult& task) {
-  const eval::TaskOptions options = wire::task_options(request);
-  if (task.num_fewshot() > 0 && options.fewshot_seed != eval::kDefaultSeed) {
-    return "The few-shot examples were chosen with another seed.";
-  }
-  const bool generates = task.output_type() == eval::to_string(eval::Output::kGenerate);
-  if (generates && options.sampling_seed != eval::kDefaultSeed) {
-    return "The text was sampled with another seed.";
-  }
-  if (request.lm_eval().has_python_seed() || request.lm_eval().has_numpy_seed()) {
-    return "The documents were prepared with another seed.";
-  }
-  return "";
+  return results::why_not_default(run.request(), task);
 }
 
 std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const pb::Metric& value,

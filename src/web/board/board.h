@@ -71,9 +71,6 @@ struct Cell {
 
 // Why the score of a task or group is in no column, as a sentence. Empty if it is in one.
 [[nodiscard]] std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task);
-// The same, for the request's seeds alone.
-[[nodiscard]] std::string why_not_default(const pb::JobRequest& request,
-                                          const pb::TaskResult& task);
 
 // The scores of all models: of each the run with the most items, then the most votes, then the
 // newest. Ranks are over a whole column, whatever is shown of it. Every change has a revision.

@@ -55,7 +55,7 @@ std::string digest_of(const pb::TaskResult& task, const std::vector<pb::TaskMark
 std::string settings_of(const pb::JobRow& run, const pb::TaskResult& task) {
   const Json settings = results::score_settings(run.request(), task);
   std::string text = settings.empty() ? "" : ", " + results::describe_settings(settings);
-  if (why_not_default(run.request(), task).empty()) return text;
+  if (results::why_not_default(run.request(), task).empty()) return text;
   const eval::TaskOptions options = wire::task_options(run.request());
   text += ", few-shot seed " + std::to_string(options.fewshot_seed);
   if (task.output_type() != eval::to_string(eval::Output::kGenerate)) return text;

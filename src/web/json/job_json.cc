@@ -9,6 +9,7 @@
 #include "web/json/model_options.h"
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
+#include "wire/job_options.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
@@ -216,20 +217,23 @@ std::string thinking_arguments(const pb::JobRequest& request) {
   return arguments + ",think_end_token=" + argument_value(request.think_end_token());
 }
 
-// The flags of `muster run` for chat and repeats, each after a space.
-std::string chat_flags(const pb::JobRequest& request) {
-  const pb::LmEvalOptions& chat = request.lm_eval();
-  std::string flags;
-  if (chat.apply_chat_template()) {
-    flags = " --apply_chat_template";
-    // With "=", a value cannot pass for a flag.
-    if (!chat.template_name().empty()) flags += "=" + shell_word(chat.template_name());
-    if (!chat.fewshot_as_multiturn()) flags += " --fewshot_as_multiturn=false";
+// The flags of wire::kJobOptions, each after a space. The switches come first.
+std::string option_flags(const pb::JobRequest& request) {
+  using Type = wire::JobOption::Type;
+  const Json settings = results::run_settings(request);
+  std::string switches, others;
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    if (option.help == nullptr) continue;
+    Json value = settings.value(option.key, option.get(request));  // With a template's name.
+    if (value.is_null()) value = false;
+    if (value == (option.follows_template && request.lm_eval().apply_chat_template())) continue;
+    std::string& flags = option.type == Type::kSwitch ? switches : others;
+    flags += " " + option.flag();
+    // With "=", a text cannot pass for a flag.
+    if (value != true)
+      flags += (value.is_number() ? " " : "=") + shell_word(wire::plain_text(value));
   }
-  if (!chat.system_instruction().empty())
-    flags += " --system_instruction=" + shell_word(chat.system_instruction());
-  if (request.repeats() > 1) flags += " --repeats " + std::to_string(request.repeats());
-  return flags;
+  return switches + others;
 }
 
 // The flags of `muster run` that select the run's model, dtype and options.
@@ -418,7 +422,7 @@ std::string command_of(const pb::JobRow& row) {
   if (const auto shots = shots_to_repeat(request)) {
     command += " --num_fewshot " + std::to_string(*shots);
   }
-  command += chat_flags(request) + setting_flags(request) + share_flags(row.model());
+  command += option_flags(request) + setting_flags(request) + share_flags(row.model());
   if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
     command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);
   }

@@ -1,6 +1,7 @@
 #include "web/request/body.h"
 
 #include <algorithm>
+#include <span>
 
 #include "eval/text.h"
 #include "web/http/http_server.h"
@@ -8,13 +9,13 @@
 namespace muster::web {
 namespace {
 
-std::string listed(std::initializer_list<std::string_view> words) {
+std::string listed(std::span<const std::string_view> words) {
   std::string list;
   for (const std::string_view word : words) list.append(list.empty() ? "" : ", ").append(word);
   return list;
 }
 
-bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
+bool is_one_of(std::string_view word, std::span<const std::string_view> words) {
   return std::find(words.begin(), words.end(), word) != words.end();
 }
 
@@ -43,7 +44,7 @@ bool is_of_length(const std::string& text, Length length) {
 }
 
 tl::expected<Body, Problem> Body::read(const Request& request,
-                                       std::initializer_list<std::string_view> known) {
+                                       const std::vector<std::string_view>& known) {
   if (!says_json(request)) {
     return problem(ProblemKind::kMediaType, "Send the body with 'Content-Type: application/json'.");
   }
@@ -57,8 +58,8 @@ tl::expected<Body, Problem> Body::read(const Request& request,
   Body body(std::move(*json));
   for (const auto& [name, value] : body.json_.items()) {
     if (is_one_of(name, known)) continue;
-    body.refuse(name, known.size() == 0 ? "This request takes no fields."
-                                        : "Unknown field. Use one of: " + listed(known) + ".");
+    body.refuse(name, known.empty() ? "This request takes no fields."
+                                    : "Unknown field. Use one of: " + listed(known) + ".");
   }
   return body;
 }

@@ -26,7 +26,7 @@ class Body {
   // Another field than `known` is wrong; one that comes twice, or no JSON at all, is a problem at
   // once. 415: the request does not say that it is JSON.
   static tl::expected<Body, Problem> read(const Request& request,
-                                          std::initializer_list<std::string_view> known);
+                                          const std::vector<std::string_view>& known);
 
   [[nodiscard]] bool has(const char* name) const { return json_.contains(name); }
   // It is there, and this very text.

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "base/name_key.h"
 #include "eval/text.h"
+#include "wire/job_options.h"
 #include "wire/model/model_label.h"
 #include "wire/route.h"
 
@@ -53,10 +54,10 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
 }
 
 void hide_paths(pb::JobRow& job) {
-  // The system prompt of an upload is as private as its other prompts.
-  if (route_of(job).read_by == ReadBy::kOwner &&
-      !job.request().lm_eval().system_instruction().empty()) {
-    job.mutable_request()->mutable_lm_eval()->set_system_instruction("(private)");
+  const bool has_private_text = route_of(job.request()).read_by == ReadBy::kOwner;
+  for (const JobOption& option : kJobOptions) {
+    if (has_private_text && option.is_private && !option.get(job.request()).is_null())
+      option.set("(private)", *job.mutable_request());
   }
   if (!has_paths(job.model())) return;
   job.set_reason(without_paths(job.reason(), job.model()));

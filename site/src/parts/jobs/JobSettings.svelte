@@ -1,6 +1,7 @@
 <script lang="ts">
   // The settings of a run that differ from the defaults. It shows nothing if there are none.
   import type { Schemas } from '../../lib/api.ts';
+  import { kPromptTexts } from '../../lib/run_settings.ts';
   let { settings }: { settings: Schemas['RunSettings'] } = $props();
 
   const pairs = (values: Record<string, unknown> = {}): string => Object.entries(values).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(', ');
@@ -8,7 +9,7 @@
     'Chat template': settings.apply_chat_template === true ? 'applied' : settings.apply_chat_template,
     'Template arguments': pairs(settings.chat_template_args),
     'Few-shot examples': settings.apply_chat_template && (settings.fewshot_as_multiturn ? 'as turns of the conversation' : 'in one message'),
-    'System prompt': settings.system_instruction,
+    ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, settings[key]])),
     'End of thinking': settings.think_end_token,
     'Generation': pairs(settings.gen_kwargs),
     'Samples per document': settings.repeats,

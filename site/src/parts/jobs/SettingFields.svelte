@@ -1,7 +1,7 @@
 <script lang="ts">
   // The part of the submission form for chat, thinking and generation. `refused` gives the server's objection to a field.
   import { untrack } from 'svelte';
-  import { kGenerationFields, setting_problems, type Settings } from '../../lib/run_settings.ts';
+  import { kGenerationFields, kPromptTexts, setting_problems, type Settings } from '../../lib/run_settings.ts';
   import Field from '../controls/Field.svelte';
   let { settings = $bindable(), has_lm_eval, refused }: { settings: Settings; has_lm_eval: boolean; refused: (field: string) => string } = $props();
 
@@ -27,10 +27,12 @@
       <select id="thinking" bind:value={settings.thinking} onchange={(event) => { on_thinking(event.currentTarget.value); }}><option value="">The template’s default</option><option value="true">On</option><option value="false">Off</option></select>
     </p>
   {/if}
-  {#if has_lm_eval || settings.system !== ''}
-    <label for="system">System prompt</label>
-    <textarea id="system" rows="2" dir="auto" bind:value={settings.system} aria-invalid={refused('system_instruction') === '' ? undefined : 'true'}></textarea>
-  {/if}
+  {#each kPromptTexts as { name, key, label } (name)}
+    {#if has_lm_eval || settings[name] !== ''}
+      <label for={name}>{label}</label>
+      <textarea id={name} rows="2" dir="auto" bind:value={settings[name]} aria-invalid={refused(key) === '' ? undefined : 'true'}></textarea>
+    {/if}
+  {/each}
 </div>
 <details bind:open={shows_generation}>
   <summary class="small-text">Generation settings</summary>

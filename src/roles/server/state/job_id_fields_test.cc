@@ -6,6 +6,7 @@
 
 #include "eval/generation_settings.h"
 #include "roles/server/state/job_row.h"
+#include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
 
@@ -100,13 +101,18 @@ TEST(JobIdFields, EverySettingOfAChatRunChangesTheId) {
     set_variant(type->field(i), 1, *request.mutable_lm_eval());
     EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second) << type->field(i)->name();
   }
-  for (const char* name :
-       {"repeats", "think_end_token", "gen_kwargs", "fewshot_seed", "sampling_seed", "limit"}) {
-    set_variant(pb::JobRequest::descriptor()->FindFieldByName(name), 1, request);
-    EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second) << name;
+}
+
+TEST(JobIdFields, EveryJobOptionChangesTheId) {
+  const Json examples = Json::parse(R"([true, "x", {"a": 1}, 2, 7])");  // By JobOption::Type.
+  pb::JobRequest request;
+  request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  request.mutable_lm_eval()->add_selection("gsm8k");
+  std::set<std::string> ids = {job_id(request, {}).value()};
+  for (const wire::JobOption& option : wire::kJobOptions) {
+    option.set(examples[static_cast<size_t>(option.type)], request);
+    EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second) << option.field;
   }
-  request.set_num_fewshot(0);
-  EXPECT_TRUE(ids.insert(job_id(request, {}).value()).second);
 }
 
 TEST(JobIdFields, TheOptionsDigestKeepsItsReleasedFormat) {

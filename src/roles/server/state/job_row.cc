@@ -1,6 +1,7 @@
 #include "roles/server/state/job_row.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "base/cause.h"
@@ -8,6 +9,7 @@
 #include "base/name_key.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
+#include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
 #include "wire/route.h"
@@ -55,9 +57,14 @@ Status hash_task(const std::string& name, const eval::TaskOptions& options, Hash
 
 // A Hub model's commit covers its template, and an upload's manifest covers the rendered prompts.
 void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
-  if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) {
-    if (request.repeats() > 1) hasher.add_field("repeats " + text_of(request.repeats()));
-    if (!request.think_end_token().empty()) hasher.add_field("think " + request.think_end_token());
+  const bool generates = wire::has_kind(request, pb::REQUEST_KIND_GENERATE);
+  // Released ids have the rows in reverse order.
+  for (auto row = std::rbegin(wire::kJobOptions); row != std::rend(wire::kJobOptions); ++row) {
+    if (row->id_label == nullptr ||
+        (row->scope == wire::JobOption::Scope::kGeneration && !generates))
+      continue;
+    if (const Json value = row->get(request); !value.is_null())
+      hasher.add_field(row->id_label + wire::plain_text(value));
   }
   if (!wire::route_of(request).uses_lm_eval) return;
   const eval::TaskOptions options = wire::task_options(request);
