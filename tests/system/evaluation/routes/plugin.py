@@ -4,6 +4,10 @@ import json
 import sys
 from unittest import mock
 
+from muster.tasks import process
+
+process.prepare()  # It hides PyTorch, which the plugin does not need and whose import takes seconds.
+
 import lm_eval
 from lm_eval.tasks import TaskManager
 from lm_eval.utils import handle_non_serializable, make_table
