@@ -1,5 +1,6 @@
 // What the tests of acts share: the stand-in, a browser, and a test a page of its own.
 import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
 import type { Browser, Page } from 'playwright-core';
 import { launch, type Look, open, settled } from './browser.ts';
 import { kJobs } from './fixtures.ts';
@@ -7,7 +8,7 @@ import { faults, start } from './stand_in.ts';
 
 export const kDesk: Look = { width: 1280, height: 900, dark: false };
 const only = process.argv[2] ?? '';
-let server = await start(0);
+const server = await start(0);
 const port = (server.address() as { port: number }).port;
 let passed = 0, failed = 0;
 
@@ -44,17 +45,20 @@ export async function until(what: string, is_so: () => Promise<boolean>, wait_ms
   }
 }
 
-export async function stop_server() {
+// A stopped server resets every connection. It keeps its port, which another process could otherwise take.
+const reset = (socket: Socket) => socket.resetAndDestroy();
+export function stop_server() {
+  server.on('connection', reset);
   server.closeAllConnections();
-  await new Promise((resolve) => server.close(resolve));
 }
-export async function start_server() {
-  server = await start(port);
+export function start_server() {
+  server.off('connection', reset);
 }
 
 export async function finish() {
   await browser.close();
-  await stop_server();
+  stop_server();
+  await new Promise((resolve) => server.close(resolve));
   for (const fault of new Set(faults)) console.log(`the stand-in: ${fault}`);
   console.log(`${passed} passed, ${failed} failed`);
   process.exitCode = failed > 0 || faults.length > 0 || passed === 0 ? 1 : 0;

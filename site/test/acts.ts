@@ -701,10 +701,10 @@ await test('a server that goes away: the dot says so within 10 s, what was there
   await shown(page, '/');
   await until('it is live', async () => (await banner(page)).includes('live'));
   const sentence = await page.locator('h1').textContent();
-  await stop_server();
+  stop_server();
   await until('the dot says so', async () => (await banner(page)).includes('not live since'), 10_000);
   assert.equal(await page.locator('h1').textContent(), sentence);
-  await start_server();
+  start_server();
   await until('it is live again', async () => !(await banner(page)).includes('not live'), 5_500);
 }, true);
 await test('a pool’s server that is silent: every page says since when, and goes on when it is heard', '', async (page) => {

@@ -6,6 +6,7 @@
 
 Each is ended by its own id and lives in a session of its own, so that an interrupt at the terminal reaches only the
 program that started it, which then closes its pool."""
+import atexit
 import functools
 import os
 import re
@@ -35,10 +36,17 @@ class NotSaid(AssertionError):
 
 
 def free_port():
-    """A port of 127.0.0.1 that nobody has now."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    """A port that is reserved on all addresses until this process ends, by a socket that is bound but never listens.
+
+    Linux assigns such a port neither to an outgoing connection nor to a socket that binds port 0. A server that names it
+    and sets SO_REUSEADDR can listen on it, also after a restart. Without a server, connections are refused."""
+    holder = socket.socket(socket.AF_INET6 if socket.has_dualstack_ipv6() else socket.AF_INET)
+    atexit.register(holder.close)
+    if holder.family == socket.AF_INET6:
+        holder.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+    holder.bind(("", 0))
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    return holder.getsockname()[1]
 
 
 @functools.cache

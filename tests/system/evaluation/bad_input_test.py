@@ -128,7 +128,6 @@ class BadInput(PoolTest):
         try:
             with socket.socket(socket.AF_INET6) as probe:
                 probe.bind(("::1", 0))
-                self.port = probe.getsockname()[1]
         except OSError:
             self.skipTest("this machine has no ::1")
         server = self.start("server", "--ip", "::1")

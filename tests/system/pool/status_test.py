@@ -21,15 +21,6 @@ def descriptors(daemon):
     return len(os.listdir(f"/proc/{daemon.process.pid}/fd"))
 
 
-def is_free_port(port):
-    with socket.socket() as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True
-
-
 class StatusTest(PoolTest):
     def start_shown(self, role, *arguments, **more):
         """A daemon with a status port, which is its `shown`."""
@@ -123,12 +114,12 @@ class Port(StatusTest):
             self.assertEqual(second.count(f"{server.shown}.*in use.*--status_port"), 1, second.lines)
 
     def test_of_the_port_that_daemons_have_by_themselves_there_is_one_on_a_machine(self):
-        is_free = is_free_port(8787)  # Somebody else on this machine may have it.
         first = self.start("server", shown=True)
         first.wait_for("serving on")
-        if is_free:
-            self.assertEqual(status.health(8787, "/livez")[0], 200)
-            self.assertEqual(first.count("no status port"), 0)
+        if first.count("no status port: .*8787.*in use"):
+            self.skipTest("another process has port 8787")
+        self.assertEqual(first.count("no status port"), 0)
+        self.assertEqual(status.health(8787, "/livez")[0], 200)
         second = self.start("server", shown=True, port=free_port())
         second.wait_for("serving on")
         self.assertEqual(second.count("no status port: .*8787.*in use.*--status_port, or pass 0 to disable it"), 1, second.lines)
