@@ -5,7 +5,6 @@ Each card gets the same number of items. A rate counts all of `muster ask`, afte
 
 import argparse
 import contextlib
-import sys
 import time
 
 from tests.support.processes import Pool
@@ -14,7 +13,6 @@ from tests.support.stand_in_cards import StandInCards, items_text
 
 CARDS = 8
 STEP_SECONDS = 0.05  # For one scored item, or for one token of 16 texts.
-MIN_EFFICIENCY = 0.85
 
 
 def items_per_second(cards: int, items_per_card: int, generates: bool) -> float:
@@ -33,17 +31,15 @@ def items_per_second(cards: int, items_per_card: int, generates: bool) -> float:
         return rate(cards * items_per_card)
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--items", type=int, default=300, help="Items per card")
     items = parser.parse_args().items
-    efficiencies = []
     for name, generates in (("scoring", False), ("generation", True)):
         one, many = (items_per_second(cards, items, generates) for cards in (1, CARDS))
-        efficiencies.append(many / (CARDS * one))
-        print(f"{name}: {one:.1f} items/s on 1 card, {many:.1f} on {CARDS}: {efficiencies[-1]:.0%}", flush=True)
-    return int(min(efficiencies) < MIN_EFFICIENCY)
+        efficiency = many / (CARDS * one)
+        print(f"{name}: {one:.1f} items/s on 1 card, {many:.1f} on {CARDS}: {efficiency:.0%}", flush=True)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

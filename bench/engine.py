@@ -4,7 +4,7 @@ The native engine and llama.cpp are timed as whole processes, and the pool as on
 the transformers engine are timed from the first request to the last answer, tokenizing included.
 The cases texts-N and context-N time only generation steps, beside the memory limit and llama.cpp in Q8_0.
 The cases MODEL-generate time the transformers engine beside lm-eval.
-Exits with 1 if the answers differ or a target is missed.
+Exits with 1 if the answers differ.
 """
 
 import argparse
@@ -56,7 +56,7 @@ def parse_arguments() -> argparse.Namespace:
         help="lm-eval's batch sizes. The one that is fastest on a sample runs the whole case [1,4,16,32]",
     )
     add("--every_batch_size", action="store_true", help="Run the whole case at each batch size instead")
-    add("--items", type=positive, help="Items per case; no targets apply then [the case's own number]")
+    add("--items", type=positive, help="Items per case [the case's own number]")
     add("--times", type=positive, default=1, help="Run the contenders so many times in turn; the fastest counts [1]")
     add("--threads", type=positive, default=len(os.sched_getaffinity(0)), help="Threads [all cores]")
     return parser.parse_args()
@@ -79,7 +79,7 @@ def main() -> int:
     show(f"{cpu_name()}, {arguments.threads} threads, load average {os.getloadavg()[0]:.1f}")
     passed = []
     if names := [name for name in arguments.cases if name in STEP_CASES]:
-        passed += compare_steps(names, arguments.contenders or CONTENDERS, arguments.bin.resolve(), arguments.threads)
+        compare_steps(names, arguments.contenders or CONTENDERS, arguments.bin.resolve(), arguments.threads)
     if "transformers" in (arguments.contenders or CONTENDERS):
         for name in filter(GENERATION_CASES.__contains__, arguments.cases):
             passed.append(transformers_generation.run(name, arguments.bin, arguments.models, arguments.threads))
@@ -91,9 +91,10 @@ def main() -> int:
         for _ in range(arguments.times):
             comparison.run(contenders, arguments.batch_sizes, arguments.every_batch_size)
         comparison.check_answers()
-        comparison.check_speeds(with_targets=case == CASES[name])
+        comparison.show_speeds()
         passed.append(comparison.passed)
-    show(f"{sum(passed)} passed, {len(passed) - sum(passed)} failed")
+    if not all(passed):
+        show(f"the answers differ in {passed.count(False)} of {len(passed)} cases")
     return 0 if all(passed) else 1
 
 

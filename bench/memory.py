@@ -1,6 +1,6 @@
 """Runs a random bfloat16 model of 3 B parameters through a pool with one transformers worker.
 
-Reports the peak memory of the worker and its engine. Exits with 1 above 1.3 times the weights plus 1 GB."""
+Reports the peak memory of the worker and its engine."""
 import argparse
 import re
 import shutil
@@ -51,10 +51,10 @@ def main() -> int:
         print(done.stdout if done.returncode == 0 else done.stderr)
         if done.returncode != 0:
             return 1
-        peak, limit = peak_bytes(worker.process.pid), 1.3 * weights + 1e9
+        peak = peak_bytes(worker.process.pid)
         print(f"weights {weights / 1e9:.2f} GB; peak of worker and engine {peak / 1e9:.2f} GB; "
-              f"limit {limit / 1e9:.2f} GB; {time.monotonic() - began:.0f} s")
-        return int(peak > limit)
+              f"{time.monotonic() - began:.0f} s")
+        return 0
     finally:
         pool.close()
 

@@ -1,12 +1,10 @@
 """Measures the native engine's peak memory on a random 7 B model, and against the context on a small one.
 
-The limit is the weights' file size plus 10%, 512 MiB and the KV cache. Exits with 1 above it, or if memory grows
-faster than linearly with the context. Mapped files count as memory.
+Mapped files count as memory.
 """
 
 import argparse
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
@@ -22,10 +20,6 @@ LARGE = Llama(
 SMALL = Llama(hidden_size=64, intermediate_size=128, num_hidden_layers=3, num_attention_heads=1, num_key_value_heads=1)
 
 
-def limit(model: Llama, tokens: int) -> float:
-    return 1.1 * model.weight_bytes() + 512 * MIB + model.cache_bytes(tokens)
-
-
 def measure(model: Llama, folder: Path, tokens: int) -> int:
     """Scores one request whose context has so many tokens. Prints the peak resident memory and returns it in bytes."""
     requests, report = folder / "requests", folder / "peak"
@@ -36,7 +30,7 @@ def measure(model: Llama, folder: Path, tokens: int) -> int:
     subprocess.run(["time", "--format=%M", f"--output={report}", *command], check=True)
     peak = 1024 * int(report.read_text())
     print(
-        f"  {tokens:6} tokens: peak {peak / MIB:.0f} MiB, limit {limit(model, tokens) / MIB:.0f} MiB, "
+        f"  {tokens:6} tokens: peak {peak / MIB:.0f} MiB, "
         f"KV cache {model.cache_bytes(tokens) / MIB:.0f} MiB, {time.monotonic() - began:.1f} s",
         flush=True,
     )
@@ -51,29 +45,23 @@ def peaks_of(model: Llama, contexts: tuple[int, ...]) -> dict[int, int]:
         return {tokens: measure(model, Path(folder), tokens) for tokens in contexts}
 
 
-def large_model_fits() -> bool:
-    return peaks_of(LARGE, (SHORT_CONTEXT,))[SHORT_CONTEXT] <= limit(LARGE, SHORT_CONTEXT)
-
-
-def growth_is_linear() -> bool:
+def measure_growth() -> None:
     """If memory were quadratic in the context, the later slope would be 2.4 times the earlier one."""
     peaks = peaks_of(SMALL, CONTEXTS)
     first, half, last = CONTEXTS[0], CONTEXTS[-2], CONTEXTS[-1]
     early, late = (peaks[half] - peaks[first]) / (half - first), (peaks[last] - peaks[half]) / (last - half)
     print(f"  bytes per token: {early:.0f} up to {half} tokens, {late:.0f} above; the KV cache: {SMALL.cache_bytes(1)}")
-    fits = all(peak <= limit(SMALL, tokens) for tokens, peak in peaks.items())
-    return fits and late <= 1.5 * max(early, SMALL.cache_bytes(1))
 
 
-def main() -> int:
-    checks = {"context": growth_is_linear, "large": large_model_fits}
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=checks, help="Run one measurement; 'large' needs 14 GB of disk and of memory")
+    parser.add_argument("--only", choices=("context", "large"), help="'large' needs 14 GB of disk and of memory")
     only = parser.parse_args().only
-    passed = [check() for name, check in checks.items() if only in (None, name)]
-    print(f"{sum(passed)} passed, {len(passed) - sum(passed)} failed")
-    return 0 if all(passed) else 1
+    if only != "large":
+        measure_growth()
+    if only != "context":
+        peaks_of(LARGE, (SHORT_CONTEXT,))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

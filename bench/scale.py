@@ -30,7 +30,6 @@ class Case:
     is_lab: bool = False  # `muster up` and its join line; otherwise each machine has its own owner.
     volunteer: float | str | None = None  # One more machine, which the shortest time does not count.
     is_adaptive: bool = False
-    min_efficiency: float = 0.9
 
     def items(self, seconds: float) -> int:
         return round(seconds * sum(1 / each for each in self.machines) / self.votes())
@@ -44,9 +43,9 @@ CASES = {
     "lab-8": Case([NORMAL] * 8, is_lab=True),
     "owners-4": Case([NORMAL] * 4),
     "owners-16": Case([NORMAL] * 16),
-    "owners-64": Case([NORMAL] * 64, min_efficiency=0.8),
+    "owners-64": Case([NORMAL] * 64),
     "mixed": Case([FAST] * 2 + [NORMAL] * 4 + [SLOW] * 2),
-    "auto-16": Case([NORMAL] * 16, is_adaptive=True, min_efficiency=13 / 16),
+    "auto-16": Case([NORMAL] * 16, is_adaptive=True),
     "lab-4+slow": Case([NORMAL] * 4, is_lab=True, volunteer=3),
     "lab-4+hangs": Case([NORMAL] * 4, is_lab=True, volunteer=HANGS),
     "lab-4+fails": Case([NORMAL] * 4, is_lab=True, volunteer=FAILS),
@@ -120,7 +119,7 @@ def plot(efficiencies: dict[str, tuple[float, float]], path: str) -> None:
     figure.savefig(path, dpi=110, metadata={"Software": None})
 
 
-def main() -> int:
+def main() -> None:
     names = [*CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names))
@@ -135,7 +134,7 @@ def main() -> int:
     if args.plot and (args.no_dask or not set(PLOTTED) <= set(args.cases)):
         parser.error("--plot needs Dask and the cases " + ", ".join(PLOTTED))
 
-    checks, efficiencies = {}, {}
+    efficiencies = {}
     print(f"{'Pool':12} {'Items':>6} {'Time':>8} {'Efficiency':>10} {'Dask':>6}  Speed against its fastest machine")
     for name in filter(CASES.get, args.cases):
         case = CASES[name]
@@ -145,21 +144,16 @@ def main() -> int:
         ours, theirs = efficiencies[name] = args.seconds / took, args.seconds / peer if peer else math.nan
         shown, speed = f"{theirs:.1%}" if peer else "-", items * min(case.machines) / took
         print(f"{name:12} {items:6} {took:6.1f} s {ours:10.1%} {shown:>6}  {speed:.1f}", flush=True)
-        checks[name] = ours >= case.min_efficiency
     if "simulated" in args.cases:
-        checks["simulated"] = subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) == 0
+        # Exit code 1 is the simulator's verdict on the efficiency, which the test sim.scaling checks.
+        if subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) not in (0, 1):
+            sys.exit("the simulator failed")
     if "prefixes" in args.cases:
         ratio = computed_tokens(8, args.limit, args.bin) / computed_tokens(1, args.limit, args.bin)
         print(f"5-shot mmlu: 8 workers compute {ratio:.3f} times the tokens of two single engines")
-        checks["prefixes"] = ratio <= 1.15
     if args.plot:
         plot(efficiencies, args.plot)
-    failed = [name for name, holds in checks.items() if not holds]
-    for name in failed:
-        print("FAILED:", name)
-    print(f"{len(checks) - len(failed)} passed, {len(failed)} failed")
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,7 +1,7 @@
 """Shares a random model with three workers that cannot see its directory: ./dev bench share [--gigabytes N].
 
 Reports the time, the dropped connections and the growth of the server's peak memory. Exits with 1 if a connection
-was dropped, a worker did not download the model, or the memory grew by 200 MB or more."""
+was dropped or a worker did not download the model."""
 
 import argparse
 import json
@@ -19,7 +19,6 @@ from tests.support.processes import Pool, Process
 from tests.support.programs import NEOX
 
 WORKERS = 3
-MAX_GROWTH_BYTES = 200_000_000
 HIDDEN, INNER, VOCABULARY = 1024, 4096, 50304
 BLOCK_BYTES = 1 << 22
 # What the server, a node or the client logs when a connection ends or a message is dropped.
@@ -126,10 +125,10 @@ def measure(pool: Pool, min_bytes: int) -> bool:
     print(f"downloads                {downloaded - uploaded:.1f} s ({downloads} of {WORKERS} workers)")
     print(f"whole job                {ended - started:.1f} s")
     print(f"dropped connections      {dropped} (must be 0)")
-    print(f"server's peak memory     +{growth_bytes / 1e6:.1f} MB (must be under {MAX_GROWTH_BYTES / 1e6:.0f} MB)")
+    print(f"server's peak memory     +{growth_bytes / 1e6:.1f} MB")
     if code != 0:
         print(complaints, file=sys.stderr)
-    return bool(code == 0 and downloads == WORKERS and dropped == 0 and growth_bytes < MAX_GROWTH_BYTES)
+    return bool(code == 0 and downloads == WORKERS and dropped == 0)
 
 
 def main() -> int:

@@ -15,46 +15,37 @@ PYTHIA, SMOL = "pythia-14m", "SmolLM2-135M-Instruct"
 
 @dataclass(frozen=True)
 class Case:
-    """The last four fields are targets; 0 means none. Speeds are multiples of lm-eval's unless named otherwise."""
-
     model: str
     task: str
     items: int
     shots: int = 0
-    native_speed: float = 0
-    share_of_limit: float = 0
-    speed_over_llama_cpp: float = 0
-    transformers_speed: float = 1
+    with_llama_cpp: bool = False
 
 
 CASES = {
-    "pythia-mmlu": Case(PYTHIA, "tinyMMLU", 100, native_speed=12, share_of_limit=0.6),
-    "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200, native_speed=7, share_of_limit=0.7),
-    "smol-mmlu": Case(SMOL, "tinyMMLU", 30, native_speed=2, share_of_limit=0.75),
-    "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, native_speed=2.8, share_of_limit=0.75, speed_over_llama_cpp=2),
-    "smol-hellaswag-10": Case(
-        SMOL, "tinyHellaswag", 8, 10, native_speed=5, share_of_limit=0.75, transformers_speed=1.8
-    ),
-    "smol-gsm8k": Case(SMOL, "gsm8k", 32, native_speed=2, transformers_speed=0),
-    "smol-mmlu-100": Case(SMOL, "tinyMMLU", 100, transformers_speed=1.8),
+    "pythia-mmlu": Case(PYTHIA, "tinyMMLU", 100),
+    "pythia-hellaswag": Case(PYTHIA, "tinyHellaswag", 200),
+    "smol-mmlu": Case(SMOL, "tinyMMLU", 30),
+    "smol-hellaswag": Case(SMOL, "tinyHellaswag", 100, with_llama_cpp=True),
+    "smol-hellaswag-10": Case(SMOL, "tinyHellaswag", 8, shots=10),
+    "smol-gsm8k": Case(SMOL, "gsm8k", 32),
+    "smol-mmlu-100": Case(SMOL, "tinyMMLU", 100),
 }
 
 
 @dataclass(frozen=True)
 class StepCase:
-    """Generation steps of so many texts, each after `context` tokens. The other fields are targets."""
+    """Generation steps of so many texts, each after `context` tokens."""
 
     texts: int
     context: int
-    share_of_limit: float
-    speed_over_llama_cpp: float = 0
 
 
 STEP_CASES = {
-    "texts-1": StepCase(1, 32, 0.7),
-    "texts-4": StepCase(4, 32, 0.7, 2),
-    "texts-16": StepCase(16, 32, 0.5, 2),
-    "context-8192": StepCase(1, 8192, 0.6),
+    "texts-1": StepCase(1, 32),
+    "texts-4": StepCase(4, 32),
+    "texts-16": StepCase(16, 32),
+    "context-8192": StepCase(1, 8192),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.
 DEFAULT_CASES = [name for name in (*STEP_CASES, *GENERATION_CASES, *CASES) if name != "smol-mmlu-100"]

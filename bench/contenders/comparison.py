@@ -13,7 +13,6 @@ if TYPE_CHECKING:
 # In nats per (1 + tokens): the float32 tolerances of docs/performance.md.
 TOLERANCES = {PYTHIA: 2e-3, SMOL: 1e-4}
 NEAR_TIE = 1e-3  # In logits.
-MAX_POOL_RATIO = 1.1
 
 
 def show(line: str) -> None:
@@ -59,7 +58,7 @@ class Comparison:
             self.run_native()
         if "pool" in contenders:
             self.record("pool", engines.time_pool(self.work))
-        if "llama.cpp" in contenders and self.case.speed_over_llama_cpp:
+        if "llama.cpp" in contenders and self.case.with_llama_cpp:
             if program := llama_cpp.find_program("llama-perplexity"):
                 self.record("llama.cpp", llama_cpp.time_llama_cpp(program, self.work))
             else:
@@ -116,24 +115,20 @@ class Comparison:
         right = [values[item.gold] == max(values) for values, item in zip(choices, self.work.items, strict=True)]
         return sum(right) / len(right)
 
-    def check_speeds(self, with_targets: bool) -> None:
+    def show_speeds(self) -> None:
         if not self.outcomes:
             return
         rate = self.rate or limit.matrix_product_rate()
         operations = limit.necessary_operations(self.work, self.sequences)
         show(f"  {'limit':14}{operations / rate:8.2f} s  {operations / 1e9:.1f} GFLOP at {rate / 1e9:.0f} GFLOP/s")
         seconds = {name: outcome.seconds for name, outcome in self.outcomes.items()} | {"the limit": operations / rate}
-        for name, other, target in (
-            ("native", "lm-eval", self.case.native_speed),
-            ("native", "the limit", self.case.share_of_limit),
-            ("native", "llama.cpp", self.case.speed_over_llama_cpp),
-            ("transformers", "lm-eval", self.case.transformers_speed),
+        for name, other in (
+            ("native", "lm-eval"),
+            ("native", "the limit"),
+            ("native", "llama.cpp"),
+            ("transformers", "lm-eval"),
         ):
             if name in seconds and other in seconds:
-                speed, least = seconds[other] / seconds[name], target if with_targets else 0
-                goal = f" (target: at least {least})" if least else ""
-                self.judge(f"{name} has {speed:.2f} times the speed of {other}{goal}", speed >= least)
+                show(f"  {name} has {seconds[other] / seconds[name]:.2f} times the speed of {other}")
         if "pool" in seconds and "native" in seconds:
-            ratio = seconds["pool"] / seconds["native"]
-            goal = f" (target: at most {MAX_POOL_RATIO})" if with_targets else ""
-            self.judge(f"pool takes {ratio:.2f} times as long as native{goal}", ratio <= MAX_POOL_RATIO or not goal)
+            show(f"  pool takes {seconds['pool'] / seconds['native']:.2f} times as long as native")

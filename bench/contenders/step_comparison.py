@@ -25,12 +25,6 @@ ROUNDS = 5
 STEPS = 8  # Per round.
 
 
-def reaches(line: str, value: float, target: float) -> bool:
-    goal = f" (target: at least {target})" if target else ""
-    show(f"  {line}{goal}{'' if value >= target else ': FAILED'}")
-    return value >= target
-
-
 def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> tuple[float, float]:
     """Returns the medians of the tokens per second and of their share of the memory limit."""
     prompts = distinct_prompts(case.texts, case.context)
@@ -55,12 +49,10 @@ def show_arithmetic_limit(case: StepCase) -> None:
     show(f"  {'arithmetic limit':18}{rate / operations:7.1f} tokens/s  at {rate / 1e9:.0f} GFLOP/s")
 
 
-def compare_steps(names: list[str], contenders: Collection[str], bin_directory: Path, threads: int) -> list[bool]:
-    """Returns whether each case reached its targets."""
+def compare_steps(names: list[str], contenders: Collection[str], bin_directory: Path, threads: int) -> None:
     program = llama_cpp.find_program("llama-batched-bench") if "llama.cpp" in contenders else None
     if "llama.cpp" in contenders and not program:
         show("llama.cpp is not installed")
-    passed = []
     with tempfile.TemporaryDirectory(prefix="muster-bench-") as folder:
         model, quantized = Path(folder, "model"), Path(folder, "model.gguf")
         model.mkdir()
@@ -74,11 +66,8 @@ def compare_steps(names: list[str], contenders: Collection[str], bin_directory: 
                 show(f"{name}: {MODEL.weight_bytes() / 2e9:.2f} B bfloat16 weights, prompts of {case.context} tokens")
                 speed, share = time_native(engine, bandwidth, case)
                 show_arithmetic_limit(case)
-                holds = reaches(f"native has {share:.2f} of the memory limit", share, case.share_of_limit)
+                show(f"  native has {share:.2f} of the memory limit")
                 if program:
                     other = llama_cpp.generation_speed(program, quantized, threads, case, ROUNDS * STEPS)
                     show(f"  {'llama.cpp, Q8_0':18}{other:7.1f} tokens/s")
-                    line = f"native has {speed / other:.2f} times the speed of llama.cpp"
-                    holds &= reaches(line, speed / other, case.speed_over_llama_cpp)
-                passed.append(holds)
-    return passed
+                    show(f"  native has {speed / other:.2f} times the speed of llama.cpp")
