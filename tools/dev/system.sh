@@ -7,7 +7,7 @@
 #:                     MUSTER_RELEASED_BIN=DIR:DIR: use these released programs instead of building them
 source tools/dev/lib/tests.sh
 
-RELEASES=(b6a1391 7b70951)
+RELEASES=(b6a1391 7b70951 52c8a4a5)
 RELEASED_TORCH=("$(pin torch)" "$(pin nvidia-cuda-runtime)" "$(pin nvidia-cuda-cupti)")
 
 torch_wheel() {
@@ -26,9 +26,9 @@ build_released() {  # COMMIT
     run tar -xf "$tree.tar" -C "$tree.part"
     run mv "$tree.part" "$tree"
   fi
-  # Releases after the first embed benchmark rows, which their own script extracts.
+  # Releases after the first need benchmark data, which their own script extracts.
   if [ "$1" != "${RELEASES[0]}" ] && [ ! -f "$tree/build/release/build.ninja" ]; then
-    from_wheels "$tree/tools/make_bundle.py" "$tree/$DEPS/bundle" "$OLMO"
+    from_wheels "$tree/tools/make_bundle.py" "$tree/$DEPS/bundle" "$OLMO" "$LM_EVAL"
   fi
   run env -C "$tree" cmake --preset release --no-warn-unused-cli -DMUSTER_TESTS=OFF \
     "-DMUSTER_TORCH=$PWD/$DEPS/torch/torch" "-DMUSTER_ARROW=$PWD/$DEPS/arrow/pyarrow" > /dev/null
