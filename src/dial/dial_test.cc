@@ -9,6 +9,7 @@
 #include "dial/dialer.h"
 #include "dial/listener_for_test.h"
 #include "dial/proxy_answer.h"
+#include "dial/reserved_port.h"
 
 namespace muster::dial {
 namespace {
@@ -119,10 +120,7 @@ TEST_F(DialTest, WhoGivesUpIsNotKept) {
 }
 
 TEST_F(DialTest, NobodyThere) {
-  int port = 0;
-  {
-    port = Listener([](int) {}).port;
-  }
+  const auto [reservation, port] = *reserve_port();
   const std::string address = "127.0.0.1:" + std::to_string(port);
   const auto direct = dial({address, {}}, Patience(seconds(60), given_up));
   EXPECT_EQ(direct.error().code, Code::kUnavailable);

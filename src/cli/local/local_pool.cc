@@ -1,35 +1,18 @@
 #include "cli/local/local_pool.h"
 
-#include <netinet/in.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/eventfd.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 
+#include "dial/reserved_port.h"
+
 namespace muster::cli {
-namespace {
-
-Result<int> free_loopback_port() {
-  const Descriptor probe(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* generic = reinterpret_cast<sockaddr*>(&address);
-  if (::bind(probe.fd, generic, size) == 0 && ::getsockname(probe.fd, generic, &size) == 0) {
-    return ntohs(address.sin_port);
-  }
-  return fail(Code::kUnavailable,
-              std::string("the temporary pool needs a port on 127.0.0.1: ") + std::strerror(errno));
-}
-
-}  // namespace
 
 Result<std::unique_ptr<LocalPool>> LocalPool::start(Options options) {
   // The server leaves a link to its token under the state home, where it must not outlast the pool.
@@ -68,19 +51,14 @@ Status LocalPool::start_part(const std::string& name, std::vector<std::string> a
 }
 
 Status LocalPool::start_server() {
-  constexpr int kMaxAttempts = 3;  // Another program can take the port before the server does.
-  const bool has_port = options_.listen.port > 0;
+  MUSTER_TRY(const dial::ReservedPort reserved, dial::reserve_port());
+  port_ = options_.listen.port > 0 ? options_.listen.port : reserved.number;
   std::vector<std::string> arguments = {"server", "--storage_nodes=1", "--log_level=error"};
   arguments.insert(arguments.end(), options_.server_flags.begin(), options_.server_flags.end());
-  for (int attempt = 1;; ++attempt) {
-    MUSTER_TRY(port_, has_port ? options_.listen.port : free_loopback_port());
-    MUSTER_TRY_STATUS(start_part("server", arguments));
-    DaemonProcess& server = *parts_.back().process;
-    if (server.wait_for(DaemonNotice::kRunning)) return {};
-    const Error error = exit_error("server", server.wait());
-    if (error.code != Code::kUnavailable || has_port || attempt == kMaxAttempts) return fail(error);
-    parts_.clear();
-  }
+  MUSTER_TRY_STATUS(start_part("server", std::move(arguments)));
+  DaemonProcess& server = *parts_.back().process;
+  if (server.wait_for(DaemonNotice::kRunning)) return {};
+  return fail(exit_error("server", server.wait()));
 }
 
 Status LocalPool::start_nodes() {

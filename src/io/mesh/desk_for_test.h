@@ -68,16 +68,6 @@ class Desk final : public Intake {
   }
 };
 
-inline int free_port() {
-  const int fd = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  socklen_t bytes = sizeof address;
-  EXPECT_EQ(bind(fd, reinterpret_cast<sockaddr*>(&address), bytes), 0);
-  getsockname(fd, reinterpret_cast<sockaddr*>(&address), &bytes);
-  close(fd);
-  return ntohs(address.sin_port);
-}
-
 inline MachineKeys new_keys() {
   char folder[] = "/tmp/muster-mesh-XXXXXX";
   const Path path = mkdtemp(folder);

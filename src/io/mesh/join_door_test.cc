@@ -13,6 +13,7 @@
 #include <future>
 
 #include "base/file.h"
+#include "dial/reserved_port.h"
 #include "identity/application.h"
 #include "identity/certificate.h"
 #include "identity/channels/knock.h"
@@ -55,7 +56,8 @@ class DoorTest : public testing::Test {
     mesh_.send(std::move(reply));
   }
 
-  const int port_ = free_port();
+  const dial::ReservedPort reserved_ = *dial::reserve_port();
+  const int port_ = reserved_.number;
   const std::string address_ = "127.0.0.1:" + std::to_string(port_);
   const int64_t now_ = static_cast<int64_t>(std::time(nullptr));
   const identity::Authority authority_ = *identity::Authority::make(now_);

@@ -14,6 +14,8 @@
 #include <optional>
 #include <set>
 
+#include "dial/reserved_port.h"
+
 namespace muster::io {
 namespace {
 
@@ -52,8 +54,7 @@ class ListenerTest : public testing::Test {
     for (int fd : accepted_) close(fd);
   }
   void start(Listener::Limits limits) {
-    for (port_ = 20000 + getpid() % 20000; !listener_.listen("127.0.0.1", port_); ++port_) {
-    }
+    ASSERT_TRUE(listener_.listen("127.0.0.1", port_));
     auto accept = [this](int fd) {
       std::lock_guard lock(mutex_);
       accepted_.insert(fd);  // Before the caller can know.
@@ -73,7 +74,8 @@ class ListenerTest : public testing::Test {
   }
 
   Listener listener_;
-  int port_ = 0;
+  const dial::ReservedPort reserved_ = *dial::reserve_port();
+  const int port_ = reserved_.number;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::set<int> accepted_;
@@ -154,8 +156,8 @@ TEST(ListenerLimits, KeepSomeForTheProcessAndAQuarterForOtherAddresses) {
 
 TEST(ListenerErrors, APortInUseIsNamed) {
   Listener first, second;
-  int port = 20000 + getpid() % 20000;
-  while (!first.listen("127.0.0.1", port)) ++port;
+  const auto [reservation, port] = *dial::reserve_port();
+  ASSERT_TRUE(first.listen("127.0.0.1", port));
   const Status refused = second.listen("127.0.0.1", port);
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().message, testing::HasSubstr("choose another with --port"));

@@ -11,6 +11,7 @@
 #include <future>
 #include <thread>
 
+#include "dial/reserved_port.h"
 #include "io/mesh/desk_for_test.h"
 #include "io/mesh/mesh_client.h"
 #include "io/mesh/mesh_server.h"
@@ -125,7 +126,8 @@ class MeshTest : public testing::Test {
     }
   }
 
-  const int port_ = free_port();
+  const dial::ReservedPort reserved_ = *dial::reserve_port();
+  const int port_ = reserved_.number;
   const std::string address_ = "127.0.0.1:" + std::to_string(port_);
   Desk desk_;
   MeshServer mesh_{desk_};
