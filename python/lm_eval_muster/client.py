@@ -1,26 +1,21 @@
-"""Runs `muster ask` and `muster report`. Their contract is docs/ask.md."""
+"""Gives `muster ask` and `muster report` their input, and interprets their output. See docs/ask.md."""
 
 import json
 import os
 import re
 import signal
-import subprocess
 import sys
 import tempfile
-import threading
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import IO, Any
+from typing import Any
 
 from tqdm import tqdm
 
 from lm_eval_muster.errors import EXIT_DETACHED, EXIT_FAILED, EXIT_UNSUPPORTED, Detached, MusterError
 from lm_eval_muster.items import Item
 from muster.api.errors import UnsupportedError
-from muster.api.program import find_program
-
-_PREFIX = "muster: "
-_DETACH_SECONDS = 5
+from muster.api.program import PREFIX, Event, Listener, Output, find_program, run_program
 
 
 @dataclass
@@ -39,7 +34,7 @@ class Client:
 
     def __init__(self, flags: list[str], environment: Mapping[str, str]) -> None:
         try:
-            self._program = find_program()
+            find_program()
         except UnsupportedError as error:
             raise MusterError(str(error)) from None
         self._flags = flags
@@ -48,14 +43,13 @@ class Client:
 
     def ask(self, items: list[Item], flags: list[str], title: str) -> Job:
         """Runs one job to its end, with a progress bar. Every item of the result has all its responses."""
-        job, messages = Job(), list[str]()
+        job = Job()
         for item in items:
             job.documents.setdefault(item.task, set()).add(item.doc_id)
-        with tempfile.TemporaryFile() as lines, tqdm(total=len(items), desc=title, unit="item") as bar:
-            lines.writelines(item.line for item in items)
-            lines.seek(0)
+        with tqdm(total=len(items), desc=title, unit="item") as bar:
+            output = _AskOutput(job, items, bar, self.show_note)
             try:
-                code = self._run_ask(flags, lines, items, job, messages, bar)
+                code = self._run(["ask", "--json", *flags], (item.line for item in items), output)
             except KeyboardInterrupt:
                 code = EXIT_DETACHED
         if code in (EXIT_DETACHED, -signal.SIGINT):
@@ -67,80 +61,60 @@ class Client:
                 f"job {job.id} keeps running; repeat the command to attach, or stop it with 'muster cancel {job.id}'"
             )
         if code != 0 or job.summary.get("state") != "done":
-            raise _failure(code, job, messages)
+            raise _failure(code, job, output.messages)
         if any(len(job.responses.get(index, ())) != item.size for index, item in enumerate(items)):
             raise MusterError(f"answers of job {job.id} are missing; repeat the command to read them", EXIT_FAILED)
         return job
 
     def report(self, job: Job, report: Mapping[str, object]) -> None:
-        done = subprocess.run(
-            [self._program, "report", job.id, "--run", str(job.run), *self._flags],
-            input=json.dumps(report, allow_nan=False).encode(),
-            capture_output=True,
-            env=os.environ | self._environment,
-        )
-        if done.returncode != 0:
-            lines = done.stderr.decode(errors="replace").splitlines() or [f"exit code {done.returncode}"]
-            raise MusterError(lines[-1].removeprefix(_PREFIX), done.returncode)
+        output, text = Output(quiet=True), json.dumps(report, allow_nan=False).encode()
+        output.exit_code = self._run(["report", job.id, "--run", str(job.run)], [text], output)
+        output.check()
 
     def show_note(self, note: str) -> None:
         """Prints a note once, although several jobs may have it."""
         if note not in self._shown_notes:
             self._shown_notes.add(note)
-            tqdm.write(_PREFIX + note, file=sys.stderr)
+            tqdm.write(PREFIX + note, file=sys.stderr)
 
-    def _run_ask(
-        self, flags: list[str], lines: IO[bytes], items: list[Item], job: Job, messages: list[str], bar: Any
-    ) -> int:
-        command = [self._program, "ask", "--json", *flags, *self._flags]
-        environment = os.environ | self._environment
-        with subprocess.Popen(
-            command, stdin=lines, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment
-        ) as process:
-            reader = threading.Thread(target=self._relay, args=(process.stderr, items, messages), daemon=True)
-            reader.start()
-            try:
-                for line in process.stdout or ():
-                    _apply_event(line, job, bar)
-                return process.wait()
-            finally:
-                _detach(process)
-                reader.join(_DETACH_SECONDS)
-
-    def _relay(self, stream: Iterable[bytes], items: list[Item], messages: list[str]) -> None:
-        for line in stream:
-            messages.append(_name_document(line.decode(errors="replace").rstrip().removeprefix(_PREFIX), items))
-            messages[-1] = messages[-1].replace("add --local", "add local=True to --model_args")
-            self.show_note(messages[-1].replace("use --force", "add force=True to --model_args"))
+    def _run(self, arguments: list[str], lines: Iterable[bytes], listener: Listener) -> int:
+        with tempfile.TemporaryFile() as file:
+            file.writelines(lines)
+            file.seek(0)
+            return run_program([*arguments, *self._flags], listener, file, os.environ | self._environment)
 
 
-def _apply_event(line: bytes, job: Job, bar: Any) -> None:
-    try:
-        event = json.loads(line)
-    except ValueError:
-        return  # A killed process can leave half a line. The exit code and the count of answers reveal the loss.
-    match event:
-        case {"type": "accepted", "job": str(name), "run": int(run)}:
-            job.id, job.run = name, run
-        case {"type": "progress", "settled": int(settled)}:
-            bar.set_postfix_str(event.get("reason", ""), refresh=False)
-            if not bar.update(settled - bar.n):
-                bar.refresh()
-        case {"type": "answer", "index": int(index), "responses": list(responses)}:
-            job.responses[index] = responses
-        case {"type": "done", "state": state}:
-            job.summary = event
-            if state == "done":
-                bar.set_postfix_str("", refresh=False)
-                bar.update(bar.total - bar.n)
+@dataclass
+class _AskOutput(Listener):
+    """Fills in `job`, moves the progress bar, and shows the messages in the plugin's terms."""
 
+    job: Job
+    items: list[Item]
+    bar: Any
+    show_note: Callable[[str], None]
+    messages: list[str] = field(default_factory=list)
 
-def _detach(process: subprocess.Popen[bytes]) -> None:
-    process.terminate()
-    try:
-        process.wait(_DETACH_SECONDS)
-    except subprocess.TimeoutExpired:
-        process.kill()
+    def add_event(self, event: Event) -> None:
+        job, bar = self.job, self.bar
+        match event:
+            case {"type": "accepted", "job": str(name), "run": int(run)}:
+                job.id, job.run = name, run
+            case {"type": "progress", "settled": int(settled)}:
+                bar.set_postfix_str(event.get("reason", ""), refresh=False)
+                if not bar.update(settled - bar.n):
+                    bar.refresh()
+            case {"type": "answer", "index": int(index), "responses": list(responses)}:
+                job.responses[index] = responses
+            case {"type": "done", "state": state}:
+                job.summary = event
+                if state == "done":
+                    bar.set_postfix_str("", refresh=False)
+                    bar.update(bar.total - bar.n)
+
+    def add_message(self, line: str) -> None:
+        message = _name_document(line.rstrip().removeprefix(PREFIX), self.items)
+        self.messages.append(message.replace("add --local", "add local=True to --model_args"))
+        self.show_note(self.messages[-1].replace("use --force", "add force=True to --model_args"))
 
 
 def _name_document(message: str, items: list[Item]) -> str:

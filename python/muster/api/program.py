@@ -1,4 +1,4 @@
-"""Runs a command of the program `muster` with --json, and collects its output."""
+"""Starts the program `muster` and reads its output, for the Python API and the lm-eval plugin."""
 
 import json
 import os
@@ -8,15 +8,15 @@ import subprocess
 import sys
 import sysconfig
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from muster.api.errors import JobCancelledError, JobFailedError, UnsupportedError, WaitTimeoutError, error_for
 
 Event = dict[str, Any]
 
-_PREFIX = "muster: "  # Of warnings and errors. Status lines have none.
+PREFIX = "muster: "  # Of warnings and errors. Status lines have none.
 _POLL_SECONDS = 0.1
 _PROGRESS_SECONDS = 10
 _STOP_SECONDS = 30  # The program may have Slurm jobs to cancel.
@@ -36,7 +36,20 @@ def find_program() -> str:
     )
 
 
-class Output:
+class Listener:
+    """Receives a command's output while it runs. This base class discards it."""
+
+    def add_event(self, event: Event) -> None:
+        """Takes a JSON line of standard output. It has a `type`."""
+
+    def add_message(self, line: str) -> None:
+        """Takes a non-empty line of standard error."""
+
+    def show_progress(self) -> None:
+        """Is called several times a second."""
+
+
+class Output(Listener):
     """What a command has printed. Unless `quiet`, its messages and progress also go to sys.stderr."""
 
     def __init__(self, quiet: bool) -> None:
@@ -64,23 +77,16 @@ class Output:
                 raise kind(message)
         raise error_for(self.exit_code, message)
 
-    def add_event(self, line: str) -> None:
-        try:
-            event = json.loads(line)
-        except ValueError:
-            return  # A wrapper script may print other lines.
-        match event:
-            case {"type": "progress"}:
-                self.progress = event
-            case {"type": str()}:
-                self._events.append(event)
+    def add_event(self, event: Event) -> None:
+        if event["type"] == "progress":
+            self.progress = event
+        else:
+            self._events.append(event)
 
     def add_message(self, line: str) -> None:
-        if not line:
-            return
         self._show(line)
-        self._last_message = line.removeprefix(_PREFIX)
-        if line.startswith(_PREFIX):
+        self._last_message = line.removeprefix(PREFIX)
+        if line.startswith(PREFIX):
             self.warnings.append(self._last_message)
 
     def show_progress(self) -> None:
@@ -99,39 +105,50 @@ class Output:
 def call(
     command: str, arguments: Sequence[str], quiet: bool = True, should_stop: Callable[[], bool] = lambda: False
 ) -> Output:
-    """Runs the command to its end. Raises WaitTimeoutError once `should_stop` returns True.
+    """Like `run_program`, but adds --json and collects the output."""
+    output = Output(quiet)
+    output.exit_code = run_program([command, "--json", *arguments], output, should_stop=should_stop)
+    return output
+
+
+def run_program(
+    arguments: Sequence[str],
+    listener: Listener,
+    stdin: IO[bytes] | int = subprocess.DEVNULL,
+    environment: Mapping[str, str] | None = None,
+    should_stop: Callable[[], bool] = lambda: False,
+) -> int:
+    """Returns the exit code, or minus a signal's number. Raises WaitTimeoutError once `should_stop` returns True.
 
     After any exception, including KeyboardInterrupt, the process has ended as it does on Ctrl-C.
     """
     launcher = [sys.executable, "-I", "-S", str(Path(__file__).with_name("end_with_parent.py")), str(os.getpid())]
-    output = Output(quiet)
     # In its own session the program misses the terminal's Ctrl-C. A second signal would cut its clean-up short.
     with subprocess.Popen(
-        [*launcher, find_program(), command, "--json", *arguments],
-        stdin=subprocess.DEVNULL,
+        [*launcher, find_program(), *arguments],
+        env=environment,
+        stdin=stdin,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         start_new_session=True,
     ) as process:
         try:
-            if not _read(process, output, should_stop):
+            if not _read(process, listener, should_stop):
                 raise WaitTimeoutError("the job has not finished yet; it keeps running")
         finally:
             process.terminate()
-            try:
-                process.wait(_STOP_SECONDS)
-            except subprocess.TimeoutExpired:
+            deadline = time.monotonic() + _STOP_SECONDS
+            if not _read(process, Listener(), lambda: time.monotonic() > deadline):  # A full pipe would block its exit.
                 process.kill()
-    output.exit_code = process.returncode
-    return output
+    return process.returncode
 
 
-def _read(process: subprocess.Popen[bytes], output: Output, should_stop: Callable[[], bool]) -> bool:
+def _read(process: subprocess.Popen[bytes], listener: Listener, should_stop: Callable[[], bool]) -> bool:
     """Returns whether the process has ended. Its pipes may stay open in other processes, such as data loaders."""
     assert process.stdout and process.stderr
     with selectors.DefaultSelector() as selector:
-        selector.register(process.stdout, selectors.EVENT_READ, (bytearray(), output.add_event))
-        selector.register(process.stderr, selectors.EVENT_READ, (bytearray(), output.add_message))
+        selector.register(process.stdout, selectors.EVENT_READ, (bytearray(), lambda line: _parse(line, listener)))
+        selector.register(process.stderr, selectors.EVENT_READ, (bytearray(), listener.add_message))
         while selector.get_map():
             has_ended = process.poll() is not None
             if not has_ended and should_stop():
@@ -143,9 +160,18 @@ def _read(process: subprocess.Popen[bytes], output: Output, should_stop: Callabl
                 rest, add_line = key.data
                 if not (data := os.read(key.fd, 1 << 16)):
                     selector.unregister(key.fileobj)
-                *lines, rest[:] = (rest + data).split(b"\n")
-                for line in lines:
+                *lines, rest[:] = (rest + (data or b"\n")).split(b"\n")
+                for line in filter(None, lines):
                     add_line(line.decode(errors="replace"))
-            output.show_progress()
+            listener.show_progress()
     process.wait()
     return True
+
+
+def _parse(line: str, listener: Listener) -> None:
+    try:
+        event = json.loads(line)
+    except ValueError:
+        return  # A wrapper script may print other lines, and a killed process half a line.
+    if isinstance(event, dict) and isinstance(event.get("type"), str):
+        listener.add_event(event)
