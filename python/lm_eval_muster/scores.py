@@ -53,7 +53,7 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
             continue
         records = [sample[filter_name] for sample in samples]
         raw = [record[metric] if metric in record["metrics"] else None for record in records]
-        columns.append(_document_values(raw, entry, task.aggregation().get(metric), len(rounds)))
+        columns.append(_document_values(raw, entry, task.aggregation().get(metric)))
         metrics.append(entry)
     _choose_main(name, metrics)
     filters = [one for one in samples[0] if _extracts(samples, one)][:_MAX_FILTERS]
@@ -159,8 +159,8 @@ def _metric(key: str, totals: list[Entry], higher_is_better: object) -> Entry | 
     }
 
 
-def _document_values(raw: list[Any], metric: Entry, aggregation: Any, rounds: int) -> list[float | None]:
-    """One number per sample. Sets the metric's `is_mean`, and for several rounds its standard error over documents."""
+def _document_values(raw: list[Any], metric: Entry, aggregation: Any) -> list[float | None]:
+    """One number per sample. Sets the metric's `is_mean`."""
     aggregated_by = getattr(aggregation, "__name__", "")
     if aggregated_by in ("weighted_perplexity", "bits_per_byte"):  # Pairs of a log-likelihood and a length.
         return [value and _finite(value[0]) for value in raw]
@@ -170,9 +170,6 @@ def _document_values(raw: list[Any], metric: Entry, aggregation: Any, rounds: in
         return [_mean(value) if is_partial else None for value in raw]
     # A median can equal the mean by chance.
     metric["is_mean"] = aggregated_by != "median" and _is_close(_mean(raw), metric["value"])
-    if metric["is_mean"] and len(raw) > rounds > 1:
-        means = [statistics.fmean(raw[start : start + rounds]) for start in range(0, len(raw), rounds)]
-        metric["stderr"] = statistics.stdev(means) / math.sqrt(len(means))
     return [_finite(value) for value in raw]
 
 

@@ -126,7 +126,7 @@ def check_document(task, item, record):
         ]
 
 
-def test_rounds_are_averaged_with_errors_over_documents(child):
+def test_rounds_are_averaged_and_leave_the_standard_error_to_the_parent(child):
     request = {"tasks": ["gsm8k", "copa"], "limit": 2, "stock_only": True}
     _, items = child.build(**request)
     texts = [["#### 1", "#### 1", "#### 1", "no"], ["#### 2", "#### 5", "no", "no"]]
@@ -137,11 +137,7 @@ def test_rounds_are_averaged_with_errors_over_documents(child):
         )
 
     gsm8k, copa = child.score(items, rounds_of, **request)["tasks"]
-    assert [main_metric(gsm8k)[key] for key in ("filter", "value", "stderr")] == [
-        "strict-match",
-        0.5,
-        pytest.approx(0.25),
-    ]
+    assert [main_metric(gsm8k)[key] for key in ("filter", "value", "stderr")] == ["strict-match", 0.5, None]
     assert [sample["answers"][0] for sample in gsm8k["samples"]] == ["1", "1", "1", None, "2", "5", None, None]
     assert len(copa["samples"]) == 2
     assert "document 1 changed" in child.score(items[:-1], rounds_of, **request)["error"]["message"]
