@@ -132,9 +132,9 @@ def _failure(code: int, job: Job, messages: list[str]) -> MusterError:
         is_shown = bool(messages) and reason in messages[-1]
         return MusterError(f"job {job.id} {job.summary['state']}: {reason}", EXIT_FAILED, is_shown)
     if code > 0 and messages:
-        # A wrong command line can only come from the model's arguments, or from a muster without `ask`.
+        # A wrong command line can only come from the model's arguments, or from an older muster.
         if code == 2:
-            advice = "check --model_args, and that 'muster ask --help' works"
+            advice = "check --model_args, and that muster is as new as this plugin"
             return MusterError(f"'muster ask' refused its arguments ({messages[-1]}); {advice}", EXIT_UNSUPPORTED)
         return MusterError(messages[-1], code, is_shown=True)
     return MusterError(f"'muster ask' ended early with status {code}; repeat the command to attach", EXIT_FAILED)

@@ -63,9 +63,6 @@ class ItemBuilder:
     think_end_token: str | int | None = None
     may_think: bool = True
 
-    def awaits_thinking(self, instance: Instance) -> bool:
-        return awaits_thinking(instance.args[0], self.think_end_token, self.may_think)
-
     def loglikelihood(self, instances: list[Instance]) -> list[Item]:
         """The items' requests, one item after the other, correspond to `instances`."""
         items = []
@@ -100,7 +97,7 @@ class ItemBuilder:
                     key = json.dumps([instance.task_name, request])
                     request |= {"seed": seed, "repeat": repeats[key]}
                     repeats[key] += 1
-                if self.awaits_thinking(instance):
+                if awaits_thinking(instance.args[0], self.think_end_token, self.may_think):
                     request["think_end_token"] = self.think_end_token
                 items.append(self._item(instance, [request]))
             indices.append(len(items) - 1)

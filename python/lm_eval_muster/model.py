@@ -10,14 +10,13 @@ from typing import Any
 import jinja2
 import numpy as np
 from lm_eval.api.model import LM, TemplateLM
-from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
 from lm_eval_muster.chat import render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
-from lm_eval_muster.generation import pool_settings, sets_token_limit
+from lm_eval_muster.generation import sets_token_limit
 from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
@@ -202,10 +201,15 @@ class MusterLM(LM):  # type: ignore[misc]
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
 
     def _generate(self, requests: list[Instance], asked: list[Item], indices: list[int], has_limit: bool) -> list[str]:
-        responses = list(self._ask("generate_until", asked, *([] if has_limit else ["--prefer_model_limit"])))
+        flags = [] if has_limit else ["--prefer_model_limit"]
+        if self._think_end_token is not None:
+            flags.append(f"--strip_thinking={self._think_end_token}")
+        responses = list(self._ask("generate_until", asked, *flags))
+        if not all("answer" in response for response in responses):
+            raise MusterError("the program 'muster' is older than this plugin; upgrade it and repeat the command")
         results = []
         for index, request in zip(indices, requests, strict=True):
-            results.append(self._answer_text(request, responses[index]))
+            results.append(responses[index]["answer"])
             self.cache_hook.add_partial("generate_until", request.args, results[-1])
         return results
 
@@ -227,18 +231,6 @@ class MusterLM(LM):  # type: ignore[misc]
             self._show_notes()
             for index in range(len(part)):
                 yield from job.responses.pop(index)
-
-    def _answer_text(self, request: Instance, response: Response) -> str:
-        """Removes the thinking, and cuts at the stop strings. A text that never leaves its thinking has no answer."""
-        text, until = response["text"], pool_settings(request.args[1], request.task_name)["until"]
-        marker = self._think_end_token
-        if self._builder.awaits_thinking(request):
-            offset, marker = response.get("answer_offset"), None
-            text = "" if offset is None else text.encode()[offset:].decode(errors="replace").lstrip()
-        elif isinstance(marker, int) and marker in (tokens := response["token_ids"]):  # It has thought nevertheless.
-            answer = tokens[len(tokens) - tokens[::-1].index(marker) :]
-            text = self.tokenizer.decode(answer, skip_special_tokens=True).lstrip()
-        return str(postprocess_generated_text(text, until, marker if isinstance(marker, str) else None))
 
 
 def _notes_of(job: Job) -> list[str]:

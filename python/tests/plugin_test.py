@@ -147,11 +147,11 @@ def test_repeats_are_sampled_anew_with_the_seed_of_lm_eval(muster):
 
 
 @pytest.mark.parametrize(("marker", "sent"), [("|", "|"), ("7", 7), (0, 0)])
-def test_only_the_text_after_the_thinking_is_the_answer(marker, sent, muster):
-    for offset, answer in ((len("ééé. b|".encode()), "d"), (None, "")):
-        muster.plan(text="ééé. b| d. e", answer_offset=offset)
-        lm = MusterLM("lab/tiny", think_end_token=marker)
-        assert lm.generate_until([instance("Q", {"until": ["."]})]) == [answer]
+def test_muster_removes_the_thinking(marker, sent, muster):
+    muster.plan(response={"text": "a| b", "answer": " c| d. e"})
+    lm = MusterLM("lab/tiny", think_end_token=marker)
+    assert lm.generate_until([instance("Q", {"until": ["."]})]) == [" c| d. e"]
+    assert f"--strip_thinking={sent}" in muster.calls[0]["arguments"]
     assert muster.requests[0][0]["think_end_token"] == sent
 
 
@@ -162,19 +162,19 @@ def test_no_end_of_thinking_is_awaited_where_the_model_writes_none(marker, muste
         prompt.messages = [{"role": "assistant", "content": start}]
         return prompt
 
-    muster.plan(text="a", answer_offset=None)
     prompts = ["Q", prefilled("<think>"), "Q</think>\n\n", prefilled("def f():\n"), prefilled("<think></think>So")]
     requests = [instance(prompt, {}) for prompt in prompts]
-    assert MusterLM("lab/tiny", think_end_token=marker).generate_until(requests) == ["", "", "a", "a", "a"]
+    MusterLM("lab/tiny", think_end_token=marker).generate_until(requests)
     assert ["think_end_token" in item[0] for item in muster.requests] == [True, True, False, False, False]
     off = MusterLM("lab/tiny", think_end_token=marker, enable_thinking=False)
-    assert off.generate_until([instance("Q", {}), instance("Q<think>\n", {})]) == ["a", ""]
+    off.generate_until([instance("Q", {}), instance("Q<think>\n", {})])
+    assert ["think_end_token" in item[0] for item in muster.requests] == [False, True]
 
 
-def test_unexpected_thinking_is_removed_as_lm_eval_does(muster):
-    muster.plan(text="hm</think> 42")
-    lm = MusterLM("lab/tiny", think_end_token="</think>", enable_thinking=False)
-    assert lm.generate_until([instance("Q", {})]) == ["42"]
+def test_a_muster_that_returns_no_final_answer_is_refused(muster):
+    muster.plan(response={"text": "42"})
+    with pytest.raises(MusterError, match="older than this plugin"):
+        MusterLM("lab/tiny").generate_until([instance("Q", {})])
 
 
 def test_the_samples_of_a_task_do_not_depend_on_other_tasks(muster):

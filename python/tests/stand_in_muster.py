@@ -1,7 +1,7 @@
 """Plays `muster ask` and `muster report` for the plugin's unit tests.
 
 It appends each call to calls.jsonl in MUSTER_BIN, and takes its behaviour from plan.json there. A log-likelihood is
-minus the length of the continuation, and a generation is the plan's `text`.
+minus the length of the continuation, and a generation is the plan's `text`, up to the first stop string.
 """
 
 import json
@@ -13,11 +13,10 @@ from pathlib import Path
 
 def respond(request, plan):
     if request["kind"] == "generate_until":
-        return {
-            "text": plan.get("text", "one two") + str(request.get("repeat", "")),
-            "token_ids": [],
-            "answer_offset": plan.get("answer_offset"),
-        }
+        text = answer = plan.get("text", "one two") + str(request.get("repeat", ""))
+        for stop in request["until"]:
+            answer = answer.partition(stop)[0]
+        return plan.get("response", {"text": text, "answer": answer})
     text = request.get("continuation", request.get("text"))
     return {"loglikelihood": -len(text), "is_greedy": len(text) == 1}
 

@@ -27,7 +27,7 @@ namespace muster::cli {
 namespace {
 
 struct AskOptions {
-  std::string file = "-";
+  std::string file = "-", strip_thinking;
   client::RunOptions run;
   LmEvalFlags model;
   ServerAddress server;
@@ -57,10 +57,13 @@ Result<wire::AskedItems> read_asked_file(const std::string& file, Hasher& input)
   return asked;
 }
 
-void print_ask_event(const Json& event) { std::printf("%s\n", event.dump(-1, ' ', true).c_str()); }
+void print_ask_event(const Json& event) {
+  std::printf("%s\n", event.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
+}
 
 Status print_task_answers(client::PoolClient& pool, const pb::JobRow& row,
-                          const eval::TaskData& task, const std::vector<size_t>& positions) {
+                          const eval::TaskData& task, const std::vector<size_t>& positions,
+                          const std::string& strip_thinking) {
   pb::ItemChunk chunk;
   for (uint32_t item = 0; item < task.items.size(); ++item) {
     if (item >= chunk.first() + static_cast<uint32_t>(chunk.results_size())) {
@@ -71,7 +74,7 @@ Status print_task_answers(client::PoolClient& pool, const pb::JobRow& row,
     }
     const pb::ItemResult& result = chunk.results(static_cast<int>(item - chunk.first()));
     MUSTER_TRY(const Json event,
-               answer_event(positions[item], task.task, task.items[item], result));
+               answer_event(positions[item], task.task, task.items[item], result, strip_thinking));
     print_ask_event(event);
   }
   return {};
@@ -114,7 +117,8 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   MUSTER_TRY_STATUS(sweep.exit_status());
   const pb::JobRow& row = sweep.jobs().front().row;
   for (size_t task = 0; task < asked.tasks.size(); ++task) {
-    MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task]));
+    MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task],
+                                         options.strip_thinking));
   }
   if (options.json) print_ask_event(done_event(row));
   return {};
@@ -173,6 +177,12 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
   command
       ->add_flag("--json", options->json,
                  "Print JSON lines of the types accepted, progress and done beside the answers")
+      ->group("Output");
+  command
+      ->add_option(
+          "--strip_thinking", options->strip_thinking,
+          "Remove the text up to this marker from the answers to requests without think_end_token")
+      ->type_name("MARKER")
       ->group("Output");
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);

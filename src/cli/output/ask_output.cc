@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "eval/tasks/evaluate.h"
+#include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
 
 namespace muster::cli {
@@ -30,6 +32,21 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
   return json;
 }
 
+// The engine marks the end of the thinking only if the request awaits it. In other texts, `marker`
+// does. As in lm-eval, a string also trims a text that lacks it, and a token id does not.
+std::string final_answer(eval::Generation generation, eval::Response response,
+                         const std::string& marker) {
+  if (!generation.thinks() && !marker.empty()) {
+    const bool is_id = marker.find_first_not_of("0123456789") == std::string::npos;
+    const std::string end = is_id ? "</think>" : marker;
+    const size_t at = response.text.rfind(end);
+    const bool is_found = at != std::string::npos;
+    if (is_found || !is_id) generation.think_end = end;
+    response.answer_offset = static_cast<uint32_t>(is_found ? at + end.size() : 0);
+  }
+  return eval::answer_text(generation, response);
+}
+
 int64_t agreeing_votes_of(const pb::ItemResult& result) {
   if (result.has_reused_from()) return result.reused_from().votes();
   if (result.segment_votes() > 0) return result.segment_votes();
@@ -40,7 +57,7 @@ int64_t agreeing_votes_of(const pb::ItemResult& result) {
 }  // namespace
 
 Result<Json> answer_event(size_t position, const std::string& task, const eval::Item& item,
-                          const pb::ItemResult& result) {
+                          const pb::ItemResult& result, const std::string& strip_thinking) {
   if (!wire::is_settled(result.marks()) || result.responses_size() != std::ssize(item.requests)) {
     return fail(Code::kFailed, "the server has no answer for document " +
                                    std::to_string(item.doc_id) + " of " + task +
@@ -49,6 +66,10 @@ Result<Json> answer_event(size_t position, const std::string& task, const eval::
   Json responses = Json::array();
   for (const pb::Response& response : result.responses()) {
     responses.push_back(asked_response_json(item.requests.front().kind, response));
+  }
+  if (const eval::Request& request = item.requests.front(); request.kind == eval::Kind::kGenerate) {
+    responses.front()["answer"] = final_answer(
+        request.generation, wire::to_responses(result.responses()).front(), strip_thinking);
   }
   return Json{{"type", "answer"},
               {"index", position},

@@ -11,10 +11,10 @@
 // The events that `muster ask` prints once its job has finished (docs/ask.md).
 namespace muster::cli {
 
-// `position` is the item's place in the input. kFailed unless the result is settled and has one
-// response per request.
+// `position` is the item's place in the input, and `strip_thinking` the value of that flag.
+// kFailed unless the result is settled and has one response per request.
 Result<Json> answer_event(size_t position, const std::string& task, const eval::Item& item,
-                          const pb::ItemResult& result);
+                          const pb::ItemResult& result, const std::string& strip_thinking);
 
 Json done_event(const pb::JobRow& row);
 
