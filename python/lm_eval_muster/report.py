@@ -6,6 +6,7 @@ from typing import Any
 from lm_eval_muster.items import pool_task_name
 from lm_eval_muster.scores import Entry, Results, build_report, task_scores
 from muster.lm_eval_adapter import Evaluation
+from muster.option_tables import PROMPT_ARGUMENTS
 
 
 def job_report(evaluation: Evaluation, results: Results, documents: Mapping[str, set[int]], seed: int) -> Entry | None:
@@ -26,9 +27,7 @@ def job_report(evaluation: Evaluation, results: Results, documents: Mapping[str,
 def reported_settings(arguments: Mapping[str, Any]) -> Entry:
     """The keys of a report's `settings` that come from the arguments of an Evaluation."""
     is_chat = bool(arguments.get("apply_chat_template"))
-    return {
+    return {name: arguments.get(name) for name in (*PROMPT_ARGUMENTS, "gen_kwargs")} | {
         "apply_chat_template": is_chat,
-        "system_instruction": arguments.get("system_instruction"),
         "fewshot_as_multiturn": is_chat and bool(arguments.get("fewshot_as_multiturn")),
-        "gen_kwargs": arguments.get("gen_kwargs"),
     }

@@ -168,6 +168,15 @@ def test_the_generation_config_is_ignored_but_kept_for_the_command(engine, llama
     assert ask(configured, None) == before != ask(engine, None)
 
 
+def test_the_command_searches_the_beams_of_the_generation_config(engine, made, llama):
+    tiny.edit_json(llama / "generation_config.json", num_beams=3)
+    tokenizer = transformers.AutoTokenizer.from_pretrained(llama)
+    ids = tokenizer("Once upon a time", return_tensors="pt").input_ids
+    best = made.generate(ids, num_beams=3, do_sample=False, max_new_tokens=12)[0, ids.shape[1] :]
+    assert ask(tiny.load(llama), None).text == tokenizer.decode(best, skip_special_tokens=True)
+    assert ask(engine, None).text != tokenizer.decode(best, skip_special_tokens=True)
+
+
 def test_a_batch_equals_its_single_requests(engine):
     requests = [Generate("ab" * (3 + 5 * at), ("a", "e", "0"), 20, decoding) for at, decoding in enumerate(SETTINGS)]
     together = [outcome[0] for outcome in tiny.answers(engine, [[request] for request in requests])]

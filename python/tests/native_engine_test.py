@@ -174,9 +174,10 @@ def test_the_generate_command_follows_the_generation_config(llama, tmp_path):
         expected = tiny.results(tiny.load(llama), [parse_generate_request(line) for line in lines])
         assert [json.loads(line) for line in outputs[-1].splitlines()] == [dataclasses.asdict(one) for one in expected]
     assert len(set(outputs)) == 3
-    tiny.edit_json(llama / "generation_config.json", no_repeat_ngram_size=2)
-    refused = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert refused.returncode == 78 and "no_repeat_ngram_size" in refused.stderr
+    for name in ("no_repeat_ngram_size", "num_beams"):
+        (llama / "generation_config.json").write_text(json.dumps({name: 2}))
+        refused = subprocess.run(command, capture_output=True, text=True, check=False)
+        assert refused.returncode == 78 and name in refused.stderr
 
 
 def test_the_generate_command_takes_settings_from_its_lines(llama, tmp_path):

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
+from muster.option_tables import PROMPT_ARGUMENTS
 from muster.tasks.errors import Code, TaskError
 
 
@@ -32,8 +33,7 @@ class Request:
     gen_kwargs: dict[str, Any] = field(default_factory=dict)
     apply_chat_template: bool = False
     template_name: str = ""
-    system_instruction: str = ""
-    fewshot_as_multiturn: bool = False
+    prompt_arguments: dict[str, Any] = field(default_factory=dict)  # Those of PROMPT_ARGUMENTS that are set.
     template_args: dict[str, Any] = field(default_factory=dict)
     tokenizer: TokenizerSource = TokenizerSource()
     data_dir: str = ""
@@ -51,7 +51,10 @@ _Record = TypeVar("_Record", Request, TokenizerSource)
 def read_request(path: Path) -> Request:
     """Unknown keys are ignored, and null means absent."""
     try:
-        return _record(Request, json.loads(path.read_bytes()))
+        given = json.loads(path.read_bytes())
+        request = _record(Request, given)
+        own = {name: _typed(name, given[name], kind) for name, kind in PROMPT_ARGUMENTS.items() if given.get(name)}
+        return dataclasses.replace(request, prompt_arguments=own)
     except (OSError, ValueError, RecursionError) as error:
         raise TaskError(Code.INVALID, f"cannot read {path.name}: {error}") from error
 
@@ -61,12 +64,14 @@ def _record(kind: type[_Record], given: object) -> _Record:
         raise ValueError("expected an object")
     values: dict[str, Any] = {}
     for member in dataclasses.fields(kind):
-        if (value := given.get(member.name)) is None:
-            continue
-        expected: Any = typing.get_origin(member.type) or member.type
-        if expected is TokenizerSource:
-            value = _record(TokenizerSource, value)
-        elif not isinstance(value, int | float if expected is float else expected):
-            raise ValueError(f"{member.name} must be of type {expected.__name__}")
-        values[member.name] = value
+        if (value := given.get(member.name)) is not None:
+            values[member.name] = _typed(member.name, value, typing.get_origin(member.type) or member.type)
     return kind(**values)
+
+
+def _typed(name: str, value: object, expected: Any) -> object:
+    if expected is TokenizerSource:
+        return _record(TokenizerSource, value)
+    if not isinstance(value, int | float if expected is float else expected):
+        raise ValueError(f"{name} must be of type {expected.__name__}")
+    return value

@@ -10,9 +10,10 @@ from typing import Any
 import numpy as np
 from lm_eval.evaluator_utils import get_sample_size
 
-from lm_eval_muster.generation import TOKEN_LIMITS, pool_settings
+from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.items import pool_task_name
 from muster import lm_eval_adapter
+from muster.option_tables import TOKEN_LIMITS
 from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
 from muster.tasks.data import DataSets, is_offline
@@ -57,13 +58,8 @@ class Selection:
         tasks, groups = self._load()
         for name, task in tasks.items():
             with self.failures_of(name):
-                task.build_all_requests(
-                    limit=get_sample_size(task, self._request.limit or None),
-                    system_instruction=self._request.system_instruction or None,
-                    apply_chat_template=template is not None,
-                    fewshot_as_multiturn=self._request.fewshot_as_multiturn,
-                    chat_template=template,
-                )
+                limit = get_sample_size(task, self._request.limit or None)
+                task.build_all_requests(limit=limit, chat_template=template, **self._request.prompt_arguments)
             if isinstance(template, ChatTemplate):
                 self.notes[name] += template.take_notes()
         return tasks, groups

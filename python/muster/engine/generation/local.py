@@ -1,4 +1,4 @@
-"""Greedy generation for `muster-engine generate`, which follows the model's generation config as lm-eval does."""
+"""Generation for `muster-engine generate`, which follows the model's generation config as lm-eval does."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -11,29 +11,28 @@ from muster.engine.generation import unbatched
 from muster.engine.generation.stop_strings import StopStrings
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.network import Network
-
-_WITHOUT_EFFECT = frozenset(
-    "_from_model_config transformers_version bos_token_id pad_token_id do_sample temperature top_k top_p min_p "
-    "max_length max_new_tokens use_cache cache_implementation output_attentions output_hidden_states".split()
-)
+from muster.foreign_settings import changes_text
+from muster.option_tables import FOREIGN_SETTINGS
 
 
 def configured_decoding(network: Network) -> Decoding | None:
     """None if the generation config has a setting that only transformers implements."""
     config = getattr(network.base, "generation_config", None)
     settings = config.to_diff_dict() if config else {}
-    ends = settings.pop("eos_token_id", [])
-    decoding = Decoding(
-        repetition_penalty=settings.pop("repetition_penalty", None) or 1.0,
+    if any(changes_text(name, settings.get(name), samples=False) for name in FOREIGN_SETTINGS):
+        return None
+    ends = settings.get("eos_token_id", [])
+    return Decoding(
+        repetition_penalty=settings.get("repetition_penalty") or 1.0,
         end_tokens=tuple(ends if isinstance(ends, list) else [ends]),
-        suppressed_tokens=tuple(settings.pop("suppress_tokens", None) or ()),
+        suppressed_tokens=tuple(settings.get("suppress_tokens") or ()),
     )
-    return decoding if settings.keys() <= _WITHOUT_EFFECT else None
 
 
 def generate_as_configured(network: Network, tokenizer: Any, prompt: Prompt) -> Generation:
     stops = StopStrings(tokenizer, prompt.stops)
-    tokens = unbatched.generate(network, prompt.tokens, prompt.max_new_tokens, _require_finite, stops.end)
+    beams = network.base.generation_config.num_beams or 1
+    tokens = unbatched.generate(network, prompt.tokens, prompt.max_new_tokens, _require_finite, stops.end, beams)
     return to_generation(tokenizer, prompt, tokens)
 
 

@@ -19,14 +19,15 @@ def generate(
     count: int,
     process: Callable[[torch.Tensor], torch.Tensor],
     has_ended: Callable[[list[int]], bool],
+    beams: int = 1,
 ) -> list[int]:
-    """Returns up to `count` greedy tokens.
+    """Returns up to `count` tokens, without sampling.
 
-    `process` may change the logits, of shape (1, vocabulary). `has_ended` receives the new tokens so far.
+    `process` may change the logits, of shape (beams, vocabulary). `has_ended` receives the new tokens so far.
     """
 
     def stops(input_ids: torch.Tensor, scores: object, **_: object) -> torch.Tensor:
-        return torch.tensor([has_ended(input_ids[0, len(tokens) :].tolist())], device=input_ids.device)
+        return torch.tensor([has_ended(row) for row in input_ids[:, len(tokens) :].tolist()], device=input_ids.device)
 
     ids = torch.tensor([tokens], device=network.device)
     with network.computing():
@@ -38,7 +39,7 @@ def generate(
             logits_processor=[lambda input_ids, scores: process(scores)],
             pad_token_id=0,
             do_sample=False,
-            num_beams=1,
+            num_beams=beams,
             num_return_sequences=1,
             use_cache=True,
             cache_implementation=None,
