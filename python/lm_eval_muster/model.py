@@ -10,13 +10,14 @@ from typing import Any
 import jinja2
 import numpy as np
 from lm_eval.api.model import LM, TemplateLM
+from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
 from lm_eval_muster.chat import render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
-from lm_eval_muster.generation import sets_token_limit
+from lm_eval_muster.generation import pool_settings, sets_token_limit
 from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
@@ -202,16 +203,25 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def _generate(self, requests: list[Instance], asked: list[Item], indices: list[int], has_limit: bool) -> list[str]:
         flags = [] if has_limit else ["--prefer_model_limit"]
-        if self._think_end_token is not None:
+        if isinstance(self._think_end_token, str) and self._think_end_token:
             flags.append(f"--strip_thinking={self._think_end_token}")
         responses = list(self._ask("generate_until", asked, *flags))
         if not all("answer" in response for response in responses):
             raise MusterError("the program 'muster' is older than this plugin; upgrade it and repeat the command")
         results = []
         for index, request in zip(indices, requests, strict=True):
-            results.append(responses[index]["answer"])
+            results.append(self._answer(request, responses[index]))
             self.cache_hook.add_partial("generate_until", request.args, results[-1])
         return results
+
+    def _answer(self, request: Instance, response: Response) -> str:
+        """The pool's answer, unless unexpected thinking ends in a token id. Finding that takes the tokenizer."""
+        marker, tokens = self._think_end_token, response.get("token_ids", [])
+        if "answer_offset" in response or marker not in tokens:
+            return str(response["answer"])
+        text = self.tokenizer.decode(tokens[len(tokens) - tokens[::-1].index(marker) :], skip_special_tokens=True)
+        until = pool_settings(request.args[1], request.task_name)["until"]
+        return str(postprocess_generated_text(text.lstrip(), until, None))
 
     def _show_notes(self) -> None:
         for note in self._record.notes:

@@ -151,7 +151,7 @@ def test_muster_removes_the_thinking(marker, sent, muster):
     muster.plan(response={"text": "a| b", "answer": " c| d. e"})
     lm = MusterLM("lab/tiny", think_end_token=marker)
     assert lm.generate_until([instance("Q", {"until": ["."]})]) == [" c| d. e"]
-    assert f"--strip_thinking={sent}" in muster.calls[0]["arguments"]
+    assert (f"--strip_thinking={sent}" in muster.calls[0]["arguments"]) == isinstance(sent, str)
     assert muster.requests[0][0]["think_end_token"] == sent
 
 
@@ -169,6 +169,14 @@ def test_no_end_of_thinking_is_awaited_where_the_model_writes_none(marker, muste
     off = MusterLM("lab/tiny", think_end_token=marker, enable_thinking=False)
     off.generate_until([instance("Q", {}), instance("Q<think>\n", {})])
     assert ["think_end_token" in item[0] for item in muster.requests] == [False, True]
+
+
+def test_unexpected_thinking_ends_at_a_special_token(muster, llama):
+    tokenizer = MusterLM(str(llama)).tokenizer
+    thinking, answer = (tokenizer.encode(text, add_special_tokens=False) for text in ("hm", " 42. So"))
+    muster.plan(response={"answer": "hm 42", "token_ids": [*thinking, tokenizer.eos_token_id, *answer]})
+    lm = MusterLM(str(llama), think_end_token=tokenizer.eos_token_id, enable_thinking=False)
+    assert lm.generate_until([instance("Q", {"until": ["."]})]) == ["42"]
 
 
 def test_a_muster_that_returns_no_final_answer_is_refused(muster):

@@ -33,16 +33,14 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
 }
 
 // The engine marks the end of the thinking only if the request awaits it. In other texts, `marker`
-// does. As in lm-eval, a string also trims a text that lacks it, and a token id does not.
+// does. As in lm-eval, a text that lacks it is still trimmed.
 std::string final_answer(eval::Generation generation, eval::Response response,
                          const std::string& marker) {
   if (!generation.thinks() && !marker.empty()) {
-    const bool is_id = marker.find_first_not_of("0123456789") == std::string::npos;
-    const std::string end = is_id ? "</think>" : marker;
-    const size_t at = response.text.rfind(end);
-    const bool is_found = at != std::string::npos;
-    if (is_found || !is_id) generation.think_end = end;
-    response.answer_offset = static_cast<uint32_t>(is_found ? at + end.size() : 0);
+    const size_t at = response.text.rfind(marker);
+    generation.think_end = marker;
+    response.answer_offset =
+        static_cast<uint32_t>(at == std::string::npos ? 0 : at + marker.size());
   }
   return eval::answer_text(generation, response);
 }

@@ -20,8 +20,7 @@ TEST(AskOutput, AGeneratedTextComesWithItsFinalAnswer) {
   const std::vector<Case> cases = {
       {" a| b. c", "", {}, "", " a| b"}, {"é. a| b. c", "|", 6, "", "b"},
       {"unfinished", "|", {}, "|", ""},  {"a| b| c. d", "", {}, "|", "c"},
-      {" 42", "", {}, "|", "42"},        {"hm</think> 73", "", {}, "7", "73"},
-      {" 73", "", {}, "7", " 73"},
+      {" 42", "", {}, "|", "42"},        {"a|\u3000\u00a0é ", "|", 2, "", "é "},
   };
   for (const Case& one : cases) {
     eval::Item item;

@@ -10,6 +10,7 @@
 #include "eval/metric.h"
 #include "eval/perplexity.h"
 #include "eval/tasks/item_flaws.h"
+#include "eval/text.h"
 
 namespace muster::eval {
 namespace {
@@ -263,8 +264,8 @@ ThinkingAndAnswer split_thinking(bool thinks, const Response& response) {
   const std::string& text = response.text;
   if (!thinks) return {"", text};
   const size_t end = response.answer_offset ? *response.answer_offset : text.size();
-  const size_t first = std::min(text.find_first_not_of(" \t\n\r\f\v", end), text.size());
-  return {text.substr(0, end), text.substr(first)};
+  const std::string core = strip(std::string_view(text).substr(std::min(end, text.size())));
+  return {text.substr(0, end), core.empty() ? "" : text.substr(text.find(core, end))};
 }
 
 std::string answer_text(const Generation& generation, const Response& response) {
