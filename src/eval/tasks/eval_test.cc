@@ -47,9 +47,8 @@ TEST(Metric, TiesGoToTheLowestIndexAndEmptyChoicesNeverWin) {
 
 // As they are reported everywhere: endings differ in length, letters do not.
 TEST(Tasks, HaveAMainMetric) {
-  EXPECT_EQ(main_metric_of("tinyHellaswag"), "acc_norm_raw");
-  EXPECT_EQ(main_metric_of("tinyMMLU"), "acc");
-  EXPECT_EQ(main_metric_of("else"), "acc");
+  EXPECT_EQ(find_task("tinyHellaswag").value()->scoring.main()->name, "acc_norm_raw");
+  EXPECT_EQ(find_task("tinyMMLU").value()->scoring.main()->name, "acc");
 }
 
 TEST(Metric, StandardErrorIsTheSamples) {

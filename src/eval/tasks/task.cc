@@ -140,12 +140,6 @@ bool is_misspelled_task(std::string_view name) {
          });
 }
 
-const std::string& main_metric_of(std::string_view name) {
-  static const std::string unless_known = "acc";
-  const Task* task = task_named(name);
-  return task != nullptr ? task->main_metric : unless_known;
-}
-
 int64_t limited(int64_t documents, std::optional<double> limit) {
   if (!limit || *limit >= static_cast<double>(documents)) return documents;
   const double count =

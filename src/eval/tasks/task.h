@@ -57,9 +57,6 @@ Result<const Task*> find_task(std::string_view name);
 // Whether the name is so close to a built-in task's that it cannot be another task of lm-eval.
 bool is_misspelled_task(std::string_view name);
 
-// Of the task of this name; acc where there is none.
-const std::string& main_metric_of(std::string_view task);
-
 // wire::task_options() reads these from a job's request.
 struct TaskOptions {
   std::optional<double> limit;  // The first so many documents; below 1, that share of them.

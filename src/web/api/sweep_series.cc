@@ -70,7 +70,7 @@ Json step_series_json(const results::StepSeries& series) {
           {"dtype", first.run->model().dtype()},
           {"options", model_json(first.run->model()).value("options", "")},
           {"settings_label", first.score.settings},
-          {"note", task.reported()
+          {"note", wire::route_of(first.run->request(), task).is_reported
                        ? "The submitter reported these scores, and the pool has not checked them."
                    : wire::route_of(first.run->request(), task).is_own_benchmark()
                        ? "This task is from a researcher's own file."
