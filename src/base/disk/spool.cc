@@ -1,0 +1,65 @@
+#include "base/disk/spool.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <system_error>
+
+namespace muster {
+namespace {
+
+std::string spool_folder() {
+  const char* chosen = std::getenv("TMPDIR");
+  if (chosen != nullptr && *chosen != '\0') return chosen;
+  return ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
+}
+
+Error spool_error() {
+  const std::string why = std::generic_category().message(errno);
+  return {Code::kDisk, "cannot write a temporary file in " + spool_folder() + ": " + why +
+                           "; free some space, or set TMPDIR to another folder"};
+}
+
+}  // namespace
+
+Status Spool::append(std::string_view bytes) {
+  buffer_ += bytes;
+  return buffer_.size() > kMemoryBytes ? flush() : Status();
+}
+
+Status Spool::flush() {
+  if (!file_) {
+    std::string name = spool_folder() + "/muster-spool-XXXXXX";
+    const int opened = ::mkostemp(name.data(), O_CLOEXEC);
+    if (opened < 0) return fail(spool_error());
+    file_.emplace(opened);
+    ::unlink(name.c_str());
+  }
+  for (std::string_view rest = buffer_; !rest.empty();) {
+    const ssize_t count = ::write(file_->fd, rest.data(), rest.size());
+    if (count < 0 && errno != EINTR) return fail(spool_error());
+    if (count > 0) rest.remove_prefix(static_cast<size_t>(count));
+  }
+  written_ += buffer_.size();
+  buffer_.clear();
+  return {};
+}
+
+Result<SharedBytes> Spool::finish() {
+  if (!file_) {
+    buffer_.shrink_to_fit();
+    return SharedBytes(std::move(buffer_));
+  }
+  const int descriptor = file_->fd;
+  MUSTER_TRY_STATUS(flush());
+  void* start = ::mmap(nullptr, written_, PROT_READ, MAP_SHARED, descriptor, 0);
+  if (start == MAP_FAILED) return fail(spool_error());
+  file_.reset();
+  const auto unmap = [size = written_](void* mapped) { ::munmap(mapped, size); };
+  return SharedBytes(std::shared_ptr<void>(start, unmap), {static_cast<char*>(start), written_});
+}
+
+}  // namespace muster

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/file.h"
+#include "base/memory/shared_bytes.h"
+
+namespace muster {
+
+// Collects bytes that may not fit in memory. Beyond kMemoryBytes they go to a nameless file, which
+// is then mapped. The kernel can evict its pages, and frees it even if the process is killed.
+class Spool {
+ public:
+  static constexpr size_t kMemoryBytes = 4U << 20;
+
+  // The file is in TMPDIR. By default it is in /var/tmp if possible, since /tmp is often memory.
+  // kDisk if it cannot be written; the spool is then of no further use.
+  Status append(std::string_view bytes);
+  [[nodiscard]] size_t size() const { return written_ + buffer_.size(); }
+  // All that was appended. Call it once.
+  Result<SharedBytes> finish();
+
+ private:
+  Status flush();
+
+  std::string buffer_;
+  std::optional<Descriptor> file_;
+  size_t written_ = 0;
+};
+
+}  // namespace muster
