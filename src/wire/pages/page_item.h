@@ -6,11 +6,11 @@
 #include "base/result.h"
 #include "eval/item.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/job_limits.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
 
-constexpr size_t kMaxJobTasks = 256, kMaxJobItems = 1'000'000;
 constexpr size_t kMaxTaskNameBytes = 64;
 
 // kUnsupported unless the name has 1 to 64 bytes of UTF-8 without control characters.

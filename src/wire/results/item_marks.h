@@ -14,10 +14,13 @@ constexpr uint32_t kBelow = 4;      // Settled by fewer votes than were wanted.
 constexpr uint32_t kTie = 8;        // Its two best choices are as near by it as votes may differ.
 constexpr uint32_t kTrustedAlone = 16;
 constexpr uint32_t kSettled = 32;
+// Stands alone. It lacks kSettled, so older releases show the item as open.
+constexpr uint32_t kFailed = kBelow;
 constexpr uint32_t kAll = 63;
 }  // namespace item_mark
 
 constexpr bool is_settled(uint32_t marks) { return (marks & item_mark::kSettled) != 0; }
+constexpr bool is_failed(uint32_t marks) { return marks == item_mark::kFailed; }
 
 constexpr char kOpenItem = '0';
 constexpr char to_mark(uint32_t marks) {
