@@ -14,6 +14,7 @@
 #include "roles/database.h"
 #include "roles/mail.h"
 #include "roles/records.h"
+#include "roles/reusable_answers.h"
 #include "wire/envelope.h"
 
 namespace muster::eval {
@@ -131,16 +132,11 @@ struct ModelPinned {
   Result<pb::ModelPin> model;
   std::optional<pb::ResolvedTasks> tasks;
 };
-// An answer that an earlier job settled for the same model and requests.
-struct ReusableAnswer {
-  uint32_t item = 0;      // Index within this job.
-  pb::ItemResult result;  // As the earlier job committed it, with only the agreeing votes.
-};
 struct RequestsFrozen {
   RunKey run;
   Result<std::shared_ptr<const FrozenTasks>> tasks;
-  std::string manifest;                                         // As in pb::JobRow.
-  std::shared_ptr<const std::vector<ReusableAnswer>> reusable;  // May be null.
+  std::string manifest;  // As in pb::JobRow.
+  ReusableAnswers reusable;
 };
 // Has the metrics and the note of each task, and the groups.
 struct Evaluated {

@@ -8,8 +8,6 @@ namespace muster::io {
 namespace {
 
 constexpr std::chrono::seconds kPageTimeout{45};
-// Shorter, because a job can run without reuse.
-constexpr std::chrono::seconds kFindTimeout{10};
 
 }  // namespace
 
@@ -85,14 +83,14 @@ Result<pb::GetPageReply> PagesClient::get(const pb::GetPage& asked) {
   });
 }
 
-// A connection that was idle can be stale, and a failed look-up is not retried by anybody else.
+// A connection that was idle can be stale, which should not make the job wait.
 Result<pb::FindAnswersReply> PagesClient::find(const pb::FindAnswers& asked) {
   const auto start = [&](auto& stub, auto* context, auto* queue) {
     return stub.AsyncFind(context, asked, queue);
   };
-  auto reply = call<pb::FindAnswersReply>(kFindTimeout, start);
+  auto reply = call<pb::FindAnswersReply>(kPageTimeout, start);
   if (reply || reply.error().code != Code::kUnavailable) return reply;
-  return call<pb::FindAnswersReply>(kFindTimeout, start);
+  return call<pb::FindAnswersReply>(kPageTimeout, start);
 }
 
 }  // namespace muster::io

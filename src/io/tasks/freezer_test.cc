@@ -39,7 +39,7 @@ class MemoryPages final : public PageServer {
   }
   // Every reply is full after two digests.
   Result<pb::FindAnswersReply> find(const pb::FindAnswers& asked) override {
-    MUSTER_TRY_STATUS(state);
+    MUSTER_TRY_STATUS(lookup);
     pb::FindAnswersReply reply;
     for (int i = 0; i < std::min(2, asked.request_digests_size()); ++i) {
       reply.set_looked_up(reply.looked_up() + 1);
@@ -49,7 +49,7 @@ class MemoryPages final : public PageServer {
     return reply;
   }
 
-  Status state;
+  Status state, lookup;
   std::map<std::string, std::string> pages;
   std::set<std::string> answered;
 };
@@ -146,12 +146,22 @@ TEST_F(FreezerTest, ReusableAnswersAreMatchedToTheirItems) {
   for (const char* text : {"b", "d"}) {
     server.answered.emplace(eval::request_digest({{"", text}}).view());
   }
-  const roles::RequestsFrozen frozen = freeze(command).value();
+  roles::ReusableAnswers reusable = freeze(command).value().reusable;
   std::vector<uint32_t> items;
-  for (const roles::ReusableAnswer& answer : *frozen.reusable) items.push_back(answer.item);
+  while (const auto answer = reusable.take()) items.push_back(answer->item);
   EXPECT_THAT(items, testing::ElementsAre(1, 2, 4));
   command.row.mutable_request()->set_force(true);
-  EXPECT_EQ(freeze(command).value().reusable, nullptr);
+  EXPECT_TRUE(freeze(command).value().reusable.empty());
+}
+
+TEST_F(FreezerTest, JobWaitsForABusyLookupButNotForAServerWithoutReuse) {
+  const roles::FreezeRequests command = upload({{"", "a"}});
+  for (const Code code : {Code::kUnavailable, Code::kTryLater}) {
+    server.lookup = fail(code, "busy");
+    EXPECT_EQ(freeze(command).error().code, Code::kTryLater);
+  }
+  server.lookup = fail(Code::kUnsupported, "too old");
+  EXPECT_TRUE(freeze(command));
 }
 
 TEST_F(FreezerTest, AnswersAreLookedUpWithTheModelsDefaults) {
@@ -160,7 +170,7 @@ TEST_F(FreezerTest, AnswersAreLookedUpWithTheModelsDefaults) {
   const std::vector<eval::Request> requests = item_of(freeze(command).value(), 0).requests;
   EXPECT_EQ(requests[0].generation.repetition_penalty, 1.5);
   server.answered.emplace(eval::request_digest(requests).view());
-  EXPECT_EQ(freeze(command).value().reusable->size(), 1u);
+  EXPECT_FALSE(freeze(command).value().reusable.empty());
 }
 
 TEST_F(FreezerTest, DownloadsHoldUpNoOtherWork) {

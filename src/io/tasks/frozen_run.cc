@@ -7,14 +7,13 @@
 #include "eval/task_data.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
+#include "io/tasks/find_reusable.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
 #include "wire/route.h"
 
 namespace muster::io {
 namespace {
-
-constexpr size_t kDigestsPerFind = 2048;
 
 // An outage, a full disk or this coordinator's revoked token is not the job's fault.
 template <typename Reply>
@@ -83,36 +82,6 @@ Result<std::string> store_built_tasks(const roles::FrozenTasks& tasks, PageServe
   return std::move(job.manifest);
 }
 
-// Any failure only ends the search, since the job can compute what it does not find.
-std::vector<roles::ReusableAnswer> find_reusable(const pb::JobRow& row,
-                                                 const roles::FrozenTasks& tasks,
-                                                 PageServer& server) {
-  std::vector<const eval::Item*> items;
-  for (const eval::TaskData& task : tasks) {
-    for (const eval::Item& item : task.items) items.push_back(&item);
-  }
-  std::vector<roles::ReusableAnswer> reusable;
-  for (size_t first = 0; first < items.size();) {
-    pb::FindAnswers asked;
-    asked.set_job(row.job());
-    asked.set_run(row.run());
-    for (size_t i = first; i < std::min(items.size(), first + kDigestsPerFind); ++i) {
-      asked.add_request_digests(std::string(eval::request_digest(items[i]->requests).view()));
-    }
-    auto reply = server.find(asked);
-    if (!reply || reply->looked_up() == 0) break;
-    const auto looked_up = std::min<size_t>(reply->looked_up(), asked.request_digests_size());
-    auto found = reply->mutable_found()->begin();
-    for (size_t i = 0; i < looked_up && found != reply->mutable_found()->end(); ++i) {
-      if (found->request_digest() != asked.request_digests(static_cast<int>(i))) continue;
-      reusable.push_back({static_cast<uint32_t>(first + i), std::move(*found)});
-      ++found;
-    }
-    first += looked_up;
-  }
-  return reusable;
-}
-
 }  // namespace
 
 bool needs_data_sets(const pb::JobRow& row) {
@@ -134,10 +103,12 @@ Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, P
   }
   host::attach_irt(tasks, data);
   MUSTER_TRY_STATUS(host::apply_generation_defaults(row.model(), tasks));
-  if (!row.request().force()) {
-    frozen.reusable = std::make_shared<const std::vector<roles::ReusableAnswer>>(
-        find_reusable(row, tasks, server));
+  std::vector<const eval::Item*> items;
+  for (const eval::TaskData& task : tasks) {
+    for (const eval::Item& item : task.items) items.push_back(&item);
   }
+  const auto digest_of = [&](size_t item) { return eval::request_digest(items[item]->requests); };
+  MUSTER_TRY(frozen.reusable, find_reusable(row, items.size(), digest_of, server));
   frozen.tasks = std::make_shared<const roles::FrozenTasks>(std::move(tasks));
   return frozen;
 }

@@ -165,7 +165,7 @@ class RunningJob : public ::testing::Test {
     }
     auto tasks = std::make_shared<FrozenTasks>(1);
     tasks->front().items.assign(before.items, question());
-    const auto reusable = std::make_shared<std::vector<ReusableAnswer>>(before.reusable);
+    const ReusableAnswers reusable(before.reusable);
     (void)coordinator.step(now, RequestsFrozen{{"job", 1}, {tasks}, "", reusable});
     *committed.mutable_frozen_committed()->mutable_key() = key_of(row);
     keep(hear(committed));

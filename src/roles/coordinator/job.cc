@@ -319,10 +319,8 @@ void Job::begin_running(Instant now, Effects& effects) {
 }
 
 void Job::reuse(Effects& effects) {
-  const auto answers = std::exchange(reusable_, nullptr);
-  if (answers == nullptr) return;
   const ReuseRules rules{.votes = redundancy(), .distinct_owners = owners_.are_many()};
-  const size_t reused = reuse_answers(*answers, rules, standings_, items_);
+  const size_t reused = reuse_answers(std::exchange(reusable_, {}), rules, standings_, items_);
   if (reused == 0) return;
   effects.note("job " + short_id(key_.job()) + ": reusing the answers to " +
                    std::to_string(reused) + " of " + std::to_string(items_.size()) + " items",

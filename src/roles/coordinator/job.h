@@ -140,9 +140,9 @@ class Job {
   bool has_plain_answers_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;
-  std::shared_ptr<const std::vector<ReusableAnswer>> reusable_;  // Until the job runs.
-  Retry retry_;                                                  // Of FreezeRequests or Evaluate.
-  pb::Finish finish_;  // While evaluating: complete but for the metrics.
+  ReusableAnswers reusable_;  // Until the job runs.
+  Retry retry_;               // Of FreezeRequests or Evaluate.
+  pb::Finish finish_;         // While evaluating: complete but for the metrics.
 
   Items items_;
   ItemChunks chunks_;

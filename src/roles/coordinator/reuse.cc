@@ -20,10 +20,11 @@ size_t reusable_votes(const pb::ItemResult& result, const ReuseRules& rules,
 
 }  // namespace
 
-size_t reuse_answers(const std::vector<ReusableAnswer>& answers, const ReuseRules& rules,
-                     const Standings& standings, Items& items) {
+size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
+                     Items& items) {
   size_t reused = 0;
-  for (const auto& [index, result] : answers) {
+  while (const auto answer = answers.take()) {
+    const auto& [index, result] = *answer;
     if (index >= items.size() || items[index].is_settled()) continue;
     const pb::ItemRequests& requests = items[index].requests;
     const bool fits = result.request_digest() == requests.digest() &&

@@ -16,7 +16,7 @@ struct ReuseRules {
 
 // Settles each open item whose earlier answer meets the rules and has no quarantined voter.
 // Returns how many it settled.
-size_t reuse_answers(const std::vector<ReusableAnswer>& answers, const ReuseRules& rules,
-                     const Standings& standings, Items& items);
+size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Standings& standings,
+                     Items& items);
 
 }  // namespace muster::roles::coordinator

@@ -159,10 +159,12 @@ TEST_F(JobResultTest, ReusesOnlyAnswersThatThisJobWouldAccept) {
   Standings standings({});
   standings.set_quarantined({"q1"});
 
-  EXPECT_EQ(reuse_answers(answers, {.votes = 3}, standings, items), 0u);
-  EXPECT_EQ(reuse_answers(answers, {.votes = 2, .distinct_owners = true}, standings, items), 1u);
+  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 3}, standings, items), 0u);
+  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 2, .distinct_owners = true},
+                          standings, items),
+            1u);
   EXPECT_TRUE(items[0].is_reused);
-  EXPECT_EQ(reuse_answers(answers, {.votes = 2}, standings, items), 1u);
+  EXPECT_EQ(reuse_answers(ReusableAnswers(answers), {.votes = 2}, standings, items), 1u);
   EXPECT_TRUE(items[1].is_reused);
   EXPECT_FALSE(items[4].is_reused);
 
