@@ -14,7 +14,7 @@
 #: bench scale         the efficiency of pools of 4 to 1,000 machines, beside Dask: --cases A,B --plot PNG
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench slurm         the efficiency of four workers on a real one-node Slurm; needs root; --items N
-#: bench large         a job of 56,000 items of 3 kB in a pool of processes: time, dropped connections, bytes in flight; --items N
+#: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 
@@ -44,7 +44,7 @@ cmd_bench() {
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
     engine) setup_tests; setup_transformers transformers,test; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
-    large) setup_tests; measure $tools large $BIN $NEOX "$@" ;;
+    large) setup_tests; setup_transformers transformers,test; measure $transformers full_size "$@" ;;
     machines) measure python3 machines "$@" ;;
     native_memory) setup_models; debian time; measure python3 native_memory "$@" ;;
     parity)
