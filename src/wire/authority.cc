@@ -34,6 +34,9 @@ constexpr Row kRows[] = {
     {Body::kPoolStateSeen, kCoordinator | kWorker | kStorage, kServer},
     {Body::kHolding, kWorker, kServer},
     {Body::kRefusals, kCoordinator | kWorker | kStorage, kServer},
+    // Only the server and coordinators can make a process hold an incomplete message.
+    {Body::kFragment, kServer | kCoordinator, kServer | kCoordinator | kWorker},
+    {Body::kFragmentsReceived, kServer | kCoordinator | kWorker, kServer | kCoordinator},
     // Researchers.
     {Body::kSubmit, kClient, kServer},
     {Body::kSubmitReply, kServer, kClient},

@@ -13,6 +13,7 @@
 #include "base/model_options.h"
 #include "base/printable.h"
 #include "wire/generation_limits.h"
+#include "wire/job_limits.h"
 #include "wire/job_options.h"
 #include "wire/join.h"
 #include "wire/most_asked.h"
@@ -30,19 +31,22 @@ using google::protobuf::Reflection;
 // Names of machines, jobs, keys, versions; a class; what a person reads; a digest, a key, a
 // signature.
 constexpr size_t kName = 64, kClass = 100, kText = kMaxTextBytes, kBinary = 128;
-constexpr size_t kModel = 300, kPath = 4096, kRecord = 64u << 10, kPrompt = 512u << 10;
+constexpr size_t kModel = 300, kPath = 4096, kRecord = 64u << 10, kPrompt = kMaxItemTextBytes;
 // What there may be of a kind at once: machines of a job, stores, classes, digests in one message.
 constexpr size_t kMachines = 8192, kStores = 16, kClasses = kMostClasses, kDigests = 4096;
-constexpr size_t kTasks = 256, kRuns = 16'384, kAssignments = 64, kItems = 64;
+constexpr size_t kRequests = 256, kRuns = 16'384, kAssignments = 64, kItems = 64;
 constexpr size_t kTokens = 1000, kUses = 1000;
 constexpr size_t kSharedFiles = 256;                // Of one job.
 constexpr size_t kChunk = 256, kMarks = 1'000'000;  // Items in a chunk, and of a task.
 constexpr size_t kDrafts = 16;                      // Of one item: one per vote at most.
-constexpr size_t kMetrics = kMaxMetrics, kGroups = 64, kKinds = 8;
+constexpr size_t kMetrics = kMaxMetrics, kKinds = 8;
 constexpr size_t kFeatures = 128;
 
 constexpr Bound name(const char* field) { return {field, kName}; }
 constexpr Bound names(const char* field, size_t count) { return {field, kName, count}; }
+constexpr Bound task_name(const char* field, size_t count = 0) {
+  return {field, kMaxTaskNameBytes, count};
+}
 constexpr Bound text(const char* field) { return {field, kText, 0, true}; }
 constexpr Bound binary(const char* field) { return {field, kBinary}; }
 constexpr Bound list(const char* field, size_t count) { return {field, 0, count}; }
@@ -67,15 +71,15 @@ const std::vector<Bound> kListedBounds = {
     binary("Settled.request_digest"),
     {"Answer.numeric_class", kClass},
     name("Answer.model_digest"),
-    list("Answer.responses", kTasks),
+    list("Answer.responses", kRequests),
     {"Settled.votes", kBinary, kItems},
-    list("Settled.responses", kTasks),
+    list("Settled.responses", kRequests),
     {"Settled.numeric_class", kClass},
     name("Settled.model_digest"),
     {"Request.context", kPrompt},
     {"Request.continuation", kPrompt},
     binary("ItemRequests.digest"),
-    list("ItemRequests.requests", kTasks),
+    list("ItemRequests.requests", kRequests),
     list("ItemRequests.drafts", kDrafts),
     list("ItemRequests.prefix", kMaxGeneratedTokens),
     {"Draft.numeric_class", kClass},
@@ -86,16 +90,16 @@ const std::vector<Bound> kListedBounds = {
     list("Generation.suppressed_tokens", kMaxSuppressedTokens),
     // Jobs.
     {"JobRequest.model", kModel},
-    names("JobRequest.tasks", kTasks),
+    task_name("JobRequest.tasks", kMaxJobTasks),
     name("JobRequest.username"),
     binary("JobRequest.manifest"),
     list("JobRequest.kinds", kKinds),
-    names("JobRequest.groups", kGroups),
+    task_name("JobRequest.groups", kMaxJobGroups),
     list("JobRequest.features", kFeatures),
     {"LmEvalOptions.selection", kBinary, kItems},
     name("ResolvedTasks.version"),
-    names("ResolvedTasks.tasks", kTasks),
-    names("ResolvedTasks.groups", kGroups),
+    task_name("ResolvedTasks.tasks", kMaxJobTasks),
+    task_name("ResolvedTasks.groups", kMaxJobGroups),
     list("ResolvedTasks.kinds", kKinds),
     {"ModelPin.name", kModel},
     {"ModelPin.path", kPath},
@@ -128,7 +132,7 @@ const std::vector<Bound> kListedBounds = {
     {"Metric.name", kMaxMetricKeyBytes},
     names("TaskResult.filters", kMaxFilters),
     {"ItemResult.answers", kMaxAnswerBytes, kMaxFilters},
-    name("TaskResult.task"),
+    task_name("TaskResult.task"),
     name("TaskResult.version"),
     list("TaskResult.metrics", kMetrics),
     text("TaskResult.note"),
@@ -143,10 +147,10 @@ const std::vector<Bound> kListedBounds = {
     list("IncompleteScore.ranges", kMetrics),
     {"MetricRange.name", kMaxMetricKeyBytes},
     text("ItemResult.failure"),
-    name("GroupResult.group"),
+    task_name("GroupResult.group"),
     text("GroupResult.alias"),
     name("GroupResult.version"),
-    names("GroupResult.children", kTasks),
+    task_name("GroupResult.children", kMaxJobTasks + kMaxJobGroups),
     list("GroupResult.metrics", kMetrics),
     binary("ItemResult.request_digest"),
     list("ItemResult.values", kMetrics),
@@ -154,21 +158,21 @@ const std::vector<Bound> kListedBounds = {
     names("ReusedFrom.voters", kMaxVotersOfText),
     binary("ModelPin.path_digest"),
     name("ItemVote.owner"),
-    list("ItemResult.responses", kTasks),
+    list("ItemResult.responses", kRequests),
     list("ItemResult.votes", kMaxVotersOfText),
     name("ItemVote.machine"),
     {"ItemVote.numeric_class", kClass},
-    list("ItemVote.loglikelihoods", kTasks),
-    name("ItemChunk.task"),
+    list("ItemVote.loglikelihoods", kRequests),
+    task_name("ItemChunk.task"),
     binary("ItemChunk.task_digest"),
     list("ItemChunk.results", kChunk),
-    name("TaskMarks.task"),
+    task_name("TaskMarks.task"),
     binary("TaskMarks.task_digest"),
     {"TaskMarks.marks", kMarks},
-    list("JobResult.tasks", kTasks),
+    list("JobResult.tasks", kMaxJobTasks),
     {"JobResult.numeric_classes", kClass, kClasses},
     text("JobResult.note"),
-    list("JobResult.groups", kGroups),
+    list("JobResult.groups", kMaxJobGroups),
     name("MachineWork.machine"),
     {"MachineWork.busy", kMaxTimelineSlots},
     list("Timeline.rows", kMaxTimelineRows),
@@ -220,6 +224,7 @@ const std::vector<Bound> kListedBounds = {
     name("LiveJob.job"),
     list("LiveJob.assignments", kAssignments),
     text("Refused.reason"),
+    {"Fragment.data", kFragmentBytes},
     text("StoreState.problem"),
     list("Refusals.refusals", kItems),
     name("Refusal.machine"),
@@ -287,8 +292,8 @@ const std::vector<Bound> kListedBounds = {
     text("WhyReply.now"),
     list("WhyReply.reasons", 1000),
     name("GetItems.job"),
-    name("GetItems.task"),
-    list("ItemsReply.tasks", kTasks),
+    task_name("GetItems.task"),
+    list("ItemsReply.tasks", kMaxJobTasks),
     name("Pardon.machine"),
     name("Pardon.acting_for"),
     name("PardonReply.machine"),
@@ -308,7 +313,7 @@ const std::vector<Bound> kListedBounds = {
     binary("FrozenCommitted.digest"),
     {"CommitClass.numeric_class", kClass},
     {"ClassCommitted.numeric_classes", kClass, kClasses},
-    name("ItemsCommitted.task"),
+    task_name("ItemsCommitted.task"),
     name("ChargeNoted.machine"),
     names("WantWorkers.released", kMachines),
     list("Lend.loans", kMachines),

@@ -11,9 +11,7 @@
 
 namespace muster::wire {
 
-constexpr size_t kMaxTaskNameBytes = 64;
-
-// kUnsupported unless the name has 1 to 64 bytes of UTF-8 without control characters.
+// kUnsupported unless the name has 1 to 128 bytes of UTF-8 without control characters.
 Status check_task_name(std::string_view name);
 
 // An item as a page holds it. Call check_page_item() before the result is serialized.

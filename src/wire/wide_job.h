@@ -1,0 +1,22 @@
+#pragma once
+
+#include "wire/pb.h"
+
+// A wide job has more than 256 tasks, more than 64 groups, or a task or group whose name exceeds 64
+// bytes. Its server and coordinator need FEATURE_WIDE_JOBS. Its row can take megabytes, so lists
+// and frequent calls use an abridged row.
+namespace muster::wire {
+
+bool is_wide(const pb::JobRequest& request);
+bool is_wide(const pb::ResolvedTasks& tasks);
+
+// A copy without the request's tasks and groups, and without `result` and `partial`. Its cost does
+// not depend on them.
+pb::JobRow without_tasks(const pb::JobRow& row);
+
+// The row itself, unless it has more than 256 tasks. Otherwise it has `abridged`, and only the
+// first few tasks and groups of the request and of the scores. The request's last task is then a
+// phrase such as "and 2492 more", so that no client of any release presents the list as complete.
+pb::JobRow abridged(const pb::JobRow& row);
+
+}  // namespace muster::wire
