@@ -38,6 +38,8 @@ std::string to_string(Cause cause) {
       return "removed by operator";
     case Cause::kBadSigningRequest:
       return "bad signing request";
+    case Cause::kGatedData:
+      return "gated data";
     case Cause::kUnreadableConfig:
       return "unreadable config";
     case Cause::kNeedsClient:

@@ -28,6 +28,7 @@ enum class Cause : uint8_t {
   kUnreadableToken,
   kRemovedByOperator,
   kBadSigningRequest,
+  kGatedData,         // The user may not read the text of a gated task.
   kUnreadableConfig,  // The native engine cannot read a model's config.json.
   kNeedsClient,       // lm-eval must build and score the tasks on the researcher's machine.
   kCacheTooSmall,     // A request exceeds the KV cache of sound cards.

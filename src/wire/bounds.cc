@@ -323,6 +323,7 @@ const std::vector<Bound> kListedBounds = {
     name("Loan.machine"),
     name("Loan.owner"),
     names("Lend.other_owners", kItems),
+    names("Lend.checker_owners", kItems),
     text("JobProgress.reason"),
     name("JobProgress.cause"),
     list("JobProgress.events", kItems),
