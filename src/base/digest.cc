@@ -96,6 +96,10 @@ void Hasher::add_field(std::string_view bytes) {
   add(bytes);
 }
 
+void Hasher::continue_from(const Hasher& other) {
+  MUSTER_CHECK(EVP_MD_CTX_copy_ex(state_->context, other.state_->context) == 1);
+}
+
 std::string Hasher::finish() {
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned int size = 0;

@@ -43,7 +43,8 @@ class Hasher {
   void add(std::string_view bytes);
   // A field whose length is hashed with it, so that two fields never run into each other.
   void add_field(std::string_view bytes);
-  std::string finish();  // The raw hash; the hasher is spent.
+  void continue_from(const Hasher& other);  // Replaces what was added by what `other` has.
+  std::string finish();                     // The raw hash; the hasher is spent.
   Digest finish_sha256();
 
  private:

@@ -6,7 +6,7 @@ Digest document_hash(const Json& doc) {
   return sha256(doc.dump(2, ' ', false, Json::error_handler_t::replace));
 }
 
-Digest documents_digest(const std::vector<Item>& items) {
+Digest documents_digest(const ItemList& items) {
   std::vector<Digest> hashes;
   hashes.reserve(items.size());
   for (const Item& item : items) hashes.push_back(document_digest(item));

@@ -1,9 +1,7 @@
 #pragma once
 
-#include <vector>
-
 #include "base/digest.h"
-#include "eval/item.h"
+#include "eval/item_list.h"
 
 namespace muster::eval {
 
@@ -12,7 +10,7 @@ Digest document_hash(const Json& doc);
 
 // Identifies the documents of a task and their order, whatever prompts were built from them. An
 // item without a document is identified by its requests.
-Digest documents_digest(const std::vector<Item>& items);
+Digest documents_digest(const ItemList& items);
 
 // One item's part of documents_digest().
 Digest document_digest(const Item& item);

@@ -44,6 +44,12 @@ void add_generation(const Generation& generation, Hasher& hasher) {
   }
 }
 
+void add_request_text(const Request& request, bool is_plain, Hasher& hasher) {
+  if (!is_plain) hasher.add_field(std::to_string(static_cast<int>(request.kind)));
+  hasher.add_field(request.context);
+  hasher.add_field(request.continuation);
+}
+
 }  // namespace
 
 Digest request_digest(const std::vector<Request>& requests) {
@@ -53,12 +59,27 @@ Digest request_digest(const std::vector<Request>& requests) {
   Hasher hasher;
   if (!is_plain) hasher.add_field(kKindsTag);
   for (const Request& request : requests) {
-    if (!is_plain) hasher.add_field(std::to_string(static_cast<int>(request.kind)));
-    hasher.add_field(request.context);
-    hasher.add_field(request.continuation);
+    add_request_text(request, is_plain, hasher);
     if (request.kind == Kind::kGenerate) add_generation(request.generation, hasher);
   }
   return hasher.finish_sha256();
+}
+
+std::vector<Digest> sample_digests(const std::vector<Request>& requests, uint32_t samples) {
+  if (samples == 1) return {request_digest(requests)};
+  Hasher prompt;
+  prompt.add_field(kKindsTag);
+  add_request_text(requests.front(), /*is_plain=*/false, prompt);
+  Generation generation = requests.front().generation;
+  std::vector<Digest> digests;
+  for (uint32_t sample = 0; sample < samples; ++sample) {
+    generation.repeat = sample_number(requests.front().generation.repeat, sample);
+    Hasher hasher;
+    hasher.continue_from(prompt);
+    add_generation(generation, hasher);
+    digests.push_back(hasher.finish_sha256());
+  }
+  return digests;
 }
 
 Digest frozen_digest(const std::vector<Digest>& request_digests) {

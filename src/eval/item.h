@@ -71,6 +71,15 @@ struct Response {
 // Names the requests of one item: equal digests, equal questions.
 Digest request_digest(const std::vector<Request>& requests);
 
+// Generation::repeat of a sample. Documents with equal prompts may already have a `number`.
+constexpr uint32_t sample_number(uint32_t number, uint32_t sample) {
+  return (number << 16) + sample;
+}
+
+// The request_digest() of each sample. With several, the only request generates text, and its
+// prompt is hashed once.
+std::vector<Digest> sample_digests(const std::vector<Request>& requests, uint32_t samples);
+
 // Names everything a job asks, in order.
 Digest frozen_digest(const std::vector<Digest>& request_digests);
 

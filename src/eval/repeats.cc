@@ -1,46 +1,45 @@
 #include "eval/repeats.h"
 
-#include <algorithm>
 #include <map>
-#include <utility>
 
 namespace muster::eval {
 namespace {
 
 bool item_generates(const Item& item) { return item.requests.front().kind == Kind::kGenerate; }
 
-Status check_can_repeat(const TaskData& task) {
-  if (!std::ranges::all_of(task.items, item_generates) ||
-      std::ranges::adjacent_find(task.items, {}, &Item::doc_id) != task.items.end()) {
-    return fail(Code::kUnsupported,
-                "it already has several requests per document; run it without --repeats");
+Status check_can_repeat(const ItemList& items) {
+  std::optional<int64_t> previous;
+  bool samples = true;
+  for (size_t i = 0; i < items.size(); ++i) {
+    const Item item = items.read(i, Detail::kScoring);
+    if (!item_generates(item) || previous == item.doc_id) {
+      return fail(Code::kUnsupported,
+                  "it already has several requests per document; run it without --repeats");
+    }
+    previous = item.doc_id;
+    samples &= item.requests.front().generation.do_sample.value_or(false);
   }
-  for (const Item& item : task.items) {
-    if (item.requests.front().generation.do_sample.value_or(false)) continue;
-    return fail(Code::kUnsupported,
-                "--repeats needs sampling, or all samples would be equal; add --gen_kwargs "
-                "do_sample=True,temperature=0.6");
-  }
-  return {};
+  if (samples) return {};
+  return fail(Code::kUnsupported,
+              "--repeats needs sampling, or all samples would be equal; add --gen_kwargs "
+              "do_sample=True,temperature=0.6");
 }
 
 }  // namespace
 
 uint32_t samples_per_document(const TaskData& task, uint32_t repeats) {
-  return repeats > 1 && std::ranges::any_of(task.items, item_generates) ? repeats : 1;
+  for (size_t i = 0; repeats > 1 && i < task.items.size(); ++i) {
+    if (item_generates(task.items.read(i, Detail::kScoring))) return repeats;
+  }
+  return 1;
 }
 
 Status add_samples(uint32_t repeats, TaskData& task) {
   if (samples_per_document(task, repeats) == 1) return {};
-  if (const Status possible = check_can_repeat(task); !possible) {
+  if (const Status possible = check_can_repeat(task.items); !possible) {
     return fail(possible.error().in(task.task));
   }
-  for (const Item& item : std::exchange(task.items, {})) {
-    for (uint32_t sample = 0; sample < repeats; ++sample) {
-      uint32_t& number = task.items.emplace_back(item).requests.front().generation.repeat;
-      number = (number << 16) + sample;  // Documents with equal prompts may have numbers.
-    }
-  }
+  task.items = task.items.repeated(repeats);
   return {};
 }
 

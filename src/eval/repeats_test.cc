@@ -55,7 +55,7 @@ TEST(Samples, DifferFromEachOtherAndDoNotDependOnTheirNumber) {
   EXPECT_EQ(few.items[1].requests, many.items[1].requests);
   EXPECT_NE(many.items[2].requests, many.items[1].requests);
   EXPECT_FALSE(add_samples(2, many));
-  greedy.items[0].requests[0].generation.do_sample = false;
+  greedy.items.edit()[0].requests[0].generation.do_sample = false;
   EXPECT_FALSE(add_samples(2, greedy));
 }
 

@@ -207,7 +207,7 @@ TEST(Evaluate, AValueThatIsNotFiniteIsOmittedWithANote) {
   EXPECT_THAT(rolling.note, HasSubstr("words is omitted: it exceeds"));
 
   task.scoring = {Output::kLoglikelihood, {{"perplexity", measure, Aggregation::kPerplexity}}};
-  task.items.resize(2, Item{.requests = {{}}});
+  task.items.edit().resize(2, Item{.requests = {{}}});
   const Evaluation spread = evaluate(task, {{{-1}}, {{-800}}});
   EXPECT_FALSE(spread.scores.at(0).stderr_value);
   EXPECT_THAT(spread.note, HasSubstr("standard error of perplexity is omitted"));
@@ -287,7 +287,7 @@ TEST(Irt, WithoutParametersOrAllItemsOnlyTheRawMeanIsGiven) {
   EXPECT_EQ(whole.scores.at(1).value, gp_irt(*task.irt, std::vector<double>(100, 1)));
   EXPECT_FALSE(whole.scores.at(1).stderr_value);
 
-  task.items.pop_back();
+  task.items.edit().pop_back();
   responses.pop_back();
   const Evaluation limited = evaluate(task, responses);
   EXPECT_EQ(limited.scores.size(), 1u);

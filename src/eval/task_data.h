@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "eval/item.h"
+#include "eval/item_list.h"
 #include "eval/scoring.h"
 
 namespace muster::eval {
@@ -24,7 +24,7 @@ struct TaskData {
   int32_t num_fewshot = 0;
   int64_t documents = 0;  // In the whole split.
   std::string note;
-  std::vector<Item> items;  // In document order.
+  ItemList items;  // In document order.
   Scoring scoring;
   std::string alias;  // Shown instead of `task`; may be empty.
   Json config;        // The task's entry in the results file's `configs`.

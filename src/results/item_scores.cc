@@ -43,10 +43,11 @@ std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& 
   return eval::judge(scoring, asked, wire::to_responses(item.responses())).values;
 }
 
-Digest first_documents_digest(const pb::TaskResult& task, const std::vector<eval::Item>& items) {
+Digest first_documents_digest(const pb::TaskResult& task, const eval::ItemList& items) {
   std::vector<Digest> documents;
+  const auto id = [&](size_t i) { return items.read(i, eval::Detail::kScoring).doc_id; };
   for (size_t i = 0; i < items.size(); ++i) {
-    if (task.evaluated_documents() > 0 && i > 0 && items[i - 1].doc_id == items[i].doc_id) continue;
+    if (task.evaluated_documents() > 0 && i > 0 && id(i - 1) == id(i)) continue;
     documents.push_back(eval::document_digest(items[i]));
   }
   return eval::frozen_digest(documents);

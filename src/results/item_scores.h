@@ -7,7 +7,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
-#include "eval/item.h"
+#include "eval/item_list.h"
 #include "eval/scoring.h"
 #include "wire/pb.h"
 
@@ -36,7 +36,7 @@ std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& 
                                 const pb::ItemResult& item);
 
 // TaskResult.documents_digest as it would be if the task had only `items`, its first ones.
-Digest first_documents_digest(const pb::TaskResult& task, const std::vector<eval::Item>& items);
+Digest first_documents_digest(const pb::TaskResult& task, const eval::ItemList& items);
 
 // For each of the first `count` documents, the mean of its items' values[index]. It holds one chunk
 // at a time. Errors are those of `read`, or kDataLoss if a value is not stored.

@@ -106,9 +106,9 @@ class SampleLine {
   // `answered` has a response for each of the item's requests.
   void add(const eval::Item& item, const pb::ItemResult& answered) {
     const std::vector<eval::Response> responses = wire::to_responses(answered.responses());
-    const bool is_repeat = previous_ != nullptr && has_same_texts(*previous_, item);
+    const bool is_repeat = previous_ && has_same_texts(*previous_, item);
     const size_t first = line_["resps"].size() - (is_repeat ? responses.size() : 0);
-    previous_ = &item;
+    previous_ = item;
     for (size_t i = 0; i < responses.size(); ++i) {
       const eval::Request& request = item.requests[i];
       add_response(first + i, request, response_json(request, responses[i]), answered);
@@ -170,7 +170,7 @@ class SampleLine {
   const std::string& filter_;
   Json line_;
   std::vector<std::vector<double>> values_;  // By metric of the result, then by item.
-  const eval::Item* previous_ = nullptr;
+  std::optional<eval::Item> previous_;
 };
 
 const pb::ItemResult* result_in_chunk(const pb::ItemChunk& chunk, size_t number) {

@@ -102,7 +102,7 @@ results::CompareSources pool_sources(client::PoolClient& pool, const std::string
               [&](const RunItems& run, const pb::TaskResult& task, size_t count) {
                 auto data = client::read_run_task(pool, run.row, task);
                 if (!data || data->items.size() < count) return std::string();
-                data->items.resize(count);
+                data->items = data->items.slice(0, count);
                 return std::string(results::first_documents_digest(task, data->items).view());
               },
           .with_groups = true};

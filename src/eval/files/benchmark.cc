@@ -75,9 +75,9 @@ Result<Table> table_of_text(const DecodedText& file, Extension extension,
 // Document::target is the text of an example, whereas an item is judged by its accepted answers.
 void set_accepted_answers(TaskData& task) {
   const bool has_lists = std::ranges::any_of(
-      task.items, [](const Item& item) { return item.doc["target"].is_array(); });
+      task.items.edit(), [](const Item& item) { return item.doc["target"].is_array(); });
   if (has_lists) task.scoring.metrics.front().measure = Measure::kExactMatchAny;
-  for (Item& item : task.items) {
+  for (Item& item : task.items.edit()) {
     const Json& target = item.doc["target"];
     item.target = has_lists ? (target.is_array() ? target : Json::array({target})).dump()
                             : target.get<std::string>();

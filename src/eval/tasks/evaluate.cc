@@ -136,7 +136,7 @@ class TaskEvaluator {
       : task_(task), abandoned_(task.scoring.metrics.size()) {
     for (size_t i = 0; i < responses.size(); ++i)
       evaluation_.verdicts.push_back(
-          verdict_on(task.scoring, task.items[i], responses[i], abandoned_));
+          verdict_on(task.scoring, task.items.read(i, Detail::kScoring), responses[i], abandoned_));
   }
 
   Evaluation run() && {
@@ -205,7 +205,9 @@ class TaskEvaluator {
 
   [[nodiscard]] double nats_per(int64_t Item::*unit, const std::vector<double>& values) const {
     double units = 0;
-    for (const Item& item : task_.items) units += static_cast<double>(item.*unit);
+    for (size_t i = 0; i < task_.items.size(); ++i) {
+      units += static_cast<double>(task_.items.read(i, Detail::kScoring).*unit);
+    }
     return -compensated_sum(values) / units;
   }
 

@@ -210,7 +210,7 @@ Result<TaskData> build_task(const Task& task, const TaskOptions& options, DataSo
 
 Result<std::vector<Item>> build_items(const Task& task, const TaskOptions& options) {
   MUSTER_TRY(TaskData data, build_task(task, options, no_data()));
-  return std::move(data.items);
+  return std::move(data.items.edit());
 }
 
 DataSource& no_data() {

@@ -123,7 +123,7 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
   std::vector<eval::Item*> items;
   for (eval::TaskData& task : tasks) {
     Hasher conversations;
-    for (eval::Item& item : task.items) {
+    for (eval::Item& item : task.items.edit()) {
       if (item.messages.is_null()) continue;
       conversations.add_field(eval::document_hash(item.messages).view());
       items.push_back(&item);

@@ -68,15 +68,14 @@ Result<TaskScores> score_built_in_task(const AnsweredTask& answered) {
   if (task.scoring.metrics.empty()) return scores;
   for (const std::string& name : eval::extracting_filters(task.scoring))
     scores.result.add_filters(name);
-  eval::TaskData documents;  // A large task is copied only if it has several rounds.
-  if (rounds > 1) {
-    documents = task;
-    documents.items = of_round(task.items, 0, rounds);
-  }
+  std::vector<size_t> first_samples;
+  for (size_t i = 0; i < task.items.size(); i += rounds) first_samples.push_back(i);
+  eval::TaskData documents = task;
+  documents.items = task.items.select(std::move(first_samples));
   scores.verdicts.resize(task.items.size());
   for (uint32_t round = 0; round < rounds; ++round) {
     eval::Evaluation evaluation =
-        eval::evaluate(rounds > 1 ? documents : task, of_round(answered.answers, round, rounds));
+        eval::evaluate(documents, of_round(answered.answers, round, rounds));
     MUSTER_TRY_STATUS(add_round(evaluation, task.scoring, round, scores.result));
     for (size_t i = 0; i < evaluation.verdicts.size(); ++i)
       scores.verdicts[i * rounds + round] = std::move(evaluation.verdicts[i]);

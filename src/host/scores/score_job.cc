@@ -26,7 +26,7 @@ Result<AnsweredTask> final_answers(const eval::TaskData& task,
   if (settled.size() % answered.rounds != 0)
     return fail(Code::kDataLoss, task.task + ": the items do not match --repeats");
   for (size_t i = 0; i < settled.size(); ++i) {
-    const std::vector<eval::Request>& requests = task.items[i].requests;
+    const std::vector<eval::Request> requests = task.items.read(i, eval::Detail::kScoring).requests;
     auto& answers = answered.answers.emplace_back(wire::to_responses(settled[i]));
     if (answers.size() != requests.size()) return fail(mismatch);
     for (size_t j = 0; j < answers.size(); ++j) {
@@ -35,6 +35,10 @@ Result<AnsweredTask> final_answers(const eval::TaskData& task,
     }
   }
   return answered;
+}
+
+int64_t doc_id_at(const eval::TaskData& task, size_t index) {
+  return task.items.read(index, eval::Detail::kScoring).doc_id;
 }
 
 // The first verdict of each document, by doc_id.
@@ -46,7 +50,7 @@ Result<std::map<int64_t, size_t>> first_verdicts(const eval::TaskData& task,
   for (size_t i = 0; i < verdicts.size(); ++i) {
     fits &= first.try_emplace(verdicts[i].doc_id, i).first->second == i - i % rounds;
   }
-  for (const eval::Item& item : task.items) fits &= first.contains(item.doc_id);
+  for (size_t i = 0; i < task.items.size(); ++i) fits &= first.contains(doc_id_at(task, i));
   if (fits) return first;
   return fail(Code::kDataLoss, task.task + ": the scores do not match the job's documents");
 }
@@ -70,11 +74,11 @@ Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
   items.set_task(task.task);
   std::vector<Digest> documents;
   for (size_t i = 0; i < task.items.size(); ++i) {
-    const eval::Item& item = task.items[i];
+    const int64_t doc_id = doc_id_at(task, i);
     pb::ItemScore& score = *items.add_items() =
-        item_score_of(scores.verdicts[first.at(item.doc_id) + i % rounds]);
-    score.set_continues_document(i > 0 && task.items[i - 1].doc_id == item.doc_id);
-    if (!score.continues_document()) documents.push_back(eval::document_digest(item));
+        item_score_of(scores.verdicts[first.at(doc_id) + i % rounds]);
+    score.set_continues_document(i > 0 && doc_id_at(task, i - 1) == doc_id);
+    if (!score.continues_document()) documents.push_back(eval::document_digest(task.items[i]));
   }
   pb::TaskResult& result = scores.result;
   while (std::cmp_greater(result.filters_size(), wire::kMaxFilters))

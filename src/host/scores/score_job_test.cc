@@ -109,7 +109,7 @@ TEST(JobEvaluation, AnUnweightedGroupHasTheErrorOfAPlainMean) {
 
 TEST(JobEvaluation, AnyScorerGetsFinalAnswersAndItsVerdictsGetRepeatsAndGroups) {
   auto tasks = sampled_tasks();
-  for (eval::Item& item : tasks[0].items) item.requests[0].generation.until = {"."};
+  for (eval::Item& item : tasks[0].items.edit()) item.requests[0].generation.until = {"."};
   const auto responses = std::make_shared<roles::SettledResponses>(1);
   for (const std::string text :
        {"w.</think> r.", "r</think>w", "r", "</think>\nr", "r. w", "r", "r", "w"}) {

@@ -116,11 +116,14 @@ Status check_bundle_for(const pb::JobRequest& request) {
 Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& tasks) {
   const eval::Generation defaults = wire::from_message(model.generation());
   for (roles::FrozenTask& task : tasks) {
-    for (eval::Item& item : task.items) {
-      for (eval::Request& request : item.requests) {
+    const eval::ItemList completed = task.items.with_generation(
+        [defaults](size_t, eval::Generation& asked) { complete_generation(defaults, asked); });
+    for (size_t i = 0; i < completed.size(); i += completed.samples()) {
+      const eval::Item item = completed.read(i, eval::Detail::kScoring);
+      for (const eval::Request& request : item.requests) {
         if (request.kind != eval::Kind::kGenerate) continue;
-        complete_generation(defaults, request.generation);
         MUSTER_TRY_STATUS(wire::check_can_generate(model, *request.generation.do_sample));
+        task.items = completed;  // A task that generates nothing keeps its list and its facts.
       }
     }
   }

@@ -27,34 +27,33 @@ bool awaits_thinking(const eval::Item& item, const std::string& marker, bool is_
   return !prompt.ends_with(marker) && (is_enabled || prompt.ends_with(opening));
 }
 
-void set_thinking_end(const std::string& marker, bool is_enabled, eval::Item& item) {
-  if (item.requests.front().kind != eval::Kind::kGenerate) return;
+eval::ItemList with_thinking_end(const eval::ItemList& items, const std::string& marker,
+                                 bool is_enabled) {
   uint32_t id = 0;
   const char* end = marker.data() + marker.size();
   const auto read = std::from_chars(marker.data(), end, id);
   const bool is_id = read.ec == std::errc() && read.ptr == end;
-  if (!awaits_thinking(item, is_id ? kUsualThinkingEnd : marker, is_enabled)) return;
-  eval::Generation& generation = item.requests.front().generation;
-  if (is_id) {
-    generation.think_end_id = id;
-  } else {
-    generation.think_end = marker;
+  std::vector<bool> awaits;
+  for (const eval::Item& item : items) {
+    awaits.push_back(awaits_thinking(item, is_id ? kUsualThinkingEnd : marker, is_enabled));
   }
+  return items.with_generation([awaits, marker, id, is_id](size_t index, eval::Generation& asked) {
+    if (!awaits[index]) return;
+    if (is_id) {
+      asked.think_end_id = id;
+    } else {
+      asked.think_end = marker;
+    }
+  });
 }
 
-// Checks the limits of a job's pages before the samples take memory.
-Status check_sampled_size(uint32_t repeats, const std::vector<eval::TaskData>& tasks) {
-  wire::JobSize size;
-  for (const eval::TaskData& task : tasks) {
-    const uint32_t samples = eval::samples_per_document(task, repeats);
-    for (const eval::Item& item : task.items) {
-      const pb::PageItem packed = wire::to_page_item(item);
-      Status fits;
-      for (uint32_t i = 0; i < samples && fits; ++i) fits = size.add(packed);
-      if (!fits)
-        return fail(Code::kUnsupported, task.task + ": " + fits.error().message +
-                                            "; use --limit, fewer tasks or fewer --repeats");
-    }
+Status check_can_think(const eval::TaskData& task) {
+  for (size_t i = 0; i < task.items.size(); ++i) {
+    const eval::Item item = task.items.read(i, eval::Detail::kScoring);
+    if (item.requests.front().kind != eval::Kind::kLoglikelihood) continue;
+    return fail(Code::kUnsupported,
+                "enable_thinking=True works only for tasks that generate text; run " + task.task +
+                    " without it");
   }
   return {};
 }
@@ -65,19 +64,14 @@ Status apply_thinking_and_repeats(const pb::JobRequest& request,
                                   std::vector<eval::TaskData>& tasks) {
   const std::optional<bool> thinks = wire::enables_thinking(request);
   const std::string& marker = request.think_end_token();
-  if (request.repeats() > 1) MUSTER_TRY_STATUS(check_sampled_size(request.repeats(), tasks));
+  size_t items = 0;
   for (eval::TaskData& task : tasks) {
-    for (eval::Item& item : task.items) {
-      if (thinks.value_or(false) && item.requests.front().kind == eval::Kind::kLoglikelihood) {
-        return fail(Code::kUnsupported,
-                    "enable_thinking=True works only for tasks that generate text; run " +
-                        task.task + " without it");
-      }
-      if (!marker.empty()) set_thinking_end(marker, thinks.value_or(true), item);
-    }
+    if (thinks.value_or(false)) MUSTER_TRY_STATUS(check_can_think(task));
+    if (!marker.empty()) task.items = with_thinking_end(task.items, marker, thinks.value_or(true));
     MUSTER_TRY_STATUS(eval::add_samples(request.repeats(), task));
+    items += task.items.size();
   }
-  return {};
+  return wire::check_item_count(items);
 }
 
 }  // namespace muster::host

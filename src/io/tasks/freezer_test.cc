@@ -95,7 +95,7 @@ class FreezerTest : public testing::Test {
   Result<roles::RequestsFrozen> freeze(const roles::FreezeRequests& command) {
     return freeze_run(command, server, data);
   }
-  static const eval::Item& item_of(const roles::RequestsFrozen& frozen, size_t index) {
+  static eval::Item item_of(const roles::RequestsFrozen& frozen, size_t index) {
     return frozen.tasks.value()->at(0).items.at(index);
   }
 

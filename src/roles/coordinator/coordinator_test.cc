@@ -164,7 +164,7 @@ class RunningJob : public ::testing::Test {
       hear(lend);
     }
     auto tasks = std::make_shared<FrozenTasks>(1);
-    tasks->front().items.assign(before.items, question());
+    tasks->front().items.edit().assign(before.items, question());
     const ReusableAnswers reusable(before.reusable);
     (void)coordinator.step(now, RequestsFrozen{{"job", 1}, {tasks}, "", reusable});
     *committed.mutable_frozen_committed()->mutable_key() = key_of(row);

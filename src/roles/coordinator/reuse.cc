@@ -26,9 +26,8 @@ size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Sta
   while (const auto answer = answers.take()) {
     const auto& [index, result] = *answer;
     if (index >= items.size() || items[index].is_settled()) continue;
-    const pb::ItemRequests& requests = items[index].requests;
-    const bool fits = result.request_digest() == requests.digest() &&
-                      result.responses_size() == requests.requests_size();
+    const bool fits = result.request_digest() == items[index].digest() &&
+                      result.responses_size() == items[index].request_count();
     const size_t votes = reusable_votes(result, rules, standings);
     if (!fits || votes == 0 || votes < rules.votes) continue;
     Vote value;

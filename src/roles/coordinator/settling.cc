@@ -34,15 +34,12 @@ bool has_right_kind(const Item& item, const pb::Answer& answer) {
   return std::all_of(answer.responses().begin(), answer.responses().end(), [&](const auto& r) {
     if (!item.generates()) return r.text().empty() && r.token_ids().empty() && r.logprobs().empty();
     if (r.logprobs().empty() && terms_of(answer).gives_logprobs()) return false;
-    return is_valid_generation(r, item.requests.requests(0).generation().max_tokens(),
-                               item.segment * kSegmentTokens);
+    return is_valid_generation(r, item.facts->max_tokens, item.segment * kSegmentTokens);
   });
 }
 
 // A later segment's verdict holds only after the same earlier tokens.
-std::string settled_digest(const Item& item) {
-  return item.segment > 0 ? item.requests.digest() : "";
-}
+std::string settled_digest(const Item& item) { return item.segment > 0 ? item.digest() : ""; }
 
 // Whether a valid answer is ignored. Its machine is neither credited nor charged.
 bool is_no_vote(const Item& item, const Vote& vote) {
@@ -89,8 +86,8 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
                         bool is_late, Effects& effects) {
   const pb::Answer& answer = opened.record.answer();
   const Item& item = parts_.items[answer.item()];
-  const bool fits = answer.request_digest() == item.requests.digest() &&
-                    answer.responses_size() == item.requests.requests_size() && is_finite(answer);
+  const bool fits = answer.request_digest() == item.digest() &&
+                    answer.responses_size() == item.request_count() && is_finite(answer);
   if (!fits || !has_right_kind(item, answer)) {
     effects.warn(
         "an answer of " + short_id(opened.machine) + " does not match its requests and is ignored",
@@ -106,7 +103,7 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
             answer.model_digest(),
             is_late};
   vote.tolerance = answer.tolerance();
-  vote.choices = choices_of(*item.item, vote.responses);
+  vote.choices = choices_of(item.for_scoring(), vote.responses);
   if (item.generates()) describe_generation(item, terms_of(answer), vote);
   if (is_no_vote(item, vote)) {
     const LeaseId lease{opened.record.epoch(), terms_of(answer).lease()};
@@ -152,9 +149,9 @@ void Settling::withdraw_repaired(Instant now, const Item& item,
 void Settling::take_settled(const OpenedRecord& opened) {
   const pb::Settled& settled = opened.record.settled();
   const uint64_t epoch = opened.record.epoch();
-  const bool believed =
-      epoch < key_.epoch() && settled.item() < parts_.items.frozen().index_limit() &&
-      settled.responses_size() == parts_.items[settled.item()].requests.requests_size();
+  const bool believed = epoch < key_.epoch() &&
+                        settled.item() < parts_.items.frozen().index_limit() &&
+                        settled.responses_size() == parts_.items[settled.item()].request_count();
   if (!believed || running_) return;
   Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
   if (epoch > best.epoch) best = {epoch, settled};

@@ -21,7 +21,7 @@ class SettlingTest : public SituationStage {
   static pb::Answer answer_of(const Item& item, double loglikelihood) {
     pb::Answer answer;
     answer.set_item(item.index());
-    answer.set_request_digest(item.requests.digest());
+    answer.set_request_digest(item.digest());
     answer.set_numeric_class("A");
     pb::Response& response = *answer.add_responses();
     response.set_loglikelihood(loglikelihood);

@@ -48,17 +48,19 @@ class JobItems {
  public:
   explicit JobItems(const pb::JobRequest& request) : tasks_(*stand_in_tasks(request)) {
     for (size_t task = 0; task < tasks_->size(); ++task) {
-      for (const auto& item : (*tasks_)[task].items) items_.emplace_back(task, &item);
+      for (size_t i = 0; i < (*tasks_)[task].items.size(); ++i) items_.emplace_back(task, i);
     }
   }
   [[nodiscard]] size_t size() const { return items_.size(); }
-  [[nodiscard]] const eval::Item& item(size_t i) const { return *items_[i].second; }
+  [[nodiscard]] eval::Item item(size_t i) const {
+    return (*tasks_)[task(i)].items[items_[i].second];
+  }
   [[nodiscard]] size_t task(size_t i) const { return items_[i].first; }
   [[nodiscard]] const roles::FrozenTasks& tasks() const { return *tasks_; }
 
  private:
   std::shared_ptr<const roles::FrozenTasks> tasks_;
-  std::vector<std::pair<size_t, const eval::Item*>> items_;
+  std::vector<std::pair<size_t, size_t>> items_;  // The task, and the index in it.
 };
 
 // The responses that a result must have for an item, or none if a verdict is missing.

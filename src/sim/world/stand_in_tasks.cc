@@ -105,7 +105,7 @@ Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRe
       text.append(name).append(std::to_string(doc)).append(padding);
       tasks->back().items.push_back(item_of(kind, doc, text));
       if (kind != eval::Kind::kGenerate || !request.model().ends_with(kLongTextModel)) continue;
-      tasks->back().items.back().requests.front().generation.max_tokens = kLongTextTokens;
+      tasks->back().items.edit().back().requests.front().generation.max_tokens = kLongTextTokens;
     }
   }
   return tasks;

@@ -171,6 +171,13 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
   return out;
 }
 
+Status check_item_count(size_t items) {
+  if (items <= kMaxJobItems) return {};
+  return refuse_item("the job has " + std::to_string(items) + " items; the limit is " +
+                     std::to_string(kMaxJobItems) +
+                     "; use --limit, fewer tasks or fewer --repeats");
+}
+
 Status JobSize::add(const pb::PageItem& item) {
   ++items_;
   page_bytes_ += item.ByteSizeLong();

@@ -24,6 +24,9 @@ Status check_page_item(const pb::PageItem& item);
 // The item has passed check_page_item(). kDataLoss if its document is not valid JSON.
 Result<eval::Item> from_page_item(const pb::PageItem& item);
 
+// kUnsupported, with the limit and a remedy, if a job cannot have this many items.
+Status check_item_count(size_t items);
+
 // Adds up the items of a job and enforces its limits. The limit on memory exists because a small
 // page can expand greatly: a shared context is copied into every request, and a document is parsed.
 class JobSize {

@@ -83,7 +83,7 @@ TEST(Pages, EveryFieldSurvives) {
   tasks[0].note = "a note";
   tasks[0].alias = "alias";
   tasks[0].config = Json{{"z", 1}, {"a", 2}};
-  eval::Item& first = tasks[0].items[0];
+  eval::Item& first = tasks[0].items.edit()[0];
   first.doc = Json{{"z", 0.1}, {"a", "\u00e9"}};
   first.target = "0";
   first.labels = {1, 0};
@@ -141,9 +141,9 @@ TEST(Pages, PackingNamesWhatExceedsALimit) {
       message_of(pack_pages({choices_task("a", 1, 300'000)}), Code::kUnsupported),
       HasSubstr("a: document 0: the item has 300009 bytes of requests; the limit is 262144"));
   eval::TaskData large = choices_task("a", 1);
-  large.items[0].doc = std::string(kMostPageBytes, 'd');
+  large.items.edit()[0].doc = std::string(kMostPageBytes, 'd');
   eval::TaskData binary = choices_task("a", 1);
-  binary.items[0].requests[1].continuation = "\xff";
+  binary.items.edit()[0].requests[1].continuation = "\xff";
   const std::pair<std::vector<eval::TaskData>, const char*> cases[] = {
       {{large}, "with its document"},
       {{binary}, "UTF-8"},
@@ -247,7 +247,7 @@ TEST(AskedItems, TasksMayBeInterleavedAndOfAnyKind) {
   const auto asked = read_asked(text);
   ASSERT_TRUE(asked) << asked.error().message;
   EXPECT_THAT(asked->positions, ElementsAre(ElementsAre(0, 2), ElementsAre(1)));
-  const std::vector<eval::Item>& items = asked->tasks[0].items;
+  const eval::ItemList& items = asked->tasks[0].items;
   EXPECT_TRUE((items[0].requests == std::vector<eval::Request>{{"c", "a"}, {"c", "b"}}));
   const eval::Generation generation{.until = {"Q"},
                                     .max_tokens = 9,

@@ -33,7 +33,7 @@ Result<eval::TaskData> rebuilt_items(const std::string& task, size_t count,
                                      std::string_view digest) {
   MUSTER_TRY(const RebuiltTask* whole, rebuild_task(task, count, digest));
   eval::TaskData data = whole->data;
-  data.items.resize(count);
+  data.items = data.items.slice(0, count);
   return data;
 }
 

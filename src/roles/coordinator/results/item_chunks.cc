@@ -19,14 +19,11 @@ size_t most_bytes(const Item& item, const eval::Scoring& scoring) {
   constexpr size_t kVotes = ItemVotes::kMostKept + 1, kOfVote = 250, kOfItem = 70;
   constexpr size_t kOfResponse = 32, kOfNumber = sizeof(double);
   constexpr size_t kTextPerToken = 64, kMostText = 48u << 10, kOfTokenId = 5;
-  const auto requests = static_cast<size_t>(item.requests.requests_size());
-  size_t generated = 0;
-  for (const pb::Request& request : item.requests.requests()) {
-    const size_t tokens = request.generation().max_tokens();
-    const size_t later_segments = tokens == 0 ? 0 : (tokens - 1) / kSegmentTokens;
-    generated += std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId +
-                 later_segments * (kMostText + kVotes * (kOfVote + kOfNumber));
-  }
+  const auto requests = static_cast<size_t>(item.request_count());
+  const size_t tokens = item.facts->max_tokens;
+  const size_t later_segments = tokens == 0 ? 0 : (tokens - 1) / kSegmentTokens;
+  const size_t generated = std::min(kMostText, tokens * kTextPerToken) + tokens * kOfTokenId +
+                           later_segments * (kMostText + kVotes * (kOfVote + kOfNumber));
   return kOfItem + scoring.metrics.size() * kOfNumber + requests * kOfResponse + generated +
          kVotes * (kOfVote + requests * kOfNumber);
 }

@@ -44,7 +44,7 @@ class ItemChunksTest : public testing::Test {
   }
   void settle(uint32_t begin, uint32_t end) {
     for (uint32_t i = begin; i < end; ++i) {
-      items_.settle(i, vote_of("a", static_cast<size_t>(items_[i].requests.requests_size())), 2);
+      items_.settle(i, vote_of("a", static_cast<size_t>(items_[i].request_count())), 2);
       items_.acknowledge(i);
     }
   }

@@ -105,9 +105,10 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
     double value, allowed;
   };
   const double tolerance = std::max(kMinTolerance, item.value.tolerance);
+  const std::vector<int64_t> lengths = item.for_scoring().lengths;
   std::vector<Choice> order;
   for (const pb::Response& response : item.value.responses) {
-    const int64_t length = main != nullptr ? item.item->lengths[order.size()] : 1;
+    const int64_t length = main != nullptr ? lengths[order.size()] : 1;
     order.push_back(
         {eval::as_compared_by(metric, response.loglikelihood(), length),
          eval::as_compared_by(metric, allowed_difference(response, tolerance), length)});
@@ -120,14 +121,14 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
 
 pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
   const eval::Verdict verdict =
-      eval::judge(scoring, *item.item, to_responses(item.value.responses));
+      eval::judge(scoring, item.for_scoring(), to_responses(item.value.responses));
   pb::ItemResult out;
   out.set_marks(marks_of(item, scoring, verdict.is_right(), wanted));
   for (const pb::Response& response : item.value.responses) {
     *out.add_responses() = without_voting_fields(response);
   }
   out.mutable_values()->Add(verdict.values.begin(), verdict.values.end());
-  out.set_request_digest(item.requests.digest());
+  out.set_request_digest(item.digest());
   out.set_tolerance(item.value.tolerance);
   if (item.is_reused) {
     out.mutable_reused_from()->set_votes(static_cast<uint32_t>(item.votes_at_settling));

@@ -127,7 +127,7 @@ TEST_F(ItemResultTest, MarksAreByTheMainMetric) {
   for (const auto& row : rows) {
     Items its{2, [](const Item&) { return 2; }};
     auto tasks = std::make_shared<FrozenTasks>(items.frozen().tasks());
-    tasks->front().items.front().lengths = row.lengths;
+    tasks->front().items.edit().front().lengths = row.lengths;
     Rng rng(1);
     its.freeze(tasks, rng);
     its.settle(0, vote_of("a", row.value), 2, false);
@@ -161,7 +161,7 @@ TEST_F(ItemResultTest, HasWhatALaterJobNeedsToReuseIt) {
   value.tolerance = 0.25;
   vote(value);
   const pb::ItemResult result = settle(value);
-  EXPECT_EQ(result.request_digest(), items[0].requests.digest());
+  EXPECT_EQ(result.request_digest(), items[0].digest());
   EXPECT_EQ(result.tolerance(), 0.25);
   EXPECT_EQ(result.votes(0).owner(), "lab");
   ASSERT_EQ(result.values_size(), 1);

@@ -61,7 +61,7 @@ bool is_ended_by_limit(const Item& item) {
   const pb::Response& response = item.value.responses.front();
   if (response.ending() != pb::ENDING_UNSPECIFIED) return response.ending() == pb::ENDING_LIMIT;
   if (static_cast<uint32_t>(response.token_ids_size()) < item.max_tokens) return false;
-  const eval::Generation& asked = item.item->requests.front().generation;
+  const eval::Generation asked = item.for_scoring().requests.front().generation;
   const auto is_in_text = [&](const std::string& stop) {
     return response.text().find(stop) != std::string::npos;
   };
@@ -69,12 +69,9 @@ bool is_ended_by_limit(const Item& item) {
          std::ranges::none_of(asked.until, is_in_text);
 }
 
-// The marker of a text that seems to contain thinking, or else null. Those of Magistral and gpt-oss
-// are special tokens, which the text omits.
-const char* likely_thinking_end(const std::string& prompt, const std::string& text) {
-  if (text.find("think>") != std::string::npos || prompt.ends_with("<think>\n")) return "</think>";
-  if (prompt.find("[THINK]") != std::string::npos) return "[/THINK]";
-  return prompt.ends_with("<|start|>assistant") ? "<|channel|>final<|message|>" : nullptr;
+// The marker of a text that seems to contain thinking, or else null.
+const char* likely_thinking_end(const Item& item, const std::string& text) {
+  return text.find("think>") != std::string::npos ? "</think>" : item.facts->likely_thinking_end;
 }
 
 void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
@@ -83,10 +80,9 @@ void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
   for (const Item& item : items) {
     if (!item.generates() || item.value.responses.empty()) continue;
     const pb::Response& response = item.value.responses.front();
-    const eval::Request& request = item.item->requests.front();
-    if (request.generation.thinks()) {
+    if (item.facts->thinks) {
       if (!response.has_answer_offset()) out.set_unfinished_thinking(out.unfinished_thinking() + 1);
-    } else if (const char* end = likely_thinking_end(request.context, response.text())) {
+    } else if (const char* end = likely_thinking_end(item, response.text())) {
       marker = end;
       ++unmarked;
     }

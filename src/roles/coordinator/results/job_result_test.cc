@@ -141,7 +141,7 @@ TEST_F(JobResultTest, ReusesOnlyAnswersThatThisJobWouldAccept) {
   // Each voter is a machine's name, whose first letter is its owner.
   const auto earlier = [&](uint32_t item, const std::vector<std::string>& voters) {
     ReusableAnswer reusable{.item = item};
-    reusable.result.set_request_digest(items[item].requests.digest());
+    reusable.result.set_request_digest(items[item].digest());
     for (const pb::Response& response : answer(true)) *reusable.result.add_responses() = response;
     for (const std::string& machine : voters) {
       pb::ItemVote& vote = *reusable.result.add_votes();

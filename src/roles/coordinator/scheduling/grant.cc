@@ -38,7 +38,7 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
   terms.mutable_items()->Add(lease.items.begin(), lease.items.end());
   for (uint32_t i : lease.items) {
     pb::ItemRequests& requests = *grant.add_items();
-    requests = items[i].requests;
+    requests = items[i].requests();
     if (!items[i].generates()) continue;
     terms.set_reads_answers(reads_answers);
     terms.set_gives_logprobs(gives_logprobs);

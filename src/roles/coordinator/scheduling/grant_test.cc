@@ -26,7 +26,7 @@ TEST_F(GrantTest, IsTheTermsSignedAndTheRequestsInTheirOrder) {
   ASSERT_EQ(grant.items_size(), 3);
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(grant.items(i).SerializeAsString(),
-              items[lease.items[i]].requests.SerializeAsString());
+              items[lease.items[i]].requests().SerializeAsString());
   }
   const auto opened = open_record(grant.terms(), coordinator);
   ASSERT_TRUE(opened);

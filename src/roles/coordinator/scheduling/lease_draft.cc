@@ -25,7 +25,7 @@ double known_speed(const Machines::Lent& lent) {
 size_t grant_bytes_of(const Item& item) {
   constexpr size_t kBytesPerToken = 3, kBytesPerDraft = 128;
   if (!item.generates()) return item.bytes;
-  return item.requests.ByteSizeLong() +
+  return item.message_bytes() +
          item.votes.size() * (kBytesPerDraft + kBytesPerToken * item.max_tokens);
 }
 

@@ -369,7 +369,7 @@ TEST_F(SegmentsTest, TheResultIsTheWholeTextWithTheVotesOfItsWeakestSegment) {
   const pb::ItemResult result = item_result(items.outcome(0), {}, 2);
   EXPECT_EQ(result.responses(0).text(), "textext");
   EXPECT_EQ(result.responses(0).token_ids_size(), 4100);
-  EXPECT_EQ(result.request_digest(), items[0].requests.digest());
+  EXPECT_EQ(result.request_digest(), items[0].digest());
   EXPECT_EQ(result.votes_size(), 3);
   EXPECT_EQ(result.segment_votes(), 2u);
 }

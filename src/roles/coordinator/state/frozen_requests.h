@@ -29,6 +29,7 @@ class FrozenRequests {
 
  private:
   std::shared_ptr<const FrozenTasks> tasks_;
+  std::vector<std::shared_ptr<const std::vector<eval::ItemFacts>>> facts_;  // By task.
   std::string digest_, too_large_;
   std::vector<std::string> task_digests_;
   size_t index_limit_ = 0;

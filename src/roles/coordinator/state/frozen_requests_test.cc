@@ -45,14 +45,12 @@ TEST(FrozenRequests, NamesTheFirstItemThatNoMessageCanHold) {
   const auto verdict = [](const eval::Item& item) {
     return TwoTasks(item, item).frozen.too_large();
   };
-  EXPECT_EQ(verdict(source(std::string(256 << 10, 'x'), 131'072)), "");
-  EXPECT_EQ(verdict(source(std::string(300 << 10, 'x'))),
-            "a item 7 asks for 300 KiB of text; an item may have 256 KiB");
+  EXPECT_EQ(verdict(source(std::string(8192 << 10, 'x'), 131'072)), "");
+  EXPECT_EQ(verdict(source(std::string(8200 << 10, 'x'))),
+            "a item 7 asks for 8200 KiB of text; an item may have 8192 KiB");
   EXPECT_EQ(verdict(source("x", 131'073)),
             "a item 7 asks for 131073 tokens; max_gen_toks must be 1 to 131072");
   eval::Item item = source("x", 8);
-  item.requests[0].generation.until.assign(65, "x");
-  EXPECT_NE(verdict(item).find("Generation.until"), std::string::npos);
   item.requests.emplace_back();
   EXPECT_EQ(verdict(item), "a item 7 has other requests beside a generation");
 }

@@ -35,25 +35,27 @@ std::set<std::string> Item::excluded() const {
   return machines;
 }
 
-size_t Item::text_bytes() const {
-  size_t sum = 0;
-  for (const pb::Request& request : requests.requests()) {
-    sum += request.context().size() + request.continuation().size();
-    for (const std::string& stop : request.generation().until()) sum += stop.size();
-  }
-  return sum;
+size_t Item::message_bytes() const {
+  constexpr size_t kFramingBytes = 48, kTokenBytes = 3;
+  return kFramingBytes + text_bytes() + facts->settings_bytes + kTokenBytes * earlier_tokens.size();
 }
 
-void Item::set_requests(uint32_t index, std::string_view digest) {
-  requests.set_item(index);
-  requests.set_digest(std::string(digest));
-  wire::pack_requests(item->requests, *requests.mutable_requests());
-  for (const pb::Request& request : requests.requests()) {
-    is_long |= request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD;
-    max_tokens = std::max(max_tokens, request.generation().max_tokens());
-  }
-  is_lengthy = wire::is_lengthy(max_tokens);
-  max_tokens = std::min(wire::kSegmentTokens, max_tokens - segment * wire::kSegmentTokens);
+pb::ItemRequests Item::requests() const {
+  pb::ItemRequests out;
+  out.set_item(index());
+  out.set_digest(digest());
+  wire::pack_requests(source->read(task_index, eval::Detail::kRequests).requests,
+                      *out.mutable_requests());
+  out.mutable_prefix()->Add(earlier_tokens.begin(), earlier_tokens.end());
+  return out;
+}
+
+void Item::set_requests(uint32_t index, const Digest& digest) {
+  job_index = index;
+  request_digest = digest;
+  is_long = facts->kind != eval::Kind::kLoglikelihood;
+  is_lengthy = wire::is_lengthy(facts->max_tokens);
+  max_tokens = std::min(wire::kSegmentTokens, facts->max_tokens - segment * wire::kSegmentTokens);
   bytes = 1 + text_bytes() + wire::kGeneratedTokenCost * max_tokens;  // No item is free.
 }
 

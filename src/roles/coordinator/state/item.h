@@ -4,11 +4,10 @@
 #include <map>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/time.h"
-#include "eval/item.h"
+#include "eval/item_list.h"
 #include "roles/coordinator/state/votes.h"
 
 namespace muster::roles::coordinator {
@@ -22,7 +21,9 @@ using ItemIndices = std::set<uint32_t>;
 struct Item {
   static constexpr int kExcludedAt = 2;  // Failures of one machine on it.
 
-  [[nodiscard]] uint32_t index() const { return requests.item(); }
+  [[nodiscard]] uint32_t index() const { return job_index; }
+  [[nodiscard]] std::string digest() const { return std::string(request_digest.view()); }
+  [[nodiscard]] int request_count() const { return static_cast<int>(facts->requests); }
   [[nodiscard]] bool is_settled() const { return votes_at_settling > 0; }
   // It is a settled part of a text, which does not count as a settled item.
   [[nodiscard]] bool is_settled_segment() const;
@@ -47,20 +48,30 @@ struct Item {
   [[nodiscard]] bool is_first(const std::string& machine) const {
     return first == machine || (first.empty() && votes.size() == 0);
   }
-  [[nodiscard]] size_t text_bytes() const;  // Of its requests.
+  [[nodiscard]] size_t text_bytes() const { return facts->text_bytes; }  // Of its requests.
+  [[nodiscard]] size_t message_bytes() const;  // An upper bound on the size of requests().
 
-  // Derives `requests` and the measures of work from `item` and `segment`.
-  void set_requests(uint32_t index, std::string_view digest);
+  // These two decode the item. The cost of requests() grows with the prompt.
+  [[nodiscard]] pb::ItemRequests requests() const;
+  [[nodiscard]] eval::Item for_scoring() const {
+    return source->read(task_index, eval::Detail::kScoring);
+  }
 
-  const eval::Item* item = nullptr;
+  // Also derives the measures of work from `facts` and `segment`.
+  void set_requests(uint32_t index, const Digest& digest);
+
+  const eval::ItemList* source = nullptr;  // The items of its task.
+  const eval::ItemFacts* facts = nullptr;
+  uint32_t task_index = 0;  // In `source`.
+  uint32_t job_index = 0;
   size_t task = 0;
   uint32_t prefix = 0;    // The first item whose context begins like this one's; at most index().
   uint32_t position = 0;  // In lease order, where the items of one prefix follow each other.
   // The position at which its block begins: up to 64 items of one prefix, which the same machines
   // should answer.
   uint32_t block = 0;
-  pb::ItemRequests requests;
-  size_t bytes = 0;  // The measure of work: its text, plus 64 per token that may be generated.
+  Digest request_digest;  // A later segment has its own.
+  size_t bytes = 0;       // The measure of work: its text, plus 64 per token that may be generated.
   uint32_t max_tokens = 0;  // That may be generated.
   bool is_long = false;     // It has a rolling or generate request, which takes many passes.
   ItemVotes votes;
@@ -80,11 +91,12 @@ struct Item {
   Instant chosen_until{};
 
   // The members below describe a generation.
-  bool is_lengthy = false;            // See wire::is_lengthy().
-  bool has_next_sample = false;       // The next item has the same document and prompt.
-  uint32_t segment = 0;               // Its number within the text.
-  const Item* previous = nullptr;     // The segment before it.
-  std::vector<const Item*> segments;  // Of a whole text that has several.
+  bool is_lengthy = false;               // See wire::is_lengthy().
+  bool has_next_sample = false;          // The next item has the same document and prompt.
+  uint32_t segment = 0;                  // Its number within the text.
+  const Item* previous = nullptr;        // The segment before it.
+  std::vector<const Item*> segments;     // Of a whole text that has several.
+  std::vector<uint32_t> earlier_tokens;  // Of the segments before an open one.
   uint32_t repairs = 0;
   std::set<std::string> repaired;  // The machines whose votes a repair has withdrawn.
   bool was_deadlocked = false;     // Votes were withdrawn because no further machine could decide.

@@ -2,9 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include <deque>
+#include <memory>
 #include <string>
 #include <vector>
+
+#include "roles/coordinator/state/frozen_requests.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -14,11 +16,12 @@ class LeaseOrderTest : public testing::Test {
   void add(const std::string& context, int64_t doc_id) {
     sources.push_back(
         {.doc_id = doc_id, .requests = {{context, "", eval::Kind::kGenerate, {.max_tokens = 8}}}});
-    items.push_back({.item = &sources.back()});
-    items.back().set_requests(static_cast<uint32_t>(items.size() - 1), "");
+    frozen = {};
+    items = frozen.freeze(std::make_shared<FrozenTasks>(FrozenTasks{{.items = sources}}));
   }
 
-  std::deque<eval::Item> sources;
+  std::vector<eval::Item> sources;
+  FrozenRequests frozen;
   std::vector<Item> items;
 };
 

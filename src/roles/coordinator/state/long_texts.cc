@@ -29,24 +29,27 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
   MUSTER_CHECK(item.is_settled_segment());
   const uint32_t index = item.index(), place = index % job_items;
   Item& last = segments_.emplace(index, std::move(item)).first->second;
-  item = {.item = last.item,
+  item = {.source = last.source,
+          .facts = last.facts,
+          .task_index = last.task_index,
           .task = last.task,
           .prefix = last.prefix,
           .position = last.position,
           .block = last.block,
           .is_check = last.is_check};
   // Keeping each segment's prefix would take quadratic memory.
-  google::protobuf::RepeatedField<uint32_t>().Swap(last.requests.mutable_prefix());
+  last.earlier_tokens = std::vector<uint32_t>();
   pb::Response& text = open_texts_[place];
   wire::append_segment(last.value.responses.front(), text);
-  const std::string digest(eval::request_digest(last.item->requests).view());
   if (text.continues()) {
     item.segment = last.segment + 1;
     item.previous = &last;
-    item.set_requests(index + job_items, wire::segment_digest(digest, text.token_ids()));
-    *item.requests.mutable_prefix() = text.token_ids();
+    const std::string digest =
+        wire::segment_digest(std::string(last.facts->digest.view()), text.token_ids());
+    item.set_requests(index + job_items, *Digest::from_bytes(digest));
+    item.earlier_tokens.assign(text.token_ids().begin(), text.token_ids().end());
   } else {
-    item.set_requests(place, digest);
+    item.set_requests(place, last.facts->digest);
     make_whole(last, std::move(text), item);
     open_texts_.erase(place);
   }

@@ -12,7 +12,7 @@ namespace {
 class LongTextsTest : public testing::Test {
  protected:
   LongTextsTest() {
-    item.set_requests(3, "");
+    item.set_requests(3, {});
     settle("ab", 4096, 1);
   }
   void settle(const std::string& text, int tokens, size_t votes) {
@@ -26,8 +26,9 @@ class LongTextsTest : public testing::Test {
     texts.advance(item, 10);
   }
 
-  eval::Item source{.requests = {{"Q", "", eval::Kind::kGenerate, {.max_tokens = 5000}}}};
-  Item item{.item = &source, .position = 6};
+  eval::ItemList source{{.requests = {{"Q", "", eval::Kind::kGenerate, {.max_tokens = 5000}}}}};
+  eval::ItemFacts facts = source.facts()->front();
+  Item item{.source = &source, .facts = &facts, .position = 6};
   LongTexts texts;
 };
 
@@ -36,7 +37,7 @@ TEST_F(LongTextsTest, OpensTheNextSegmentInPlace) {
   EXPECT_EQ(item.index(), 13u);
   EXPECT_EQ(item.position, 6u);
   EXPECT_EQ(item.max_tokens, 904u);
-  EXPECT_EQ(item.requests.prefix_size(), 4096);
+  EXPECT_EQ(item.requests().prefix_size(), 4096);
   EXPECT_EQ(item.previous, texts.find(3));
   EXPECT_EQ(texts.find(13), nullptr);
   EXPECT_EQ(texts.open_tokens(), 4096u);
@@ -49,7 +50,7 @@ TEST_F(LongTextsTest, TheWholeTextHasTheVotesOfItsWeakestSegment) {
   EXPECT_EQ(item.value.responses.at(0).text(), "abcd");
   EXPECT_EQ(item.votes_at_settling, 1u);
   ASSERT_EQ(item.segments, (std::vector{texts.find(3), texts.find(13)}));
-  EXPECT_EQ(item.segments[1]->requests.prefix_size(), 0);
+  EXPECT_EQ(item.segments[1]->requests().prefix_size(), 0);
   EXPECT_EQ(texts.open_tokens(), 0u);
 }
 

@@ -54,7 +54,7 @@ TEST_F(VoteDemandTest, ASettledSegmentLeavesThePositionToTheOpenOne) {
   settled.votes_at_settling = 2;
   demand.refresh(settled);
   item = {.position = 6, .segment = 1};
-  item.requests.set_item(10);
+  item.job_index = 10;
   demand.refresh(item);
   demand.refresh(settled);
   EXPECT_EQ(demand.continued(), ItemIndices{10});

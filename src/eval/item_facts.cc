@@ -1,0 +1,59 @@
+#include "eval/item_facts.h"
+
+#include <algorithm>
+#include <cstring>
+#include <string>
+#include <string_view>
+
+namespace muster::eval {
+namespace {
+
+uint64_t prefix_hash_of(std::string_view context) {
+  constexpr size_t kSharedPrefixBytes = 256;
+  if (context.size() < kSharedPrefixBytes) return 0;
+  const Digest digest = sha256(context.substr(0, kSharedPrefixBytes));
+  uint64_t hash = 0;
+  std::memcpy(&hash, digest.bytes.data(), sizeof hash);
+  return hash;
+}
+
+// The markers of Magistral and gpt-oss are special tokens, which a generated text omits.
+const char* thinking_end_after(const std::string& prompt) {
+  if (prompt.ends_with("<think>\n")) return "</think>";
+  if (prompt.find("[THINK]") != std::string::npos) return "[/THINK]";
+  return prompt.ends_with("<|start|>assistant") ? "<|channel|>final<|message|>" : nullptr;
+}
+
+void measure_generation(const Request& request, ItemFacts& facts) {
+  constexpr size_t kScalarBytes = 128, kListEntryBytes = 5;
+  const Generation& asked = request.generation;
+  for (const std::string& stop : asked.until) facts.text_bytes += stop.size();
+  const size_t entries =
+      asked.until.size() + asked.end_tokens.size() + asked.suppressed_tokens.size();
+  facts.settings_bytes += kScalarBytes + asked.think_end.size() + entries * kListEntryBytes;
+  facts.max_tokens = std::max(facts.max_tokens, asked.max_tokens);
+  facts.thinks = asked.thinks();
+  facts.likely_thinking_end = thinking_end_after(request.context);
+}
+
+}  // namespace
+
+ItemFacts measure_item(const Item& item) {
+  constexpr uint32_t kRequestFramingBytes = 20;
+  ItemFacts facts{.doc_id = item.doc_id, .requests = static_cast<uint32_t>(item.requests.size())};
+  const std::string* context = nullptr;
+  for (const Request& request : item.requests) {
+    if (context == nullptr) facts.prefix_hash = prefix_hash_of(request.context);
+    if (context == nullptr || *context != request.context) {
+      facts.text_bytes += request.context.size();
+    }
+    context = &request.context;
+    facts.text_bytes += request.continuation.size();
+    facts.settings_bytes += kRequestFramingBytes;
+    facts.kind = std::max(facts.kind, request.kind);
+    if (request.kind == Kind::kGenerate) measure_generation(request, facts);
+  }
+  return facts;
+}
+
+}  // namespace muster::eval

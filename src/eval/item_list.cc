@@ -1,0 +1,118 @@
+#include "eval/item_list.h"
+
+#include "base/check.h"
+
+namespace muster::eval {
+namespace {
+
+// A list in memory omits the same members as a stored one, so no reader can depend on its kind.
+Item reduced_to(Detail detail, Item item) {
+  if (detail == Detail::kAll) return item;
+  item.doc = item.messages = nullptr;
+  if (detail == Detail::kRequests) return item;
+  for (Request& request : item.requests) request.context.clear();
+  return item;
+}
+
+bool are_samples(const Item& a, const Item& b) {
+  const auto generates = [](const Item& item) {
+    return !item.requests.empty() && item.requests.front().kind == Kind::kGenerate;
+  };
+  return generates(a) && generates(b) && a.doc_id == b.doc_id &&
+         a.requests.front().context == b.requests.front().context;
+}
+
+}  // namespace
+
+ItemList::ItemList(std::vector<Item> items)
+    : held_(std::make_shared<std::vector<Item>>(std::move(items))) {}
+
+ItemList ItemList::on_demand(size_t size, Reader reader) {
+  ItemList list;
+  list.source_ = std::make_shared<const Source>(Source{size, std::move(reader)});
+  return list;
+}
+
+size_t ItemList::size() const {
+  if (source_) return source_->size * samples_;
+  return held_ ? held_->size() * samples_ : 0;
+}
+
+Item ItemList::read(size_t index, Detail detail) const {
+  MUSTER_CHECK(index < size());
+  const size_t stored = index / samples_;
+  Item item = source_ ? source_->read(stored, detail) : reduced_to(detail, (*held_)[stored]);
+  if (samples_ > 1) {
+    uint32_t& number = item.requests.front().generation.repeat;
+    number = sample_number(number, static_cast<uint32_t>(index % samples_));
+  }
+  return item;
+}
+
+ItemList ItemList::select(std::vector<size_t> indices) const {
+  const size_t count = indices.size();
+  return on_demand(count, [all = *this, chosen = std::move(indices)](size_t index, Detail detail) {
+    return all.read(chosen[index], detail);
+  });
+}
+
+ItemList ItemList::slice(size_t from, size_t to) const {
+  MUSTER_CHECK(from <= to && to <= size());
+  if (to - from == size()) return *this;
+  return on_demand(to - from, [all = *this, from](size_t index, Detail detail) {
+    return all.read(from + index, detail);
+  });
+}
+
+ItemList ItemList::repeated(uint32_t samples) const {
+  MUSTER_CHECK(samples_ == 1 && samples >= 1);
+  ItemList list = unrepeated();
+  list.samples_ = samples;
+  return list;
+}
+
+ItemList ItemList::with_generation(std::function<void(size_t, Generation&)> change) const {
+  Reader changed = [all = unrepeated(), apply = std::move(change)](size_t index, Detail detail) {
+    Item item = all.read(index, detail);
+    for (Request& request : item.requests) {
+      if (request.kind == Kind::kGenerate) apply(index, request.generation);
+    }
+    return item;
+  };
+  return on_demand(size() / samples_, std::move(changed)).repeated(samples_);
+}
+
+ItemList ItemList::unrepeated() const {
+  ItemList list;
+  list.held_ = held_;
+  list.source_ = source_;
+  return list;
+}
+
+std::shared_ptr<const std::vector<ItemFacts>> ItemList::facts() const {
+  if (facts_) return facts_;
+  auto all = std::make_shared<std::vector<ItemFacts>>();
+  all->reserve(size());
+  const ItemList stored = unrepeated();
+  Item previous;
+  for (size_t index = 0; index < stored.size(); ++index) {
+    Item item = stored.read(index, Detail::kRequests);
+    ItemFacts own = measure_item(item);
+    own.follows_sample = are_samples(previous, item);
+    for (const Digest& digest : sample_digests(item.requests, samples_)) {
+      own.digest = digest;
+      all->push_back(own);
+      own.follows_sample = true;
+    }
+    previous = std::move(item);
+  }
+  return all;
+}
+
+std::vector<Item>& ItemList::edit() {
+  if (held_.use_count() != 1 || samples_ > 1) *this = ItemList(std::vector<Item>(begin(), end()));
+  facts_.reset();
+  return *held_;
+}
+
+}  // namespace muster::eval
