@@ -1,6 +1,7 @@
 // What pages do when something is done to them: keys, focus, Back, dialogs, forms, a server that goes away.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
+import type { Schemas } from '../src/lib/api.ts';
 import { at, base, finish, focused, run, shown, start_server, stop_server, test, until } from './acting.ts';
 import { broken_words, settled } from './browser.ts';
 import { hex, kDropped, kOfPlugin, kOwnFile, kWithGroups } from './fixtures.ts';
@@ -96,6 +97,24 @@ await test('the item map goes by arrow keys', '', async (page) => {
   await page.keyboard.press('ArrowRight');
   await page.keyboard.press('Enter');
   await until('item 2 is there', async () => (await at(page)).endsWith('/items/tinyMMLU/2'));
+});
+await test('a failed run of 2,500 tasks shows its scores in parts, and the incomplete ones apart', '', async (page) => {
+  await page.route(/\/api\/v1\/jobs\/\w+\/runs\/\d+$/, async (route) => {
+    const done = (await (await route.fetch()).json()) as Schemas['JobDetail'], first = done.task_details[0]!;
+    const others = Array.from({ length: 2499 }, (_, i) => `subject_${i}`), tasks = [first.task, ...others];
+    const metrics = [{ metric: 'acc', filter: 'none', value: 0.5, range: { low: 0.49, high: 0.51 } }];
+    const partial: Schemas['PartialResult'] = {
+      scored_tasks: tasks.length, groups: [], scores: others.map((task) => ({ ...first.scores[0]!, task, rank: null })),
+      incomplete: [{ task: first.task, items: 100, failed_items: 2, cause: 'out of memory', provisional: false, metrics }],
+    };
+    await route.fulfill({ json: { ...done, state: 'failed', tasks, partial, task_details: tasks.map((task) => ({ ...first, task, scores: [] })) } });
+  });
+  await shown(page, run(5));
+  const status = page.getByRole('region', { name: 'Status' });
+  assert.match((await status.textContent())!, /2 of 100 items failed.*between 0\.4900 and 0\.5100.*out of memory/s);
+  assert.equal(await status.locator('td.task').count(), 200);
+  await page.getByRole('searchbox', { name: 'Search scores by task' }).fill('subject_2498');
+  await until('one task is left', async () => (await status.locator('td.task').count()) === 1);
 });
 await test('a dialog: the safe button first, Esc, focus back', 'user=lender', async (page) => {
   await shown(page, run(0));

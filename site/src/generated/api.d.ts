@@ -294,7 +294,7 @@ export interface paths {
         };
         /**
          * Download lm-eval's samples file, with one JSON object per item
-         * @description Returns 403 for another user's upload, 410 if the text is no longer stored, and 422 if the file would exceed 48 MiB.
+         * @description Returns 403 for another user's upload, and 410 if the text is no longer stored. The file is streamed. After an error the response ends without its last chunk, which HTTP clients report as a failure. Over HTTP/1.0, a file beyond 48 MiB returns 422.
          */
         get: operations["getSamplesFile"];
         put?: never;
@@ -2165,6 +2165,8 @@ export interface components {
             uploaded?: boolean;
             /** @description Present if the score is in no ranking, and gives the reason. */
             not_ranked?: string;
+            /** @description Present in `partial` if `--redundancy auto` may still replace some of the answers. */
+            provisional?: boolean;
             settings?: components["schemas"]["ScoreSettings"];
             /** @description Present if the submitter computed the score. The pool has not checked it. */
             reported?: boolean;
@@ -2235,6 +2237,8 @@ export interface components {
              * @description Settled items in which two choices are equal within the tolerance, or null if unknown.
              */
             ties: number | null;
+            /** @description Items that failed. Absent if there are none. */
+            failed?: number;
             /**
              * Format: int64
              * @description Items settled by one trusted machine, or null if unknown.
@@ -2295,6 +2299,47 @@ export interface components {
             cut_texts?: number;
             /** @description Generated texts that never finished thinking. */
             unfinished_thinking?: number;
+        };
+        /** @description A task or group in which items failed. It is never ranked or compared. */
+        IncompleteScore: {
+            task: components["schemas"]["TaskName"];
+            /** @description The number of items, including those that failed. */
+            items: number;
+            /** @description The number of items that failed. */
+            failed_items: number;
+            /** @description The first failed item, and why it failed. */
+            cause: string;
+            /** @description Whether `--redundancy auto` may still replace some of the answers. */
+            provisional: boolean;
+            /** @description The metrics of the documents without a failed item. May be empty. */
+            metrics: components["schemas"]["IncompleteMetric"][];
+        };
+        /** @description One metric of an incomplete score. */
+        IncompleteMetric: {
+            /** @description The metric's name in lm-eval. */
+            metric: string;
+            /** @description lm-eval's filter. */
+            filter: string;
+            /** @description The value over the documents without a failed item. */
+            value: number;
+            /** @description The bounds of the complete score. Null unless the metric is an accuracy. */
+            range: {
+                /** @description The score if every missing answer is wrong. */
+                low: number;
+                /** @description The score if every missing answer is correct. */
+                high: number;
+            } | null;
+        };
+        /** @description The scores so far of a run that is not done. Absent until a task has been scored. They are never ranked. */
+        PartialResult: {
+            /** @description The number of tasks whose items are all settled or failed. */
+            scored_tasks: number;
+            /** @description The scores of the complete tasks. */
+            scores: components["schemas"]["Score"][];
+            /** @description The groups, parents first. Only a complete group has scores. */
+            groups: components["schemas"]["JobGroup"][];
+            /** @description The groups and tasks with failed items. */
+            incomplete: components["schemas"]["IncompleteScore"][];
         };
         /** @description A group of tasks in a run. */
         JobGroup: {
@@ -2376,6 +2421,7 @@ export interface components {
         JobDetail: components["schemas"]["Job"] & {
             /** @description One entry for each of `tasks`, in the same order. */
             task_details: components["schemas"]["JobTask"][];
+            partial?: components["schemas"]["PartialResult"];
             /**
              * Format: int64
              * @description The --num_fewshot value, or null for each task's default.
@@ -2438,7 +2484,7 @@ export interface components {
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             task: components["schemas"]["TaskName"];
-            /** @description One character per item, starting at item 0. Its code is '0' plus the sum of these flags: 32 settled, 1 correct, 2 a vote disagreed, 4 fewer votes than required, 8 tie, 16 answered by one trusted machine. */
+            /** @description One character per item, starting at item 0. Its code is '0' plus the sum of these flags: 32 settled, 1 correct, 2 a vote disagreed, 4 fewer votes than required, 8 tie, 16 answered by one trusted machine. The flag 4 alone marks an item that failed. */
             marks: string;
             /** @description The last event that these marks reflect. Apply later marks events to update them. */
             event?: components["schemas"]["EventId"];
@@ -2467,6 +2513,8 @@ export interface components {
             subject: string;
             /** @description The beginning of the question, on one line. */
             question: string;
+            /** @description Present if the item failed, and gives the cause. Such an item is not settled. */
+            failure?: string;
             /** @description Whether the item is settled. */
             settled: boolean;
             /** @description The label of the correct choice, or null if unknown. */
@@ -2613,6 +2661,8 @@ export interface components {
             subject: string;
             /** @description lm-eval's output type. */
             output_type: string;
+            /** @description Present if the item failed, and gives the cause. Such an item is not settled. */
+            failure?: string;
             /** @description Whether the item is settled. */
             settled: boolean;
             /**
@@ -3325,6 +3375,8 @@ export interface components {
              * @description The number of items.
              */
             settled: number;
+            /** @description As in the run's `partial`. Absent if it has none. */
+            scored_tasks?: number;
             /**
              * Format: int64
              * @description The total number of items, or null until the requests are built.
@@ -4447,6 +4499,8 @@ export interface components {
         };
     };
     parameters: {
+        /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
+        partial: boolean;
         /** @description The full job id. */
         job: components["schemas"]["JobId"];
         /** @description The run number. */
@@ -5617,8 +5671,8 @@ export interface operations {
             query?: {
                 /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
                 from?: components["schemas"]["ItemNumber"];
-                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, or open (not settled). */
-                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "open";
+                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). */
+                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open";
                 /** @description Return only items whose question or choices contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
                 /** @description Maximum number of items. */
@@ -5865,7 +5919,10 @@ export interface operations {
     };
     getResultsFile: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
+                partial?: components["parameters"]["partial"];
+            };
             header?: never;
             path: {
                 /** @description The full job id. */
@@ -5902,7 +5959,10 @@ export interface operations {
     };
     getSamplesFile: {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Also accept a run that failed or was cancelled. The file then marks what is missing. */
+                partial?: components["parameters"]["partial"];
+            };
             header?: never;
             path: {
                 /** @description The full job id. */

@@ -11,7 +11,7 @@ export const kNoText: Record<Schemas['TextStatus'], string> = {
   other_release: 'The prompts are not available because another muster release created these items.',
 };
 
-type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'right' | 'choices' | 'metrics' | 'continuations' | 'scored_by' | 'generation'>;
+type Judged = Pick<Schemas['Item'], 'kind' | 'settled' | 'failure' | 'right' | 'choices' | 'metrics' | 'continuations' | 'scored_by' | 'generation'>;
 
 function about_choices({ choices, right, metrics }: Judged): string {
   const gold = choices.filter((choice) => choice.gold), said = choices.find((choice) => choice.chosen)?.label, mass = metrics[0]?.value ?? null;
@@ -30,6 +30,7 @@ export function ending(text: Pick<Schemas['ItemRow'], 'ending' | 'finished_think
 
 // What became of an item, in one sentence.
 export function verdict(item: Judged): string {
+  if (item.failure !== undefined) return 'This item failed, so it has no answer.';
   if (!item.settled) return 'This item is not settled yet.';
   if (item.kind === 'rolling') return `The text has a log-likelihood of ${nats(item.continuations?.[0]?.loglikelihood ?? null)} nats.`;
   if (item.generation?.finished_thinking === false) return 'The model never finished thinking, so it gave no answer.';

@@ -5,6 +5,7 @@ const choice = (label: string, gold: boolean, chosen: boolean) => ({ label, gold
 const item = { kind: 'multiple_choice' as const, settled: true, right: false as boolean | null, choices: [], metrics: [{ metric: 'acc', value: 0 }] };
 
 test.each([
+  [{ settled: false, failure: 'out of memory' }, 'This item failed, so it has no answer.'],
   [{ settled: false }, 'This item is not settled yet.'],
   [{ choices: [choice('A', true, false), choice('B', false, true)] }, 'The model chose B, but the correct answer is A.'],
   [{ choices: [choice('A', false, false), choice('B', false, true)] }, 'The model chose B, which is wrong.'],

@@ -1,17 +1,18 @@
 // An item's mark: one character, '0' + bits (docs/openapi.json, Marks).
 export const kRight = 1, kDisagreed = 2, kBelow = 4, kTie = 8, kTrusted = 16, kSettled = 32;
+const kFailed = kBelow;  // Without any other bit.
 const kZero = 48;
 
 export function bits_of(marks: string, index: number): number {
   return Math.max(0, marks.charCodeAt(index) - kZero);
 }
 
-export type Look = 'open' | 'right' | 'wrong' | 'settled' | 'disagreed';
+export type Look = 'open' | 'right' | 'wrong' | 'settled' | 'disagreed' | 'failed';
 
 // How a cell of the map looks. A dispute goes before right and wrong: it is what one looks for.
 // `is_judged`: the task has correct answers.
 export function look_of(bits: number, is_judged = true): Look {
-  if ((bits & kSettled) === 0) return 'open';
+  if ((bits & kSettled) === 0) return bits === kFailed ? 'failed' : 'open';
   if (bits & kDisagreed) return 'disagreed';
   if (!is_judged) return 'settled';
   return bits & kRight ? 'right' : 'wrong';
@@ -22,15 +23,15 @@ export function look_by(right: boolean | null): Look {
   return right === null ? 'settled' : right ? 'right' : 'wrong';
 }
 
-export interface MarkCounts { open: number; right: number; wrong: number; disagreed: number; below: number; ties: number }
+export interface MarkCounts { open: number; failed: number; right: number; wrong: number; disagreed: number; below: number; ties: number }
 
 // Right and wrong are counted whether or not a vote disagreed, as the list's filters are.
 export function tally(marks: string): MarkCounts {
-  const counts = { open: 0, right: 0, wrong: 0, disagreed: 0, below: 0, ties: 0 };
+  const counts = { open: 0, failed: 0, right: 0, wrong: 0, disagreed: 0, below: 0, ties: 0 };
   for (let i = 0; i < marks.length; ++i) {
     const bits = bits_of(marks, i);
     if ((bits & kSettled) === 0) {
-      ++counts.open;
+      ++counts[bits === kFailed ? 'failed' : 'open'];
       continue;
     }
     ++counts[bits & kRight ? 'right' : 'wrong'];

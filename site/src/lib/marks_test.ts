@@ -10,7 +10,12 @@ test('an item is right or wrong once it is settled, and a dispute goes before bo
 
 test('a tally counts a disputed item under its verdict, too, as the filters do', () => {
   const tie_below = mark(marks.kSettled | marks.kTie | marks.kBelow);
-  expect(marks.tally(right + wrong + disputed + tie_below + '0')).toEqual({ open: 1, right: 2, wrong: 2, disagreed: 1, below: 1, ties: 1 });
+  expect(marks.tally(right + wrong + disputed + tie_below + '0')).toEqual({ open: 1, failed: 0, right: 2, wrong: 2, disagreed: 1, below: 1, ties: 1 });
+});
+
+test('a failed item is neither pending, wrong nor short of votes', () => {
+  expect(marks.look_of(marks.bits_of('4', 0))).toBe('failed');
+  expect(marks.tally('4')).toEqual({ open: 0, failed: 1, right: 0, wrong: 0, disagreed: 0, below: 0, ties: 0 });
 });
 
 test('changes are taken in, and those beyond the end are not', () => {

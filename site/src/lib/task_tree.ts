@@ -23,6 +23,12 @@ export function task_tree(tasks: string[], groups: Group[]): TreeRow[] {
   return rows;
 }
 
+export function by_task<Row extends { task: string }>(rows: Row[]): Map<string, Row[]> {
+  const grouped = new Map<string, Row[]>();
+  for (const row of rows) grouped.set(row.task, [...(grouped.get(row.task) ?? []), row]);
+  return grouped;
+}
+
 export interface CatalogRow extends TreeRow {
   title: string;
   documents: number;
@@ -53,9 +59,10 @@ export function other_rows({ others = [] }: Schemas['TaskList']): CatalogRow[] {
   });
 }
 
-// Whether a group's score includes the row.
-export function is_aggregated(row: TreeRow, rows: CatalogRow[]): boolean {
-  return rows.some((other) => other.has_score && row.ancestors.includes(other.name));
+// The names of the rows that a group's score includes.
+export function aggregated_names(rows: CatalogRow[]): Set<string> {
+  const scored = new Set(rows.filter((row) => row.has_score).map((row) => row.name));
+  return new Set(rows.filter((row) => row.ancestors.some((group) => scored.has(group))).map((row) => row.name));
 }
 
 // "mmlu, hellaswag" or "a, b, c and 9 more", of a job's tasks as its submitter named them.

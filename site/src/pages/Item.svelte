@@ -8,6 +8,7 @@
   import Definition from '../parts/display/Definition.svelte';
   import Generated from '../parts/items/Generated.svelte';
   import ItemMetrics from '../parts/items/ItemMetrics.svelte';
+  import LongText from '../parts/display/LongText.svelte';
   import Missing from '../parts/display/Missing.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
   import Prompt from '../parts/items/Prompt.svelte';
@@ -51,8 +52,9 @@
     <header class="stack tight">
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
-      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
+      <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
     </header>
+    {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
     {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
     {:else if data.messages}
       <Conversation messages={data.messages} />
@@ -61,11 +63,11 @@
     {#if data.generation}<Generated generation={data.generation} />{/if}
     {#if data.continuations?.length}<Continuations item={data} />{/if}
     {#if data.choices.length > 0}<Choices item={data} />{/if}
-    {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><pre class="text-block" dir="auto">{data.target}</pre></section>{/if}
+    {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}
     {#if data.sample && data.samples}<Samples item={data} place={data.sample} samples={data.samples} />{/if}
     {#if data.metrics.length > 0 && (data.scored_by || data.sample)}<ItemMetrics item={data} />{/if}
     {#if data.settled}<VoteList item={data} />{/if}
-    {#if data.document !== undefined}<details class="card"><summary>Document</summary><pre class="text-block" dir="auto">{data.document}</pre></details>{/if}
+    {#if data.document !== undefined}<details class="card"><summary>Document</summary><LongText text={data.document} /></details>{/if}
   {/snippet}
 </Shown>
 {#if !item.data && !item.is_missing}<h1 class="visually-hidden">{task} item {number}</h1>{/if}

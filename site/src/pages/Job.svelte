@@ -54,6 +54,15 @@
 
   const kCalm_ms = 5_000;  // So long a part that is open stays as it is, at least, while the run goes on.
   const is_over = $derived(detail.data !== null && !['running', 'waiting'].includes(detail.data.state));
+  // Events only count the scored tasks. Thousands may finish in a minute, so their scores are fetched after a pause.
+  let scored_tasks = $state(0);
+  const lacks_scores = $derived(!is_over && scored_tasks > (detail.data?.partial?.scored_tasks ?? 0));
+  $effect(() => {
+    if (!lacks_scores) return;
+    detail.soon();
+    const timer = setInterval(() => detail.again(kCalm_ms), kCalm_ms);
+    return () => clearInterval(timer);
+  });
   listen(() => (is_over ? [] : [`job:${job}`]), {
     job: (event) => {
       // Of the job before, while this page is new, or of another run.
@@ -61,6 +70,7 @@
       const is_other = event.ended_at_ms !== null || event.state !== detail.data?.state;
       if (is_other) detail.again();
       else detail.change((data) => with_event(data, event));
+      scored_tasks = event.scored_tasks ?? 0;
       if (wants_reasons) reasons.again(is_other ? 0 : kCalm_ms);
       if (wants_machines) machines.again(is_other ? 0 : kCalm_ms);
     },
@@ -102,7 +112,7 @@
   function what_is_left(data: Schemas['JobDetail']): string {
     const kept = data.task_details.reduce((sum, task) => sum + (task.counts.settled ?? 0), 0), settled = Math.max(kept, data.settled);
     const sentence = `${data.total === null ? count(settled) : `${count(settled)} of ${count(data.total)}`} items were settled`;
-    return kept === 0 ? `${sentence}.` : `${sentence}. You can view ${kept === settled ? 'them' : `${count(kept)} of them`}, but the run has no score.`;
+    return kept === 0 ? `${sentence}.` : `${sentence}. You can view ${kept === settled ? 'them' : `${count(kept)} of them`}${data.partial ? '' : ', but the run has no score'}.`;
   }
 </script>
 
@@ -141,7 +151,7 @@
         <p class="row small-text second">
           <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> working</span>
           {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
-          {#if is_scored}<span>Scores appear when all items are settled.</span>{/if}
+          {#if is_scored}<span>{data.partial ? `${count(data.partial.scored_tasks)} of ${counted(data.tasks.length, 'task')} scored` : 'A task’s scores appear when all its items are settled.'}</span>{/if}
         </p>
       {:else if data.state === 'waiting'}
         <p class="big">Waiting</p>
@@ -159,6 +169,7 @@
         <JobScores detail={data} />
         <SweepLink job={data.job} model={data.model} />
       {/if}
+      {#if data.partial}<JobScores detail={data} />{/if}
     </section>
 
     <JobSettings settings={data.run_settings ?? {}} />
@@ -228,7 +239,7 @@
 
     <Confirm bind:this={confirm} title="Cancel this job?" act="Cancel job" safe="Keep running" danger={cancel} problem={cancel_problem}>
       <p><bdi>{data.model.label ?? data.model.name}</bdi> on {task_names(data)}, run {data.run}.</p>
-      <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers remain viewable, but the run gets no score. A new run starts from the beginning.`}</p>
+      <p>{data.settled === 0 ? 'No items are settled yet, so no work is lost.' : `${counted(data.settled, 'item')} ${data.settled === 1 ? 'is' : 'are'} settled. Saved answers and the scores of complete tasks remain viewable. A new run reuses the saved answers.`}</p>
     </Confirm>
   {/snippet}
 </Shown>

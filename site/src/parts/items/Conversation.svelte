@@ -2,6 +2,7 @@
   // The messages before the chat template was applied. Those between the system prompt and the last question are folded.
   import type { Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
+  import LongText from '../display/LongText.svelte';
   type Messages = NonNullable<Schemas['Item']['messages']>;
   let { messages }: { messages: Messages } = $props();
 
@@ -11,7 +12,7 @@
 
 {#snippet turns(list: Messages)}
   {#each list as { role, content }, index (index)}
-    <div class="turn"><span class="second small-text" dir="auto">{role}</span><pre class="text-block" dir="auto">{content}</pre></div>
+    <div class="turn"><span class="second small-text" dir="auto">{role}</span><LongText text={content} /></div>
   {/each}
 {/snippet}
 

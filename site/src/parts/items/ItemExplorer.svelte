@@ -17,7 +17,7 @@
   import { count } from '../../lib/format.ts';
   import { kNoText } from '../../lib/item_words.ts';
   import { listen } from '../../lib/live.svelte.ts';
-  import { bits_of, kSettled, tally } from '../../lib/marks.ts';
+  import { bits_of, tally } from '../../lib/marks.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { item_path } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
@@ -26,7 +26,7 @@
   const kPage = 100;
   const kMaxTaskLinks = 6;
   const kCalm_ms = 5_000;  // So long a list stays as it is, at least.
-  const kOnly = ['right', 'wrong', 'disagreed', 'below', 'ties', 'open'] as const;
+  const kOnly = ['right', 'wrong', 'disagreed', 'below', 'ties', 'failed', 'open'] as const;
   const job = $derived(detail.job), run = $derived(detail.run);
   const task = $derived(detail.task_details.find((one) => one.task === place.query.get('task')) ?? detail.task_details[0]!);
   const name = $derived(task.task);
@@ -45,7 +45,7 @@
     resync: () => (marks.again(), items.again()),
   });
   // An item of the list has been settled since it was asked for. Who looks through the open ones keeps them while he reads.
-  const is_behind = $derived(only !== 'open' && (items.data?.items.some((item) => !item.settled && (bits_of(marks.data?.marks ?? '', item.number) & kSettled) !== 0) ?? false));
+  const is_behind = $derived(only !== 'open' && (items.data?.items.some((item) => !item.settled && item.failure === undefined && bits_of(marks.data?.marks ?? '', item.number) > 0) ?? false));
   $effect(() => {
     void items.at_ms;
     if (!is_behind) return;
@@ -59,8 +59,8 @@
   const counts = $derived(marks.data ? tally(marks.data.marks) : null);
   // The legend stands above the map: until the marks are there it has the room it will need.
   const room = $derived.by(() => {
-    const { settled, disagreed, below } = task.counts, answered = settled ?? 0;
-    return { open: task.items - answered, right: answered, wrong: answered, disagreed: disagreed ?? 0, below: below ?? 0, ties: 0 };
+    const { settled, disagreed, below, failed = 0 } = task.counts, answered = settled ?? 0;
+    return { open: task.items - answered - failed, failed, right: answered, wrong: answered, disagreed: disagreed ?? 0, below: below ?? 0, ties: 0 };
   });
   const all_choices = $derived([
     { value: '', text: 'All', count: task.items },
@@ -68,6 +68,7 @@
     { value: 'disagreed', text: 'Disputed', count: counts?.disagreed ?? task.counts.disagreed },
     { value: 'below', text: 'Too few votes', count: counts?.below ?? task.counts.below },
     ...(task.output_type === 'multiple_choice' ? [{ value: 'ties', text: 'Ties', count: counts?.ties ?? task.counts.ties }] : []),
+    ...((counts ?? room).failed > 0 ? [{ value: 'failed', text: 'Failed', count: (counts ?? room).failed }] : []),
     ...(is_over && room.open === 0 ? [] : [{ value: 'open', text: 'Pending', count: counts?.open ?? null }]),  // A run that failed has some.
   ]);
   // Of what a filter lets through more may have settled since its list was asked for: it waits, and what is read stays.
@@ -79,7 +80,7 @@
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';
     if (q && cursor) return `No further prompts contain “${q}”.`;
     if (q) return only ? `No prompts in this filter contain “${q}”.` : `No prompts contain “${q}”.`;
-    return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', open: 'Every item is settled.' }[only] : 'There are no items.';
+    return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));

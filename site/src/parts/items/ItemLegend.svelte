@@ -10,6 +10,7 @@
       ? [{ look: 'right' as const, text: 'correct', n: counts.right }, { look: 'wrong' as const, text: 'wrong', n: counts.wrong }]
       : [{ look: 'settled' as const, text: 'settled', n: counts.right + counts.wrong }]),
     { look: 'disagreed' as const, text: 'disputed', n: counts.disagreed },
+    { look: 'failed' as const, text: 'failed', n: counts.failed },
     { look: 'open' as const, text: 'pending', n: counts.open },
     { look: 'below' as const, text: 'too few votes', n: counts.below },
   ].filter((entry) => entry.n > 0 || (!is_over && entry.look === 'open')));

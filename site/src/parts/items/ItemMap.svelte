@@ -10,11 +10,11 @@
 
   const kLabel = 18, kGap = 10;  // Above a subject's cells, and below them.
   const looks: Record<Look, { figure: Figure; colour: keyof Colours }> = {
-    open: { figure: 'dot', colour: 'idle' }, right: { figure: 'tick', colour: 'settled' },
+    open: { figure: 'dot', colour: 'idle' }, right: { figure: 'tick', colour: 'settled' }, failed: { figure: 'square', colour: 'failed' },
     wrong: { figure: 'cross', colour: 'failed' }, disagreed: { figure: 'diamond', colour: 'disagreed' }, settled: { figure: 'disc', colour: 'running' },
   };
 
-  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', settled: 'settled', disagreed: 'disputed' };
+  const kLookWords: Record<Look, string> = { open: 'pending', right: 'correct', wrong: 'wrong', settled: 'settled', disagreed: 'disputed', failed: 'failed' };
   const kRing = 3;  // Room around the cells for the ring of the focus.
 
   let canvas = $state<HTMLCanvasElement>();
@@ -57,7 +57,7 @@
     // A dispute is what one looks for: a little larger than the others.
     const wide = look === 'disagreed' ? Math.min(size, inner + 2) : inner, gap = Math.floor((size - wide) / 2);
     // An item with too few votes is underlined, and its symbol shrinks to make room.
-    const is_below = (bits & kBelow) !== 0, inset = is_below ? Math.round(wide / 8) : 0;
+    const is_below = look !== 'failed' && (bits & kBelow) !== 0, inset = is_below ? Math.round(wide / 8) : 0;
     figure(context, shape, x + gap + inset, y + gap, wide - 2 * inset, colours[colour]);
     if (is_below) figure(context, 'underline', x + gap, y + gap, wide, colours.waiting);
   }
@@ -120,7 +120,7 @@
     event.preventDefault();
   }
   const says = $derived(at === null ? '' : `Item ${at}: ${kLookWords[look_of(bits_of(marks, at), is_judged)]}. Press Enter to open it.`);
-  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${is_judged ? `${counts.right} correct, ${counts.wrong} wrong` : `${counts.right + counts.wrong} settled`}, ${counts.disagreed} disputed, ${counts.open} pending. Use the arrow keys to move between items.`);
+  const label = $derived(`Map of ${counted(marks.length, 'item')} of ${task}: ${is_judged ? `${counts.right} correct, ${counts.wrong} wrong` : `${counts.right + counts.wrong} settled`}, ${counts.disagreed} disputed, ${counts.failed > 0 ? `${counts.failed} failed, ` : ''}${counts.open} pending. Use the arrow keys to move between items.`);
 </script>
 
 <div class="map" bind:clientWidth={outer}>

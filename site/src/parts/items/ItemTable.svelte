@@ -19,6 +19,7 @@
   const remarks = (item: Schemas['ItemRow']) => [
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
     ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
+    ...(item.failure ? [item.failure] : []),
   ].join(' · ');
   function in_short(item: Schemas['ItemRow']): string {
     if (kind === 'multiple_choice') return `chose ${said(item)}, correct ${expected(item)}, margin ${margin(item.margin)}`;
@@ -44,11 +45,11 @@
           <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
           {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
           <span class="phone second">
-            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else}not settled yet{/if}
+            {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
           </span>
         </td>
         {#if has_target}<td class="answer cut" dir="auto" title={item.target}>{expected(item)}</td>{/if}
-        <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else}<span class="second">pending</span>{/if}</td>
+        <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else if item.failure !== undefined}<span class="said"><Cell look="failed" />failed</span>{:else}<span class="second">pending</span>{/if}</td>
         {#if kind === 'multiple_choice'}<td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
         <td class="votes"><Pips votes={item.votes} /></td>
       </tr>

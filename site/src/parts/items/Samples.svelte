@@ -28,6 +28,7 @@
             {#if one.settled}
               <span class="answer"><Cell look={look_by(one.right)} /><span class="cut" dir="auto" title={one.answer}>{one.answer ?? kNone}</span></span>
               {#if one.right !== null}<span class="visually-hidden">{one.right ? 'correct' : 'wrong'}</span>{/if}
+            {:else if one.failure !== undefined}<span class="answer"><Cell look="failed" />failed</span>
             {:else}<span class="second">pending</span>{/if}
           </td>
           <td class="right">{one.tokens === undefined ? kNone : count(one.tokens)}</td>

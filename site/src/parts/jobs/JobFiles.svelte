@@ -1,5 +1,6 @@
 <script lang="ts">
   // A run's files, as `muster run --output_path` writes them, and how to cite it.
+  import ByTask from './ByTask.svelte';
   import Copy from '../controls/Copy.svelte';
   import { GET, answer, type Schemas } from '../../lib/api.ts';
   import { session } from '../../lib/session.svelte.ts';
@@ -8,7 +9,9 @@
   let cite = $state.raw<Schemas['Cite'] | null>(null);
   let problem = $state('');
   const kMaxListed = 6;
-  const sampled = $derived(session.lacks('samples') ? [] : detail.task_details.filter((task) => task.is_public || detail.is_readable !== false));
+  const is_partial = $derived(['failed', 'cancelled'].includes(detail.state));
+  const query = $derived(is_partial ? '?partial=true' : '');
+  const sampled = $derived(session.lacks('samples') ? [] : detail.task_details.filter((task) => (task.is_public || detail.is_readable !== false) && (!is_partial || task.digest !== null)));
 
   async function ask(event: ToggleEvent) {
     if (event.newState !== 'open' || cite) return;
@@ -18,18 +21,23 @@
   }
 </script>
 
-{#snippet samples()}
-  {#each sampled as task (task.task)}
-    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl" download>samples_{task.task}.jsonl</a> <span class="second">prompts and answers</span></li>
+{#snippet samples(tasks: Schemas['JobTask'][])}
+  {#each tasks as task (task.task)}
+    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl{query}" download>samples_{task.task}.jsonl</a> <span class="second">prompts and answers{is_partial && task.counts.settled !== task.items ? ', incomplete' : ''}</span></li>
   {/each}
 {/snippet}
 
-{#if detail.state === 'done'}
+{#if detail.state === 'done' || is_partial}
   <ul class="plain-list">
-    <li><a href="{base}/results.json" download>results.json</a> <span class="second">results in lm-eval’s format</span></li>
-    {#if sampled.length <= kMaxListed}{@render samples()}{/if}
+    {#if !is_partial || detail.partial}<li><a href="{base}/results.json{query}" download>results.json</a> <span class="second">{is_partial ? 'partial ' : ''}results in lm-eval’s format</span></li>{/if}
+    {#if sampled.length <= kMaxListed}{@render samples(sampled)}{/if}
   </ul>
-  {#if sampled.length > kMaxListed}<details><summary>Samples of {sampled.length} tasks</summary><ul class="plain-list">{@render samples()}</ul></details>{/if}
+  {#if sampled.length > kMaxListed}
+    <details>
+      <summary>Samples of {sampled.length} tasks</summary>
+      <ByTask rows={sampled} label="Search samples by task" step={60}>{#snippet children(shown)}<ul class="plain-list">{@render samples(shown)}</ul>{/snippet}</ByTask>
+    </details>
+  {/if}
 {/if}
 {#if detail.state === 'done' && !detail.uploaded}
   <details ontoggle={ask}>

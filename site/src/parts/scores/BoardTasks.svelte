@@ -3,7 +3,7 @@
   import { kMoreColumns, type MoreColumn } from '../../lib/board_columns.ts';
   import { kDefinitions } from '../../lib/definitions.ts';
   import { counted } from '../../lib/format.ts';
-  import { type CatalogRow, is_aggregated } from '../../lib/task_tree.ts';
+  import { type CatalogRow, aggregated_names } from '../../lib/task_tree.ts';
   import { go, with_query } from '../../lib/router.svelte.ts';
   import TaskList from './TaskList.svelte';
   let { rows, shown, more, room }: { rows: CatalogRow[]; shown: string[]; more: MoreColumn[]; room: number } = $props();
@@ -27,8 +27,9 @@
     box.style.top = `${at.bottom + 6}px`;
     box.style.maxHeight = `${innerHeight - at.bottom - 14}px`;
   }
+  const aggregated = $derived(aggregated_names(rows));
   const sections = $derived([
-    { label: 'Benchmarks', rows: rows.filter((row) => row.has_score && !is_aggregated(row, rows)) },
+    { label: 'Benchmarks', rows: rows.filter((row) => row.has_score && !aggregated.has(row.name)) },
     ...rows.filter((group) => group.has_score && group.children.length > 0).map((group) => ({ label: `Parts of ${group.name}`, rows: rows.filter((row) => row.ancestors.at(-1) === group.name) })),
   ]);
   const sort_by = (task: string) => go(with_query({ task: [task, ...shown.filter((other) => other !== task)].slice(0, kMost).join(','), metric: null, filter: null, shots: null, settings: null }));

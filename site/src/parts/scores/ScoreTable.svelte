@@ -41,7 +41,7 @@
         <td class="right wide">{count(value.n)}</td>
         <td class="right wide">{value.stderr === null ? 'N/A' : score(value.stderr)}</td>
         <td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>
-        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
+        <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.provisional ? 'provisional' : value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
       </tr>
       {#if value.note !== '' && value.value !== null && value.note !== scores[at + 1]?.note}<tr class="note"><td colspan="9" class="second">{value.note}</td></tr>{/if}
     {/each}

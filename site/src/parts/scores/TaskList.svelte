@@ -1,15 +1,16 @@
 <script lang="ts">
   // The catalog as a searchable tree. The tasks of a group with a score of its own are listed on request, or if they are chosen.
   import type { Snippet } from 'svelte';
-  import { type CatalogRow, is_aggregated } from '../../lib/task_tree.ts';
+  import { type CatalogRow, aggregated_names } from '../../lib/task_tree.ts';
   let { rows, chosen, entry }: { rows: CatalogRow[]; chosen: string[]; entry: Snippet<[CatalogRow]> } = $props();
 
+  const aggregated = $derived(aggregated_names(rows));
   let search = $state('');
   let opened = $state<string[]>([]);
   const words = $derived(search.trim().toLowerCase());
   function is_listed(row: CatalogRow): boolean {
     if (words !== '') return `${row.name} ${row.title}`.toLowerCase().includes(words);
-    return chosen.includes(row.name) || !is_aggregated(row, rows) || row.ancestors.every((group) => opened.includes(group));
+    return chosen.includes(row.name) || !aggregated.has(row.name) || row.ancestors.every((group) => opened.includes(group));
   }
   const listed = $derived(rows.filter(is_listed));
   const toggle = (group: string) => (opened = opened.includes(group) ? opened.filter((other) => other !== group) : [...opened, group]);
