@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/disk/spool.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
 #include "host/scores/lm_eval_scorer.h"
@@ -65,9 +66,10 @@ Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
   return send();
 }
 
-Result<std::vector<std::vector<pb::Response>>> read_settled(PoolClient& pool, const pb::JobRow& row,
-                                                            const eval::TaskData& task) {
-  std::vector<std::vector<pb::Response>> settled;
+Result<std::vector<roles::Responses>> read_settled(PoolClient& pool, const pb::JobRow& row,
+                                                   const eval::TaskData& task) {
+  std::vector<roles::Responses> settled;
+  roles::TextStore texts;
   while (settled.size() < task.items.size()) {
     MUSTER_TRY(const pb::ItemChunk chunk, through_outage(pool, [&] {
                  return pool.answers(row.job(), row.run(), task.task,
@@ -77,7 +79,8 @@ Result<std::vector<std::vector<pb::Response>>> read_settled(PoolClient& pool, co
       return fail(Code::kDataLoss, "the server lacks answers of " + task.task + "; use --force");
     }
     for (const pb::ItemResult& item : chunk.results())
-      settled.emplace_back(item.responses().begin(), item.responses().end());
+      texts.store(settled.emplace_back(item.responses().begin(), item.responses().end()));
+    MUSTER_TRY_STATUS(move_to_spool(texts.take_batch()));
   }
   return settled;
 }

@@ -75,6 +75,7 @@ class Compute {
   virtual ~Compute() = default;
   virtual void freeze(pb::Role owner, const roles::FreezeRequests& freeze) = 0;  // RequestsFrozen
   virtual void evaluate(pb::Role owner, const roles::Evaluate& evaluate) = 0;    // Evaluated
+  virtual void spill(const roles::SpillTexts&) {}
 };
 
 // What waits to be sent by a mailer.

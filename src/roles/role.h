@@ -15,6 +15,7 @@
 #include "roles/mail.h"
 #include "roles/records.h"
 #include "roles/reusable_answers.h"
+#include "roles/text_store.h"
 #include "wire/envelope.h"
 
 namespace muster::eval {
@@ -38,7 +39,7 @@ struct FreezeRequests {
   pb::JobRow row;
 };
 // The settled responses of a job: per task, per item, per request.
-using SettledResponses = std::vector<std::vector<std::vector<pb::Response>>>;
+using SettledResponses = std::vector<std::vector<Responses>>;
 // The items of each task of a job, in document order.
 using FrozenTask = eval::TaskData;
 using FrozenTasks = std::vector<FrozenTask>;
@@ -49,6 +50,10 @@ struct Evaluate {
   std::shared_ptr<const SettledResponses> responses;
   std::vector<std::string> groups;  // As in pb::JobRequest.
   pb::JobRow row;
+};
+// Move these bytes of a TextStore to disk, if possible. It has no answer.
+struct SpillTexts {
+  std::vector<std::shared_ptr<MovableBytes>> pieces;
 };
 // Have the weights on this machine and in the engine; the one loaded before is dropped. The events
 // that answer it name the model by load_key() (wire/model/model_needs.h).
@@ -77,7 +82,7 @@ struct StopScoring {
   std::vector<uint64_t> ids;
   bool ends_loan = false;  // The machine is no longer lent, so no further items are expected.
 };
-using Command = std::variant<PinModel, FreezeRequests, Evaluate, LoadModel, UnloadModel,
+using Command = std::variant<PinModel, FreezeRequests, Evaluate, SpillTexts, LoadModel, UnloadModel,
                              PrefetchModel, ScoreItems, StopScoring, ReadRecords, ReadDigests,
                              FindJobs, TakeMails, SettleMails, SendMail>;
 

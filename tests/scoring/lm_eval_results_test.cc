@@ -190,10 +190,10 @@ TEST(EvaluateJob, TraitsLocateTheValuesOfAMetricThatFollowsAnOmittedOne) {
       .metrics = {{.name = "estimate", .aggregation = eval::Aggregation::kGpIrt},
                   {.name = "acc", .is_main = true}}};
   const eval::TaskData task{.items = {{.requests = {{}}, .lengths = {1}}}, .scoring = scoring};
-  const auto result = score(
-      {{},
-       std::make_shared<roles::FrozenTasks>(1, task),
-       std::make_shared<roles::SettledResponses>(1, std::vector(1, std::vector<pb::Response>(1)))});
+  const auto result =
+      score({{},
+             std::make_shared<roles::FrozenTasks>(1, task),
+             std::make_shared<roles::SettledResponses>(1, std::vector(1, roles::Responses(1)))});
   const pb::TaskResult& evaluated = result.value().result.tasks(0);
   ASSERT_EQ(evaluated.metrics_size(), 1);
   EXPECT_EQ(evaluated.metrics(0).traits().value_index(), 1u);

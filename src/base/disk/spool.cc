@@ -62,4 +62,17 @@ Result<SharedBytes> Spool::finish() {
   return SharedBytes(std::shared_ptr<void>(start, unmap), {static_cast<char*>(start), written_});
 }
 
+Status move_to_spool(const std::vector<std::shared_ptr<MovableBytes>>& pieces) {
+  Spool spool;
+  for (const auto& piece : pieces) MUSTER_TRY_STATUS(spool.append(piece->get().view()));
+  MUSTER_TRY(const SharedBytes all, spool.finish());
+  size_t offset = 0;
+  for (const auto& piece : pieces) {
+    const size_t size = piece->get().view().size();
+    piece->move_to(all.part(offset, size));
+    offset += size;
+  }
+  return {};
+}
+
 }  // namespace muster

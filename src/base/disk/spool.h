@@ -1,10 +1,13 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/file.h"
+#include "base/memory/movable_bytes.h"
 #include "base/memory/shared_bytes.h"
 
 namespace muster {
@@ -29,5 +32,8 @@ class Spool {
   std::optional<Descriptor> file_;
   size_t written_ = 0;
 };
+
+// Moves the bytes to one spool. After an error they are still in the heap.
+Status move_to_spool(const std::vector<std::shared_ptr<MovableBytes>>& pieces);
 
 }  // namespace muster

@@ -25,6 +25,17 @@ TEST(Spool, ReturnsWhatWasAppendedAtAnySize) {
   }
 }
 
+TEST(Spool, MovedBytesStayTheSame) {
+  const std::string large(Spool::kMemoryBytes, 'x');
+  const auto first = std::make_shared<MovableBytes>(large),
+             second = std::make_shared<MovableBytes>("end");
+  const SharedBytes before = second->get();
+  ASSERT_TRUE(move_to_spool({first, second}));
+  EXPECT_TRUE(first->get().view() == large);
+  EXPECT_EQ(second->get().view(), before.view());
+  EXPECT_TRUE(second->get().view().begin() == first->get().view().end());
+}
+
 TEST(Spool, NamesTheFolderThatItCannotWrite) {
   const char* set = std::getenv("TMPDIR");
   const std::string before = set != nullptr ? set : "";

@@ -13,13 +13,13 @@
 #include "wire/pages/item_requests.h"
 #include "wire/results/merge_scores.h"
 #include "wire/score_limits.h"
+#include "wire/segments.h"
 
 namespace muster::host {
 namespace {
 
 Result<AnsweredTask> final_answers(const eval::TaskData& task,
-                                   const std::vector<std::vector<pb::Response>>& settled,
-                                   uint32_t repeats) {
+                                   const std::vector<roles::Responses>& settled, uint32_t repeats) {
   const Error mismatch{Code::kDataLoss, task.task + ": the answers do not match the requests"};
   AnsweredTask answered{.data = &task, .rounds = eval::samples_per_document(task, repeats)};
   if (settled.size() != task.items.size()) return fail(mismatch);
@@ -27,10 +27,14 @@ Result<AnsweredTask> final_answers(const eval::TaskData& task,
     return fail(Code::kDataLoss, task.task + ": the items do not match --repeats");
   for (size_t i = 0; i < settled.size(); ++i) {
     const std::vector<eval::Request> requests = task.items.read(i, eval::Detail::kScoring).requests;
-    auto& answers = answered.answers.emplace_back(wire::to_responses(settled[i]));
+    std::vector<pb::Response> whole = settled[i].whole();
+    for (pb::Response& response : whole)
+      response = wire::without_voting_fields(std::move(response));
+    auto& answers = answered.answers.emplace_back(wire::to_responses(whole));
     if (answers.size() != requests.size()) return fail(mismatch);
     for (size_t j = 0; j < answers.size(); ++j) {
       answers[j].text = eval::answer_text(requests[j].generation, answers[j]);
+      answers[j].text.shrink_to_fit();
       answers[j].answer_offset = 0;
     }
   }

@@ -1,5 +1,8 @@
 #include "io/tasks/freezer.h"
 
+#include <spdlog/spdlog.h>
+
+#include "base/disk/spool.h"
 #include "base/guarded.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/built_in_scorer.h"
@@ -43,6 +46,13 @@ void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   inbox_.post(owner,
               roles::Evaluated{evaluate.run, fail(Code::kTryLater,
                                                   "too many jobs are waiting for their metrics")});
+}
+
+void Freezer::spill(const roles::SpillTexts& texts) {
+  (void)spills_.put([texts] {
+    const Status moved = move_to_spool(texts.pieces);
+    if (!moved) spdlog::warn("generated texts stay in memory: {}", moved.error().message);
+  });
 }
 
 }  // namespace muster::io

@@ -24,6 +24,7 @@ class Freezer final : public host::Compute {
 
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
   void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
+  void spill(const roles::SpillTexts& texts) override;
 
  private:
   host::Inbox& inbox_;
@@ -31,7 +32,7 @@ class Freezer final : public host::Compute {
   eval::DataSource& data_;
   const host::LmEvalSettings lm_eval_;
   WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
-  WorkPool evaluations_{2, kMostWaiting};
+  WorkPool evaluations_{2, kMostWaiting}, spills_{1, kMostWaiting};
   WorkPool lm_eval_builds_{2, kMostWaiting}, lm_eval_scores_{2, kMostWaiting};
 };
 

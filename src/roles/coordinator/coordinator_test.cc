@@ -240,6 +240,53 @@ class RunningJob : public ::testing::Test {
   pb::Envelope pool_state;
 };
 
+class JobBehindItsFeed : public RunningJob {
+ protected:
+  Effects add_worker() {
+    pb::Envelope lend, ready;
+    *lend.mutable_lend()->mutable_key() = *ready.mutable_ready()->mutable_key() =
+        answer.class_committed().key();
+    lend.mutable_lend()->set_revision(5);
+    lend.mutable_lend()->add_loans()->set_machine("w");
+    hear(lend);
+    ready.mutable_from()->set_machine("w");
+    ready.mutable_ready()->set_numeric_class("a");
+    return hear(ready);
+  }
+  // Each second, the store delivers a full batch and has more. Whether a lease was withdrawn.
+  bool read_backlog(int batches) {
+    pb::Record other = {};
+    other.set_job("job");
+    other.set_run(1);
+    other.mutable_settled();
+    other.set_batch(std::string(60'000, 'x'));
+    bool withdrew = false;
+    for (int i = 0; i < batches; ++i, now += seconds(1)) {
+      pb::Envelope batch = nothing_new;
+      pb::Feed& feed = *batch.mutable_feed();
+      for (int n = 0; n < 3; ++n) *feed.add_records() = sign_record(other, keys);
+      feed.set_at_end(false);
+      feed.set_next(feed.from() + 3);
+      nothing_new.mutable_feed()->set_from(feed.next());
+      nothing_new.mutable_feed()->set_next(feed.next());
+      withdrew |= says(hear(batch), pb::Envelope::kWithdraw);
+    }
+    return withdrew;
+  }
+};
+
+TEST_F(JobBehindItsFeed, ExpiresALeaseOnlyWhenAllIsRead) {
+  ASSERT_TRUE(says(add_worker(), pb::Envelope::kGrant));
+  EXPECT_FALSE(read_backlog(15));
+  EXPECT_TRUE(says(wait({}), pb::Envelope::kWithdraw));
+}
+
+TEST_F(JobBehindItsFeed, GrantsNothingUntilAllIsRead) {
+  read_backlog(3);
+  EXPECT_FALSE(says(add_worker(), pb::Envelope::kGrant));
+  EXPECT_TRUE(says(wait({}), pb::Envelope::kGrant));
+}
+
 template <typename Wanted>
 bool asks_for(const Effects& effects) {
   return std::any_of(effects.run.begin(), effects.run.end(), [](const Command& command) {

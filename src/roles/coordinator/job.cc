@@ -206,6 +206,8 @@ void Job::advance(Instant now, Effects& effects) {
     timeline_.set_busy(now, machine, !leases_.of(machine).empty());
   }
   journal_.put_due(now, effects);
+  if (auto texts = items_.text_store().take_batch(); !texts.empty())
+    effects.run.push_back(SpillTexts{std::move(texts)});
   supervising_.tell_refusals(now, effects);
   if (phase_ == Phase::kRunning || phase_ == Phase::kFailing) {
     chunks_.note(items_.take_changed_results());
@@ -239,12 +241,15 @@ void Job::run(Instant now, Effects& effects) {
     failing_.excuse(now);
     leases_.excuse(now);
   }
-  if (!journal_.is_cut_off(now)) supervising_.expire_leases(now, effects);
+  // A lease's answers may be among the unread records. New leases wait until those are read.
+  const std::optional<Instant> behind_since = journal_.behind_since();
+  if (!behind_since && !journal_.is_cut_off(now)) supervising_.expire_leases(now, effects);
   settling_.watch_owners(now, effects);
   settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
   classes_.keep(now, situation(), leasing_.has_changed(), quorum_wait(), effects);
-  leasing_.grant_all(now, situation(), effects);
+  if (now - behind_since.value_or(now) < Feeds::kMaxLag)
+    leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
   give_up_if(failing_.settle_what_waited(now, effects), effects);
   give_up_if(failing_.watch_excluded(now, effects), effects);

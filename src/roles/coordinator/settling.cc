@@ -56,14 +56,22 @@ bool has_open_dispute(const Item& item) {
          (item.was_deadlocked && item.votes.size() > 0 && item.awaits_recheck());
 }
 
+// Moves the responses out of a record that has to wait, as most do after a takeover.
+Responses take_responses(google::protobuf::RepeatedPtrField<pb::Response>& from, TextStore& texts) {
+  Responses responses(from.begin(), from.end());
+  google::protobuf::RepeatedPtrField<pb::Response>().Swap(&from);
+  texts.store(responses);
+  return responses;
+}
+
 // Of no machine.
-Vote value_of(const pb::Settled& settled) {
+Vote value_of(const pb::Settled& settled, Responses responses) {
   Vote value;
   value.numeric_class = settled.numeric_class();
   value.model_digest = settled.model_digest();
   const auto its_vote = Digest::from_bytes(settled.votes_size() > 0 ? settled.votes(0) : "");
   if (its_vote) value.digest = *its_vote;
-  value.responses = {settled.responses().begin(), settled.responses().end()};
+  value.responses = std::move(responses);
   value.tolerance = settled.tolerance();
   return value;
 }
@@ -77,8 +85,10 @@ bool Settling::take_answer(Instant now, const OpenedRecord& opened, const std::s
   // What was there when this coordinator came was in time, for all that it can know.
   const bool is_late = running_ && !has_lease;
   if (parts_.items.has(index)) return add_vote(now, opened, owner, is_late, effects);
-  if (index < parts_.items.frozen().index_limit())
-    early_answers_[index].push_back({opened, owner, is_late});
+  if (index >= parts_.items.frozen().index_limit()) return true;
+  Answer& early = early_answers_[index].emplace_back(Answer{opened, {}, owner, is_late});
+  early.responses = take_responses(*early.opened.record.mutable_answer()->mutable_responses(),
+                                   parts_.items.text_store());
   return true;
 }
 
@@ -154,7 +164,9 @@ void Settling::take_settled(const OpenedRecord& opened) {
                         settled.responses_size() == parts_.items[settled.item()].request_count();
   if (!believed || running_) return;
   Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
-  if (epoch > best.epoch) best = {epoch, settled};
+  if (epoch <= best.epoch) return;
+  best = {epoch, settled};
+  best.responses = take_responses(*best.settled.mutable_responses(), parts_.items.text_store());
 }
 
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
@@ -163,10 +175,11 @@ void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects)
 }
 
 void Settling::continue_texts(Instant now, Effects& effects) {
-  for (auto opened = parts_.items.continue_texts(); !opened.empty();
-       opened = parts_.items.continue_texts()) {
-    for (const uint32_t index : opened) open_segment(now, parts_.items[index], effects);
+  constexpr int kSegmentsPerRound = 256;  // A takeover can find more than one step has time for.
+  for (int i = 0; i < kSegmentsPerRound && parts_.items.has_text_to_continue(); ++i) {
+    if (const Item* next = parts_.items.continue_text()) open_segment(now, *next, effects);
   }
+  if (parts_.items.has_text_to_continue()) effects.wake_by(now);
 }
 
 void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
@@ -176,7 +189,9 @@ void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
   }
   // As before begin(), nothing settles until all answers and an earlier verdict have been read.
   const bool was_running = std::exchange(running_, false);
-  for (const Answer& early : early_answers_[item.index()]) {
+  for (Answer& early : early_answers_[item.index()]) {
+    for (pb::Response& response : early.responses.whole())
+      *early.opened.record.mutable_answer()->add_responses() = std::move(response);
     (void)add_vote(now, early.opened, early.owner, early.is_late, effects);
   }
   early_answers_.erase(item.index());
@@ -189,14 +204,14 @@ void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
 void Settling::adopt(Instant now, const Adopted& adopted, Effects& effects) {
   MUSTER_PROBE("a settled item is adopted");
   const pb::Settled& settled = adopted.settled;
-  settle(settled, static_cast<size_t>(std::max(1, settled.votes_size())));
+  settle(settled, adopted.responses, static_cast<size_t>(std::max(1, settled.votes_size())));
   const Item& item = parts_.items[settled.item()];
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
 }
 
-void Settling::settle(const pb::Settled& settled, size_t votes) {
-  parts_.items.settle(settled.item(), value_of(settled), votes, settled.trusted_alone());
-  parts_.journal.write(settled);
+void Settling::settle(const pb::Settled& settled, Responses responses, size_t votes) {
+  parts_.items.settle(settled.item(), value_of(settled, responses), votes, settled.trusted_alone());
+  parts_.journal.write(settled, std::move(responses));
 }
 
 void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects) {
@@ -208,14 +223,13 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   settled.set_item(item.index());
   settled.set_request_digest(settled_digest(item));
   for (const Vote* vote : *agreeing) settled.add_votes(std::string(vote->digest.view()));
-  settled.mutable_responses()->Add(value.responses.begin(), value.responses.end());
   settled.set_numeric_class(value.numeric_class);
   settled.set_model_digest(value.model_digest);
   // One vote confirms nothing, so its own measurement is not the item's tolerance.
   if (agreeing->size() > 1) settled.set_tolerance(item.votes.tolerance());
   const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
   settled.set_trusted_alone(item.provisional && votes == 1);
-  settle(settled, votes);
+  settle(settled, value.responses, votes);
   if (!item.generates() || !value.responses.front().continues()) {
     effects.count(Count::What::kItemSettled, parts_.is_upload
                                                  ? Count::kUploadedTask

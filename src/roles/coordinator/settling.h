@@ -89,10 +89,12 @@ class Settling {
  private:
   struct Adopted {
     uint64_t epoch = 0;
-    pb::Settled settled;
+    pb::Settled settled;  // Without its responses.
+    Responses responses;
   };
   struct Answer {
-    OpenedRecord opened;
+    OpenedRecord opened;  // Without its responses.
+    Responses responses;
     std::string owner;
     bool is_late = false;
   };
@@ -104,7 +106,7 @@ class Settling {
   void open_segment(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);
-  void settle(const pb::Settled& settled, size_t votes);
+  void settle(const pb::Settled& settled, Responses responses, size_t votes);
   void settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects);
   void recount_and_settle(Instant now, const Item& item, Effects& effects);
   void count_by_machine(Instant now, const Item& item, Effects& effects);

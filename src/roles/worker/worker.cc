@@ -393,10 +393,23 @@ void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
   progress_due_ = now + kProgressEvery;
   for (const LeaseId& lease : std::exchange(progressed_, {})) {
     if (lease != id && std::ranges::count(in_engine_, lease) == 0) continue;
-    pb::Envelope say = to_coordinator();
-    *say.mutable_progress()->mutable_key() = *job_;
-    *say.mutable_progress()->mutable_lease() = to_message(lease);
-    effects.send.push_back({std::move(say)});
+    send_progress(lease, effects);
+  }
+}
+
+void Worker::send_progress(const LeaseId& id, Effects& effects) const {
+  pb::Envelope say = to_coordinator();
+  *say.mutable_progress()->mutable_key() = *job_;
+  *say.mutable_progress()->mutable_lease() = to_message(id);
+  effects.send.push_back({std::move(say)});
+}
+
+// A fast engine's answers queue for the storage nodes. Their leases progress while that queue does.
+void Worker::renew_unstored(Instant now, Effects& effects) {
+  for (auto& [id, lease] : leases_) {
+    if (!lease.items.empty() || now < lease.renewed + kRepeatEvery) continue;
+    lease.renewed = now;
+    send_progress(id, effects);
   }
 }
 
@@ -413,6 +426,7 @@ void Worker::on_scored(Instant now, const ItemScored& scored, Effects& effects) 
   if (!scored.scores) return fail_lease(id, item, scored.scores.error(), effects);
   if (lease.items.empty()) std::erase(in_engine_, id);
   lease.unacknowledged.insert(item.item());
+  lease.renewed = now;
   store_answer(id, lease, item, *scored.scores);
   report_progress(now, id, effects);
 }
@@ -452,7 +466,8 @@ void Worker::fail_lease(const LeaseId& id, const pb::ItemRequests& item, const E
 
 void Worker::on_put_done(Instant now, const std::string& machine, const pb::PutDone& done,
                          Effects& effects) {
-  for (uint64_t tag : outbox_.acknowledge(now, machine, done)) {
+  const std::vector<uint64_t> stored = outbox_.acknowledge(now, machine, done);
+  for (uint64_t tag : stored) {
     const auto answer = waiting_answers_.extract(tag);
     if (answer.empty()) continue;
     auto lease = leases_.find(answer.mapped().lease);
@@ -460,6 +475,7 @@ void Worker::on_put_done(Instant now, const std::string& machine, const pb::PutD
     lease->second.unacknowledged.erase(answer.mapped().item);
     finish_if_done(answer.mapped().lease, effects);
   }
+  if (!stored.empty()) renew_unstored(now, effects);
 }
 
 void Worker::finish_if_done(const LeaseId& id, Effects& effects) {

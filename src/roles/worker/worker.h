@@ -58,6 +58,8 @@ class Worker final : public Role {
     std::string batch_key;
     UnsignedRecords answers;  // Since the last Put.
     bool is_lengthy = false;  // It joins the engine's batch at once, however many leases are there.
+    Instant
+        renewed{};  // By its last answer, or later while its answers wait for the storage nodes.
   };
 
   [[nodiscard]] size_t ordinary_leases_in_engine() const;
@@ -91,6 +93,8 @@ class Worker final : public Role {
   void prefetch(Effects& effects);
   void put_answers(Instant now, Effects& effects);
   [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
+  void send_progress(const LeaseId& id, Effects& effects) const;
+  void renew_unstored(Instant now, Effects& effects);
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
   [[nodiscard]] bool is_mine(const pb::JobKey& key) const;
   [[nodiscard]] pb::Envelope to_coordinator() const;

@@ -196,6 +196,29 @@ TEST_F(WorkerTest, HandsOverWholeLeasesAndTheNextBeforeTheLastIsFinished) {
   EXPECT_EQ(handed_over(answer(first[1])).size(), 4u);
 }
 
+TEST_F(WorkerTest, RenewsALeaseWhileEarlierAnswersAreBeingStored) {
+  view.set_number(1);
+  view.add_members()->set_machine("store");
+  lend(1, 4);
+  load();
+  const Effects first = answer(handed_over(grant(1, 0))[0]);
+  (void)answer(handed_over(grant(2, 1))[0]);
+  pb::Envelope done;
+  done.mutable_from()->set_machine("store");
+  done.mutable_put_done()->set_view(1);
+  done.mutable_put_done()->add_digests(
+      std::string(record_digest(first.send.back().envelope.put().records(0)).view()));
+  const auto renewed_at = [&](Duration time) {
+    std::vector<uint64_t> leases;
+    for (const Send& send : worker.step(Instant(time), Received{done}).send) {
+      if (send.envelope.has_progress()) leases.push_back(send.envelope.progress().lease().number());
+    }
+    return leases;
+  };
+  EXPECT_EQ(renewed_at(seconds(5)), std::vector<uint64_t>{2});
+  EXPECT_TRUE(renewed_at(seconds(9)).empty()) << "a repeated acknowledgement is no progress";
+}
+
 TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {
   const auto records_put = [](const Effects& effects) {
     int records = 0;

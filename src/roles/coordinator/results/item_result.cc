@@ -29,7 +29,9 @@ uint32_t marks_of(const Item& item, const eval::Scoring& scoring, bool is_right,
 // Where the vote's generated tokens first differ from the value's; none if they are equal.
 std::optional<uint32_t> parting_token(const Vote& vote, const Vote& value) {
   if (vote.responses.empty() || value.responses.empty()) return std::nullopt;
-  return first_different_token(vote.responses[0], value.responses[0]);
+  return vote.responses.compare_with(value.responses, [](const auto& a, const auto& b) {
+    return first_different_token(a[0], b[0]);
+  });
 }
 
 pb::ItemVote vote_of(const Item& item, const Vote& vote) {
@@ -120,11 +122,11 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
 }
 
 pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
-  const eval::Verdict verdict =
-      eval::judge(scoring, item.for_scoring(), to_responses(item.value.responses));
+  const std::vector<pb::Response> responses = item.value.responses.whole();
+  const eval::Verdict verdict = eval::judge(scoring, item.for_scoring(), to_responses(responses));
   pb::ItemResult out;
   out.set_marks(marks_of(item, scoring, verdict.is_right(), wanted));
-  for (const pb::Response& response : item.value.responses) {
+  for (const pb::Response& response : responses) {
     *out.add_responses() = without_voting_fields(response);
   }
   out.mutable_values()->Add(verdict.values.begin(), verdict.values.end());

@@ -58,8 +58,9 @@ uint32_t prompt_cut_to(const Item& item) {
 // The last allowed token may also be the one that ends the text.
 bool is_ended_by_limit(const Item& item) {
   if (!item.generates() || item.value.responses.empty()) return false;
-  const pb::Response& response = item.value.responses.front();
-  if (response.ending() != pb::ENDING_UNSPECIFIED) return response.ending() == pb::ENDING_LIMIT;
+  const pb::Ending ending = item.value.responses.front().ending();
+  if (ending != pb::ENDING_UNSPECIFIED) return ending == pb::ENDING_LIMIT;
+  const pb::Response response = item.value.responses.whole().front();
   if (static_cast<uint32_t>(response.token_ids_size()) < item.max_tokens) return false;
   const eval::Generation asked = item.for_scoring().requests.front().generation;
   const auto is_in_text = [&](const std::string& stop) {
@@ -70,7 +71,7 @@ bool is_ended_by_limit(const Item& item) {
 }
 
 // The marker of a text that seems to contain thinking, or else null.
-const char* likely_thinking_end(const Item& item, const std::string& text) {
+const char* likely_thinking_end(const Item& item, std::string_view text) {
   return text.find("think>") != std::string::npos ? "</think>" : item.facts->likely_thinking_end;
 }
 
@@ -82,7 +83,7 @@ void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
     const pb::Response& response = item.value.responses.front();
     if (item.facts->thinks) {
       if (!response.has_answer_offset()) out.set_unfinished_thinking(out.unfinished_thinking() + 1);
-    } else if (const char* end = likely_thinking_end(item, response.text())) {
+    } else if (const char* end = likely_thinking_end(item, item.value.responses.text().view())) {
       marker = end;
       ++unmarked;
     }
@@ -194,11 +195,7 @@ pb::TaskResult describe_task(const FrozenTask& task) {
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
                        const Items& items) {
   auto responses = std::make_shared<SettledResponses>(tasks->size());
-  for (const Item& item : items) {
-    for (pb::Response& response : (*responses)[item.task].emplace_back(item.value.responses)) {
-      response = wire::without_voting_fields(std::move(response));
-    }
-  }
+  for (const Item& item : items) (*responses)[item.task].push_back(item.value.responses);
   const auto& groups = row.request().groups();
   return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}, row};
 }

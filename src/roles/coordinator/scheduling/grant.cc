@@ -17,7 +17,7 @@ void add_drafts(const Item& item, pb::ItemRequests& requests, pb::GrantTerms& te
   for (const Vote* vote : drafts_of(item)) {
     pb::Draft& draft = *requests.add_drafts();
     draft.set_numeric_class(vote->numeric_class);
-    *draft.mutable_token_ids() = vote->responses.front().token_ids();
+    *draft.mutable_token_ids() = vote->responses.whole().front().token_ids();
     granted.add_hashes(vote->text);
   }
 }

@@ -40,7 +40,7 @@ std::vector<const Vote*> drafts_of(const Item& item) {
 }
 
 void describe_generation(const Item& item, const pb::GrantTerms& terms, Vote& vote) {
-  vote.text = tokens_hash(vote.responses.front());
+  vote.text = tokens_hash(vote.responses.whole().front());
   for (const pb::GrantedDrafts& granted : terms.drafts()) {
     if (granted.item() != item.index()) continue;
     vote.drafts.assign(granted.hashes().begin(), granted.hashes().end());

@@ -178,7 +178,7 @@ TEST_F(DraftsTest, RightTokensWithAnotherTextAreCharged) {
   ask_and_reply("b1", generated({1, 2}));
   ask_and_reply("c1", generated({1, 2}));
   EXPECT_EQ(charged(), MachineNames{"a1"});
-  EXPECT_EQ(items[0].value.responses[0].text(), "text");
+  EXPECT_EQ(items[0].value.responses.text().view(), "text");
 }
 
 TEST_F(DraftsTest, TwoMachinesThatPartAtANearTieStillSettle) {

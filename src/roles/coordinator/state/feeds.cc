@@ -72,6 +72,8 @@ bool Feeds::take_batch(Instant now, const std::string& member, const pb::Feed& f
     on_nonsense(member, "no records but reports that it has more");
   }
   reader.heard = feed.at_end() ? now : std::min(now, reader.heard + batch_worth(feed));
+  reader.behind_since =
+      feed.at_end() ? std::nullopt : std::optional(reader.behind_since.value_or(now));
   reader.feed.advance(now, feed);
   return true;
 }
@@ -146,6 +148,15 @@ void Feeds::send_due(Instant now, const pb::JobKey& key, uint64_t view, Effects&
 bool Feeds::all_caught_up() const {
   return std::all_of(readers_.begin(), readers_.end(),
                      [](const auto& entry) { return entry.second.feed.caught_up(); });
+}
+
+std::optional<Instant> Feeds::behind_since() const {
+  std::optional<Instant> latest;
+  for (const auto& [member, reader] : readers_) {
+    if (!reader.behind_since) return std::nullopt;
+    latest = std::max(latest, reader.behind_since);
+  }
+  return latest;
 }
 
 bool Feeds::is_cut_off(Instant now) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -24,6 +25,7 @@ class Feeds {
  public:
   static constexpr Duration kPatience = seconds(8);
   static constexpr Duration kCutOff = seconds(6);  // Less than a lease has without progress.
+  static constexpr Duration kMaxLag = seconds(2);  // Beyond it, nothing is leased.
   static constexpr Duration kWithheld = seconds(60);
   // Three leases in a row take that long to come to nothing.
   static constexpr Duration kFruitless = seconds(30);
@@ -68,7 +70,9 @@ class Feeds {
   [[nodiscard]] bool all_caught_up() const;
   // No member has answered for kCutOff: what machines answer now cannot be seen.
   [[nodiscard]] bool is_cut_off(Instant now) const;
-  // And all were named for that.
+  // Since when every member has had more records than it has fed. None: one was read to its end.
+  [[nodiscard]] std::optional<Instant> behind_since() const;
+  // All members were named for their silence.
   [[nodiscard]] bool all_named() const { return all_named_; }
   // Whoever is to be named at once: it fed nonsense, and was not named for it yet.
   [[nodiscard]] bool has_news() const { return has_news_; }
@@ -86,6 +90,7 @@ class Feeds {
     size_t strangers = 0;    // Of them, as many as a run may have.
     std::set<uint64_t> fed;  // Genuine ones, each once.
     std::string wrong;       // Why it is blamed; empty: it is not.
+    std::optional<Instant> behind_since;
   };
   struct Incomplete {
     Instant since{};

@@ -163,5 +163,17 @@ TEST_F(FeedsTest, WhatWasAcknowledgedIsFed) {
               UnorderedElementsAre(Pair("a", "does not deliver records that it acknowledged")));
 }
 
+TEST_F(FeedsTest, IsBehindOnlyWhileEveryMemberHasMore) {
+  feed("a", {1}, false);
+  EXPECT_FALSE(feeds.behind_since());
+  now += seconds(1);
+  feed("b", {1}, false);
+  now += seconds(1);
+  feed("b", {2}, false);
+  EXPECT_EQ(feeds.behind_since(), now - seconds(1));
+  feed("a", {2}, true);
+  EXPECT_FALSE(feeds.behind_since());
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -53,6 +53,7 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   Item& item = at(index);
   const std::string numeric_class = vote.numeric_class;
   if (item.is_first(vote.machine)) item.first = vote.machine;
+  text_store_.store(vote.responses);
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
   if (classes_.size() < kMostClasses) classes_.insert(numeric_class);
@@ -94,6 +95,7 @@ void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone)
   Item& item = at(index);
   MUSTER_CHECK(!item.is_settled() && votes > 0);
   item.value = std::move(value);
+  text_store_.store(item.value.responses);
   item.votes_at_settling = votes;
   item.trusted_alone = trusted_alone;
   item.is_settled_segment() ? void(paused_.insert(place_of(index))) : void(++settled_);
@@ -107,20 +109,16 @@ void Items::reuse(uint32_t index, Vote value, size_t votes) {
   acknowledge(index);
 }
 
-std::vector<uint32_t> Items::continue_texts() {
-  std::vector<uint32_t> opened;
-  for (const uint32_t place : std::exchange(paused_, {})) {
-    Item& item = items_[place];
-    texts_.advance(item, static_cast<uint32_t>(size()));
-    demand_.refresh(item);
-    if (item.is_settled()) {
-      ++settled_;
-      acknowledge_text(place);
-    } else {
-      opened.push_back(item.index());
-    }
-  }
-  return opened;
+const Item* Items::continue_text() {
+  const uint32_t place = paused_.extract(paused_.begin()).value();
+  Item& item = items_[place];
+  texts_.advance(item, static_cast<uint32_t>(size()));
+  demand_.refresh(item);
+  if (!item.is_settled()) return &item;
+  text_store_.store(item.value.responses);
+  ++settled_;
+  acknowledge_text(place);
+  return nullptr;
 }
 
 void Items::acknowledge_text(uint32_t place) {

@@ -51,8 +51,11 @@ class Items {
   void settle(uint32_t index, Vote value, size_t votes, bool trusted_alone = false);
   // Settles and acknowledges an open item (checked) with an earlier job's value, without a record.
   void reuse(uint32_t index, Vote value, size_t votes);
-  // Replaces each settled segment by the next one, or by the whole text. Returns the new segments.
-  [[nodiscard]] std::vector<uint32_t> continue_texts();
+  // Replaces the first settled segment by the next one, which it returns, or by the whole text.
+  [[nodiscard]] const Item* continue_text();
+  [[nodiscard]] bool has_text_to_continue() const { return !paused_.empty(); }
+  // It has the texts of all votes and values.
+  [[nodiscard]] TextStore& text_store() { return text_store_; }
   // Its record is kept by all stores. A second time changes nothing.
   void acknowledge(uint32_t index);
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.
@@ -100,6 +103,7 @@ class Items {
   FrozenRequests frozen_;
   VoteDemand demand_;
   LongTexts texts_;
+  TextStore text_store_;
   VotingRules rules_, rules_by_machine_;  // The latter where every owner has voted.
   std::vector<Item> items_;
   std::vector<uint32_t> lease_order_;  // Indices, by Item::position.

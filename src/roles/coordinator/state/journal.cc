@@ -36,15 +36,23 @@ void Journal::seal(uint64_t life) {
   outbox_.add(seal, kSealTag);
 }
 
-void Journal::write(const pb::Settled& settled) {
-  pb::Record record = begin_record(key_);
-  *record.mutable_settled() = settled;
-  unsigned_.add(std::move(record), settled.item());
+void Journal::write(const pb::Settled& settled, Responses responses) {
+  unsigned_.emplace_back(settled, std::move(responses));
 }
 
 void Journal::put_due(Instant now, Effects& effects) {
-  for (const Digest& digest : unsigned_.flush(own_batch_key_, keys_, outbox_))
-    unfed_.insert(digest);
+  constexpr size_t kMaxSignedRecords = 1024;  // A takeover writes every settled text again.
+  UnsignedRecords records;
+  for (size_t count = outbox_.size(); count < kMaxSignedRecords && !unsigned_.empty(); ++count) {
+    const auto& [settled, responses] = unsigned_.front();
+    pb::Record record = begin_record(key_);
+    *record.mutable_settled() = settled;
+    for (pb::Response& response : responses.whole())
+      *record.mutable_settled()->add_responses() = std::move(response);
+    records.add(std::move(record), settled.item());
+    unsigned_.pop_front();
+  }
+  for (const Digest& digest : records.flush(own_batch_key_, keys_, outbox_)) unfed_.insert(digest);
   outbox_.send_due(now, effects);
 }
 

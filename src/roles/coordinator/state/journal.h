@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -42,8 +43,8 @@ class Journal {
   void seal(uint64_t life);
   // Of a run of so many items.
   void begin_reading(Instant now, size_t items) { feeds_.begin(now, items); }
-  // The record of a settled item, under this epoch.
-  void write(const pb::Settled& settled);
+  // The record of a settled item, under this epoch. It gets the responses when it is signed.
+  void write(const pb::Settled& settled, Responses responses = {});
 
   struct Acknowledged {
     bool seal = false;
@@ -95,6 +96,7 @@ class Journal {
   [[nodiscard]] bool has_stores() const { return !feeds_.empty(); }
   // They are all silent: what machines answer now cannot be seen.
   [[nodiscard]] bool is_cut_off(Instant now) const { return feeds_.is_cut_off(now); }
+  [[nodiscard]] std::optional<Instant> behind_since() const { return feeds_.behind_since(); }
   [[nodiscard]] bool all_named() const { return feeds_.all_named(); }
   [[nodiscard]] bool all_read() const { return !feeds_.empty() && feeds_.all_caught_up(); }
 
@@ -111,8 +113,8 @@ class Journal {
   pb::JobKey key_;
   const Keys& keys_;
   std::string run_secret_, own_batch_key_;
-  UnsignedRecords unsigned_;  // Settled since the last put_due().
-  Outbox outbox_;             // Tag = item index for settled records; kSealTag.
+  std::deque<std::pair<pb::Settled, Responses>> unsigned_;  // Until the outbox has room.
+  Outbox outbox_;  // Tag = item index for settled records; kSealTag.
   Feeds feeds_;
   std::set<Digest> unfed_;  // Settled records that it wrote and no store has fed back yet.
   std::set<std::string> coordinators_;      // Of the pool.

@@ -45,7 +45,7 @@ Judgement compare_with_value(const Item& item, const Vote& vote) {
 
   const std::span<const Vote* const> others = std::span(votes).subspan(1);
   if (item.generates() && is_same_model(item.value, vote) &&
-      vote.text != tokens_hash(item.value.responses.front())) {
+      vote.text != tokens_hash(item.value.responses.whole().front())) {
     judgement.is_outvoted = is_refuted_text(item, vote, others, judgement.tolerance);
     return judgement;
   }

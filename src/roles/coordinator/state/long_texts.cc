@@ -40,7 +40,7 @@ void LongTexts::advance(Item& item, uint32_t job_items) {
   // Keeping each segment's prefix would take quadratic memory.
   last.earlier_tokens = std::vector<uint32_t>();
   pb::Response& text = open_texts_[place];
-  wire::append_segment(last.value.responses.front(), text);
+  wire::append_segment(last.value.responses.whole().front(), text);
   if (text.continues()) {
     item.segment = last.segment + 1;
     item.previous = &last;

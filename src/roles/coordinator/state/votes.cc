@@ -125,10 +125,11 @@ bool is_approximate(const std::string& numeric_class) {
 bool agree(const Vote& a, const Vote& b, double tolerance) {
   if (!is_same_model(a, b)) return false;
   const bool exactly = a.numeric_class == b.numeric_class && !is_approximate(a.numeric_class);
-  return std::equal(a.responses.begin(), a.responses.end(), b.responses.begin(), b.responses.end(),
-                    [&](const pb::Response& x, const pb::Response& y) {
-                      return exactly ? agree_exactly(x, y) : agree_nearly(x, y, tolerance);
-                    });
+  return a.responses.compare_with(b.responses, [&](const auto& ours, const auto& theirs) {
+    return std::ranges::equal(ours, theirs, [&](const pb::Response& x, const pb::Response& y) {
+      return exactly ? agree_exactly(x, y) : agree_nearly(x, y, tolerance);
+    });
+  });
 }
 
 std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::Response& b) {
@@ -140,7 +141,10 @@ std::optional<uint32_t> first_different_token(const pb::Response& a, const pb::R
 
 Deviation deviation(const Vote& vote, const Vote& value, double tolerance) {
   const auto &a = vote.responses, &b = value.responses;
-  Deviation out{.same_bits = std::equal(a.begin(), a.end(), b.begin(), b.end(), agree_exactly)};
+  const auto has_same_bits = [](const auto& x, const auto& y) {
+    return std::ranges::equal(x, y, agree_exactly);
+  };
+  Deviation out{.same_bits = a.compare_with(b, has_same_bits)};
   const bool exactly =
       vote.numeric_class == value.numeric_class && !is_approximate(vote.numeric_class);
   for (size_t i = 0; i < std::min(a.size(), b.size()); ++i) {
@@ -161,7 +165,7 @@ std::string difference(const Vote& odd_vote, const Vote& other_votes) {
     return "it loaded different model files: SHA-256 " + odd_vote.model_digest.substr(0, 12) +
            ", others " + other_votes.model_digest.substr(0, 12);
   }
-  const auto &odd = odd_vote.responses, &others = other_votes.responses;
+  const auto odd = odd_vote.responses.whole(), others = other_votes.responses.whole();
   if (odd.size() != others.size()) return "it returned a different number of answers";
   if (odd.size() == 1 && is_generation(odd[0])) return generation_difference(odd[0], others[0]);
   size_t most = 0;

@@ -8,6 +8,7 @@
 #include "base/digest.h"
 #include "roles/coordinator/state/tolerance.h"
 #include "roles/role.h"
+#include "roles/text_store.h"
 
 namespace muster::roles::coordinator {
 
@@ -17,8 +18,8 @@ struct Vote {
   std::string owner;  // Votes of one owner count once where owners must be distinct.
   Digest digest;      // Of its record.
   std::string numeric_class;
-  std::vector<pb::Response> responses;  // One per request.
-  std::string model_digest;             // Of what it was computed from; empty: not said.
+  Responses responses;       // One per request.
+  std::string model_digest;  // Of what it was computed from; empty: not said.
   bool is_late = false;  // Its machine's turn was over: it could have waited to see who else votes.
   double tolerance = 0;  // As its engine measured it; 0: not measured.
   uint64_t choices = 0;  // Identifies the choices that the metrics take from its responses.
