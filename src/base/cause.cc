@@ -24,6 +24,8 @@ std::string to_string(Cause cause) {
       return "too few voters";
     case Cause::kYielding:
       return "yielding";
+    case Cause::kQueued:
+      return "queued";
     case Cause::kUnloadedWhenIdle:
       return "unloaded when idle";
     case Cause::kGpuFault:

@@ -21,6 +21,7 @@ enum class Cause : uint8_t {
   kNoSuitableMachine,
   kTooFewVoters,  // The job is in its --quorum_wait.
   kYielding,      // The machine gives way to its owner, which is no fault.
+  kQueued,        // The job waits behind its researcher's earlier jobs.
   kUnloadedWhenIdle,
   kGpuFault,  // A card is lost, or lacks the memory for a single request.
   kNoServer,

@@ -316,6 +316,7 @@ const std::vector<Bound> kListedBounds = {
     task_name("ItemsCommitted.task"),
     name("ChargeNoted.machine"),
     names("WantWorkers.released", kMachines),
+    names("WantWorkers.late", kMachines),
     list("Lend.loans", kMachines),
     names("Lend.quarantined", kMachines),
     names("Lend.retiring", kMachines),
