@@ -346,6 +346,7 @@ const std::vector<Bound> kListedBounds = {
     list("Grant.items", kMostLeaseItems),
     binary("Grant.batch_key"),
     text("LeaseFailed.message"),
+    list("LeaseFailed.unanswered", kMostLeaseItems),
     // Stores.
     list("Put.records", kDigests),
     {"PutDone.digests", kBinary, kDigests},
