@@ -9,7 +9,7 @@ from typing import Any, NoReturn
 from muster.engine.backend import Backend
 from muster.engine.base.errors import Code, EngineError, as_engine_error, printable
 from muster.engine.base.options import DEVICES, DTYPES, MODEL_OPTIONS, Options
-from muster.engine.base.requests import KINDS, Request, parse_protocol_request, to_protocol
+from muster.engine.base.requests import KINDS, Request, parse_protocol_requests, to_protocol
 from muster.engine.channel import Channel
 from muster.engine.cores import set_process_name
 from muster.engine.lease import Answer, Lease
@@ -92,7 +92,7 @@ class _Session:
             match item:
                 case {"id": int(number), "requests": list(requests)}:
                     try:
-                        parsed[number] = [parse_protocol_request(request) for request in requests]
+                        parsed[number] = parse_protocol_requests(requests)
                     except EngineError as error:
                         self._send_failure(number, error)
                 case _:

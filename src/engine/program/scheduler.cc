@@ -58,9 +58,10 @@ std::vector<Answer> Scheduler::step(const Progress& progress) {
   return std::exchange(answers_, {});
 }
 
-void Scheduler::open(const Item& item) {
+void Scheduler::open(const Item& item, const Progress& progress) {
   OpenItem opened{.responses = std::vector<Response>(item.requests.size())};
   for (size_t index = 0; index < item.requests.size(); ++index) {
+    progress(item.id);  // Each choice tokenizes the context again, which can take seconds.
     const auto enqueue_one = [&](const auto& one) {
       return enqueue({item.id, index}, one, opened);
     };
@@ -112,8 +113,7 @@ std::vector<Scheduler::Task> Scheduler::next_batch(const Progress& progress) {
   size_t new_tokens = 0;
   while (new_tokens < kMaxBatchFactor * efficient && batch.size() < kMaxBatchWindows) {
     for (; tasks_.empty() && !waiting_.empty(); waiting_.pop_front()) {
-      progress(waiting_.front().id);
-      open(waiting_.front());
+      open(waiting_.front(), progress);
     }
     if (tasks_.empty()) break;
     const Window& next = tasks_.front().window;

@@ -55,7 +55,7 @@ class Scheduler {
     RequestId id;
     Window window;
   };
-  void open(const Item& item);
+  void open(const Item& item, const Progress& progress);
   // Queues the work for a request, and counts it in `item`.
   Status enqueue(RequestId id, const LoglikelihoodRequest& request, OpenItem& item);
   Status enqueue(RequestId id, const RollingRequest& request, OpenItem& item);

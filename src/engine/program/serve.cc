@@ -33,7 +33,12 @@ Json failure_message(int64_t id, const Error& error) {
 
 Result<std::vector<Request>> requests_in(const Json& item) {
   std::vector<Request> requests;
-  for (const Json& value : get_or_null(item, "requests")) {
+  Json context;  // Of the latest pair that has one.
+  for (Json value : get_or_null(item, "requests")) {
+    if (value.is_array() && !value.empty()) {
+      if (value[0].is_null()) value[0] = context;
+      context = value[0];
+    }
     MUSTER_TRY(Request request, parse_protocol_request(value));
     requests.push_back(std::move(request));
   }

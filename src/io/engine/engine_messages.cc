@@ -16,6 +16,9 @@
 namespace muster::io {
 namespace {
 
+// Of the contexts that the choices of one item repeat. With more, a lease might not fit a frame.
+constexpr size_t kMaxRepeatedBytes = 128U << 10;
+
 // 63 bits of the item's digest, so that every voter samples with the same noise.
 uint64_t noise_seed_of(const pb::ItemRequests& item) {
   uint64_t seed = 0;
@@ -60,14 +63,6 @@ Json generate_message(const eval::Request& request, const pb::ItemRequests& item
   }
   if (!item.drafts().empty()) add_drafts_to_check(item, message);
   return message;
-}
-
-Json request_message(const eval::Request& request, const pb::ItemRequests& item) {
-  if (request.kind == eval::Kind::kGenerate) return generate_message(request, item);
-  if (request.kind == eval::Kind::kRolling) {
-    return {{"kind", "rolling"}, {"text", request.continuation}};
-  }
-  return Json::array({request.context, request.continuation});
 }
 
 bool is_token_count(const Json& value) {
@@ -165,8 +160,19 @@ Json load_message(const pb::ModelPin& pin, const ModelFolders& folders) {
 
 Json item_message(const roles::ScoreItem& item) {
   Json requests = Json::array();
-  for (const eval::Request& request : wire::unpack_requests(item.requests.requests())) {
-    requests.push_back(request_message(request, item.requests));
+  const std::vector<eval::Request> unpacked = wire::unpack_requests(item.requests.requests());
+  for (const std::string* previous = nullptr; const eval::Request& request : unpacked) {
+    if (request.kind == eval::Kind::kGenerate) {
+      requests.push_back(generate_message(request, item.requests));
+    } else if (request.kind == eval::Kind::kRolling) {
+      requests.push_back({{"kind", "rolling"}, {"text", request.continuation}});
+    } else {
+      const bool is_omitted = request.context.size() * unpacked.size() > kMaxRepeatedBytes &&
+                              previous != nullptr && *previous == request.context;
+      requests.push_back(
+          Json::array({is_omitted ? Json() : Json(request.context), request.continuation}));
+      previous = &request.context;
+    }
   }
   return {{"id", item.id}, {"requests", std::move(requests)}};
 }

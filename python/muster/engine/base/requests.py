@@ -250,3 +250,19 @@ def parse_protocol_request(value: object) -> Request:
         case {"kind": "generate"}:
             return _parse_pool_generate_request(_as_fields(value))
     raise EngineError(Code.DATA_LOSS, "a request must be [context, continuation], or of kind rolling or generate")
+
+
+def parse_protocol_requests(values: list[object]) -> list[Request]:
+    """Reads the requests of one item. A null context is that of the previous pair."""
+    requests: list[Request] = []
+    context: str | None = None
+    for value in values:
+        match value:
+            case [None, continuation]:
+                request = parse_protocol_request([context, continuation])
+            case _:
+                request = parse_protocol_request(value)
+        if isinstance(request, Loglikelihood):
+            context = request.context
+        requests.append(request)
+    return requests
