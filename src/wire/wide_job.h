@@ -9,14 +9,16 @@ namespace muster::wire {
 
 bool is_wide(const pb::JobRequest& request);
 bool is_wide(const pb::ResolvedTasks& tasks);
+// More than 256.
+bool has_many_tasks(const pb::JobRow& row);
 
 // A copy without the request's tasks and groups, and without `result` and `partial`. Its cost does
 // not depend on them.
 pb::JobRow without_tasks(const pb::JobRow& row);
 
-// The row itself, unless it has more than 256 tasks. Otherwise it has `abridged`, and only the
-// first few tasks and groups of the request and of the scores. The request's last task is then a
-// phrase such as "and 2492 more", so that no client of any release presents the list as complete.
+// The row itself, unless it has many tasks. Otherwise it has `abridged`, only the first few tasks
+// and their scores, and no scores of groups. The request's last task is then a phrase such as
+// "and 2492 more", so that no client of any release presents the list as complete.
 pb::JobRow abridged(const pb::JobRow& row);
 
 }  // namespace muster::wire
