@@ -12,7 +12,7 @@ namespace muster::host {
 using roles::Event;
 
 Driver::Driver(std::string machine, const Ports& ports)
-    : machine_(std::move(machine)), ports_(ports) {}
+    : machine_(std::move(machine)), ports_(ports), fragments_(ports.net) {}
 
 void Driver::add_role(pb::Role name, std::unique_ptr<roles::Role> role) {
   roles_[name].role = std::move(role);
@@ -32,13 +32,31 @@ void Driver::receive(Instant now, pb::Envelope envelope) {
   }
   if (!wire::may_say(envelope.from().role(), envelope.to().role(), envelope.body_case())) return;
   if (envelope.has_pool_state()) say_seen(envelope.pool_state());
-  route_local(std::move(envelope));
+  if (envelope.has_fragment() || envelope.has_fragments_received()) {
+    take_fragment(now, envelope);
+  } else {
+    route_local(std::move(envelope));
+  }
   drain(now);
+}
+
+void Driver::take_fragment(Instant now, const pb::Envelope& envelope) {
+  if (!roles_.contains(envelope.to().role())) return;
+  auto message = envelope.has_fragment() ? fragments_.on_fragment(now, envelope)
+                                         : fragments_.on_received(now, envelope);
+  if (message) return route_local(*std::move(message));
+  if (envelope.to().role() != pb::ROLE_SERVER) return;
+  // On a slow connection, the sender's own heartbeat waits behind its fragments.
+  pb::Envelope heartbeat = wire::envelope_to_server();
+  *heartbeat.mutable_from() = envelope.from();
+  heartbeat.mutable_heartbeat();
+  route_local(std::move(heartbeat));
 }
 
 void Driver::tick(Instant now) {
   notice_pause(now);
   beat(now);
+  fragments_.tick(now);
   for (auto& [name, hosted] : roles_) {
     if (!hosted.wake_at || *hosted.wake_at > now) continue;
     hosted.wake_at.reset();
@@ -48,8 +66,8 @@ void Driver::tick(Instant now) {
 }
 
 std::optional<Instant> Driver::wake_at() const {
-  std::optional<Instant> earliest;
-  if (line_up_) earliest = beat_due_;
+  std::optional<Instant> earliest = fragments_.wake_at();
+  if (line_up_ && (!earliest || beat_due_ < *earliest)) earliest = beat_due_;
   for (const auto& [name, hosted] : roles_) {
     if (hosted.wake_at && (!earliest || *hosted.wake_at < *earliest)) earliest = hosted.wake_at;
   }
@@ -57,7 +75,7 @@ std::optional<Instant> Driver::wake_at() const {
 }
 
 size_t Driver::pending() const {
-  size_t count = 0;
+  size_t count = fragments_.pending();
   for (const auto& [name, hosted] : roles_) count += hosted.role->pending() + hosted.waiting.size();
   return count;
 }
@@ -83,7 +101,8 @@ void Driver::step(Instant now, const Pending& pending) {
   auto found = roles_.find(pending.role);
   if (found == roles_.end()) return;
   Hosted& hosted = found->second;
-  if (const auto* stored = std::get_if<roles::Stored>(&pending.event)) release(hosted, *stored);
+  if (const auto* stored = std::get_if<roles::Stored>(&pending.event))
+    release(now, hosted, *stored);
   step_role(now, pending, hosted);
   if (checks_) hosted.role->check();
 }
@@ -91,7 +110,7 @@ void Driver::step(Instant now, const Pending& pending) {
 // No message ends a process.
 void Driver::step_role(Instant now, const Pending& pending, Hosted& hosted) {
   try {
-    execute(pending.role, hosted, hosted.role->step(now, pending.event));
+    execute(now, pending.role, hosted, hosted.role->step(now, pending.event));
   } catch (const std::exception& error) {
     ports_.console->note(
         pending.role,
@@ -101,13 +120,13 @@ void Driver::step_role(Instant now, const Pending& pending, Hosted& hosted) {
 }
 
 // What waited for the write leaves when it is durable, and is dropped when it may not be.
-void Driver::release(Hosted& hosted, const roles::Stored& stored) {
+void Driver::release(Instant now, Hosted& hosted, const roles::Stored& stored) {
   auto waiting = hosted.waiting.extract(stored.id);
   if (waiting.empty() || stored.outcome != roles::Outcome::kDone) return;
-  for (pb::Envelope& envelope : waiting.mapped()) send(std::move(envelope));
+  for (pb::Envelope& envelope : waiting.mapped()) send(now, std::move(envelope));
 }
 
-void Driver::execute(pb::Role name, Hosted& hosted, roles::Effects effects) {
+void Driver::execute(Instant now, pb::Role name, Hosted& hosted, roles::Effects effects) {
   for (const auto& note : effects.notes) ports_.console->note(name, note);
   for (auto& count : effects.counts) ++counted_.counts[{count.what, std::move(count.of)}];
   for (const Duration took : effects.acknowledged) counted_.acknowledged.add(took);
@@ -119,7 +138,7 @@ void Driver::execute(pb::Role name, Hosted& hosted, roles::Effects effects) {
     if (out.after != 0) {
       hosted.waiting[out.after].push_back(std::move(out.envelope));
     } else {
-      send(std::move(out.envelope));
+      send(now, std::move(out.envelope));
     }
   }
   for (auto& commit : effects.commits) ports_.database->commit(name, std::move(commit));
@@ -153,10 +172,10 @@ void Driver::execute(pb::Role name, const roles::Command& command) {
              command);
 }
 
-void Driver::send(pb::Envelope envelope) {
+void Driver::send(Instant now, pb::Envelope envelope) {
   const pb::Address& to = envelope.to();
   const bool here = to.machine() == machine_ && roles_.contains(to.role());
-  here ? route_local(std::move(envelope)) : ports_.net->send(std::move(envelope));
+  here ? route_local(std::move(envelope)) : fragments_.send(now, std::move(envelope));
 }
 
 void Driver::route_local(pb::Envelope envelope) {
@@ -183,7 +202,11 @@ void Driver::say_seen(const pb::PoolState& state) {
 }
 
 void Driver::watch_line(Instant now, const Event& event) {
+  if (const auto* joined = std::get_if<roles::NodeJoined>(&event))
+    fragments_.forget(joined->machine);
+  if (const auto* left = std::get_if<roles::NodeLeft>(&event)) fragments_.forget(left->machine);
   if (std::holds_alternative<roles::LineDown>(event)) {
+    fragments_.clear();
     line_up_ = false;
     if (may_leave_) std::exchange(may_leave_, nullptr)();
   }
@@ -199,6 +222,7 @@ void Driver::notice_pause(Instant now) {
   const auto due = wake_at();
   if (!due || now - *due < roles::kPauseNoticed) return;
   beat_due_ = now;
+  fragments_.tick(now);
   for (auto& [name, hosted] : roles_) {
     if (hosted.wake_at) hosted.wake_at = std::max(*hosted.wake_at, now);
     queue_.push_back({name, roles::Resumed{}});

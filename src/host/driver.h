@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "host/fragments.h"
 #include "host/measures.h"
 #include "host/ports.h"
 #include "roles/role.h"
@@ -65,10 +66,11 @@ class Driver {
   void drain(Instant now);
   void step(Instant now, const Pending& pending);
   void step_role(Instant now, const Pending& pending, Hosted& hosted);
-  void release(Hosted& hosted, const roles::Stored& stored);
-  void execute(pb::Role name, Hosted& hosted, roles::Effects effects);
+  void release(Instant now, Hosted& hosted, const roles::Stored& stored);
+  void execute(Instant now, pb::Role name, Hosted& hosted, roles::Effects effects);
   void execute(pb::Role name, const roles::Command& command);
-  void send(pb::Envelope envelope);
+  void send(Instant now, pb::Envelope envelope);
+  void take_fragment(Instant now, const pb::Envelope& envelope);
   void route_local(pb::Envelope envelope);
   void say_seen(const pb::PoolState& state);
   void watch_line(Instant now, const roles::Event& event);
@@ -78,6 +80,7 @@ class Driver {
 
   std::string machine_;
   Ports ports_;
+  Fragments fragments_;
   std::map<pb::Role, Hosted> roles_;
   // Empty between calls, each of which drains it: it has what one event makes the roles of this
   // process say to each other, and nobody else can add to it meanwhile.

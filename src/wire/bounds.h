@@ -14,7 +14,7 @@ namespace muster::wire {
 // is passed on with an address more never meets that.
 constexpr size_t kMaxEnvelopeBytes = 1u << 20;
 // A larger envelope travels in fragments (host/fragments.h). A reply to a client travels whole.
-constexpr size_t kMaxMessageBytes = 32U << 20, kFragmentBytes = 64U << 10;
+constexpr size_t kMaxMessageBytes = 32U << 20, kFragmentBytes = 32U << 10;
 // Two of the bounds below that others keep to.
 constexpr size_t kMostLeaseItems = 64;
 constexpr size_t kMostClasses = 8;  // Numeric classes of a job.

@@ -85,7 +85,8 @@ class SendQueue {
     [[nodiscard]] bool empty() const { return control.empty() && bulk.empty(); }
   };
   static bool is_bulk(const pb::Envelope& envelope) {
-    return envelope.has_put() || envelope.has_feed() || envelope.has_grant();
+    return envelope.has_put() || envelope.has_feed() || envelope.has_grant() ||
+           envelope.has_fragment();
   }
   [[nodiscard]] bool has_room(const std::string& sender, size_t bytes) const {
     if (sender.empty()) return bytes_ + bytes <= kMaxBytes;
