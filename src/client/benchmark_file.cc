@@ -135,8 +135,9 @@ std::vector<std::string> unused_option_notes(const eval::TaskData& task,
   return notes;
 }
 
-Status add_benchmark(const Path& path, const Json& overrides, const eval::TaskOptions& options,
+Status add_benchmark(const std::string& typed, const Json& overrides, eval::TaskOptions options,
                      Benchmarks& all) {
+  const Path path = expanded(typed);
   MUSTER_TRY(const Path task_file, find_task_file(path));
   MUSTER_TRY(const files::Settings settings, read_benchmark_settings(task_file, overrides));
   const std::string name =
@@ -145,6 +146,7 @@ Status add_benchmark(const Path& path, const Json& overrides, const eval::TaskOp
     return fail(Code::kUnsupported, path.string() + ": an earlier file has the task name " + name +
                                         " too; rename one, or set 'name' in its task file");
   }
+  options.num_fewshot = options.fewshot_of(options.task_fewshot.contains(name) ? name : typed);
   MUSTER_TRY(const auto file, read_document_file(path, settings, std::nullopt));
   if (!task_file.empty()) add_file_notes(path, {"settings from " + task_file.string()}, all);
   add_file_notes(path, file.notes, all);
@@ -171,7 +173,7 @@ Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const 
                                    const eval::TaskOptions& options) {
   Benchmarks all;
   for (const std::string& path : paths) {
-    MUSTER_TRY_STATUS(add_benchmark(expanded(path), overrides, options, all));
+    MUSTER_TRY_STATUS(add_benchmark(path, overrides, options, all));
   }
   const bool generates = std::ranges::any_of(all.tasks, [](const eval::TaskData& task) {
     return task.scoring.output == eval::Output::kGenerate;

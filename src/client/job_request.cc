@@ -111,10 +111,12 @@ Status set_selected_tasks(const RunOptions& run, pb::JobRequest& request) {
     return {};
   }
   MUSTER_TRY(const eval::Selection selection, eval::select_tasks(run.tasks));
+  const eval::TaskOptions options = wire::task_options(request);
   for (const std::string& name : selection.tasks) {
     MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    MUSTER_TRY_STATUS(eval::resolve_fewshot(*task, run.num_fewshot));
-    if (!run.num_fewshot && has_unbundled_default(*task)) request.set_default_fewshot(true);
+    MUSTER_TRY_STATUS(eval::resolve_fewshot(*task, options));
+    if (!options.fewshot_of(name) && has_unbundled_default(*task))
+      request.set_default_fewshot(true);
     request.add_tasks(name);
   }
   for (const std::string& name : selection.groups) request.add_groups(name);

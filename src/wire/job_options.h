@@ -52,7 +52,7 @@ struct JobOption {
   // build_all_requests(), and in its results file.
   bool is_prompt_argument = false;
   bool follows_template = false;  // A switch that needs a chat template, and is then on by default.
-  bool is_private = false;        // A text that only the readers of the job's prompts may see.
+  bool is_private = false;        // Only the readers of the job's prompts may see the value.
 
   [[nodiscard]] std::string flag() const { return std::string("--") + key; }
   // Such as "JobRequest.repeats".
@@ -160,6 +160,18 @@ inline constexpr JobOption kJobOptions[] = {
     {.field = "num_fewshot",
      .type = JobOption::Type::kNumber,
      .comparison = JobOption::Comparison::kInResult},
+    // --num_fewshot sets it too.
+    {.field = "task_fewshot",
+     .type = JobOption::Type::kObject,
+     .bound = 4096,
+     .comparison = JobOption::Comparison::kInResult,
+     .is_in_api = true},
+    // It can name files and repositories, so only a client builds tasks with it.
+    {.field = "metadata",
+     .type = JobOption::Type::kObject,
+     .bound = 4096,
+     .phrase = "metadata {text}",
+     .is_private = true},
 };
 
 // A text as it is, and any other value as JSON.

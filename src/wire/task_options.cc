@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
+#include "wire/most_asked.h"
 #include "wire/route.h"
 
 namespace muster::wire {
@@ -31,7 +33,54 @@ eval::TaskOptions task_options(const pb::JobRequest& request) {
   if (request.has_num_fewshot()) options.num_fewshot = request.num_fewshot();
   if (request.has_fewshot_seed()) options.fewshot_seed = request.fewshot_seed();
   if (request.has_sampling_seed()) options.sampling_seed = request.sampling_seed();
+  options.task_fewshot = eval::shots_by_task(named_shots(request).value_or(eval::NamedShots()));
   return options;
+}
+
+Result<eval::NamedShots> named_shots(const pb::JobRequest& request) {
+  constexpr size_t kMaxNames = 64;
+  const std::string& text = request.task_fewshot();
+  if (text.empty()) return eval::NamedShots();
+  const Json named = parse_json(text, text.size()).value_or(Json());
+  const auto is_count = [](const Json& value) {
+    return value.is_number_integer() && value >= 0 && value <= kMostShots;
+  };
+  if (named.is_object() && named.size() <= kMaxNames &&
+      std::all_of(named.begin(), named.end(), is_count))
+    return named.get<eval::NamedShots>();
+  return fail(Code::kInvalidArgument,
+              "at most 64 tasks or groups can have their own number of examples, each 0 to 100");
+}
+
+Error unselected_shots_error(const std::string& name) {
+  return {Code::kInvalidArgument,
+          "--num_fewshot names '" + printable(name) +
+              "', which --tasks does not select; correct or remove the name"};
+}
+
+Status check_fewshot(const pb::JobRequest& request) {
+  if (request.num_fewshot() < 0 || request.num_fewshot() > kMostShots)
+    return fail(Code::kInvalidArgument, "--num_fewshot must be 0 to 100");
+  MUSTER_TRY(const eval::NamedShots named, named_shots(request));
+  if (!route_of(request).is_built_in()) return {};
+  const std::vector<std::string> names(request.tasks().begin(), request.tasks().end());
+  for (const auto& [name, shots] : named) {
+    if (!eval::selects_any(name, names)) return fail(unselected_shots_error(name));
+  }
+  const eval::TaskOptions options = task_options(request);
+  for (const eval::Task& task : eval::tasks()) {
+    if (std::ranges::count(names, task.name) > 0)
+      MUSTER_TRY_STATUS(eval::resolve_fewshot(task, options));
+  }
+  return {};
+}
+
+std::string fewshot_text(const pb::JobRequest& request) {
+  std::string text;
+  for (const auto& [name, shots] : named_shots(request).value_or(eval::NamedShots()))
+    text.append(",").append(name).append("=").append(std::to_string(shots));
+  if (request.has_num_fewshot()) text.append(",").append(std::to_string(request.num_fewshot()));
+  return text.empty() ? text : text.substr(1);
 }
 
 std::optional<bool> enables_thinking(const pb::JobRequest& request) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 
@@ -10,6 +11,23 @@
 namespace muster::wire {
 
 eval::TaskOptions task_options(const pb::JobRequest& request);
+
+// The request's `task_fewshot`. kInvalidArgument unless it maps at most 64 names to valid numbers.
+Result<eval::NamedShots> named_shots(const pb::JobRequest& request);
+
+// For a name in `task_fewshot` that selects none of the tasks.
+Error unselected_shots_error(const std::string& name);
+
+// Whether the request's numbers of examples are valid. Built-in tasks must also have that many
+// examples, and each name must select one of them.
+Status check_fewshot(const pb::JobRequest& request);
+
+// The value of --num_fewshot, such as "5" or "hellaswag=10,mmlu=5,0". Empty: none was given.
+std::string fewshot_text(const pb::JobRequest& request);
+
+// How long a call may wait for lm-eval to resolve a job's tasks. The coordinator ends a child that
+// makes no progress much sooner, so this only guards against a coordinator that hangs.
+inline constexpr std::chrono::seconds kMaxResolveWait{3600};
 
 // enable_thinking among the arguments of the chat template, if it is given.
 std::optional<bool> enables_thinking(const pb::JobRequest& request);

@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "cli/flags/benchmark_flags.h"
+#include "cli/flags/fewshot_flag.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/run_plan.h"
@@ -79,13 +80,14 @@ Status print_built_in_requests(const RequestsOptions& options,
     MUSTER_TRY(const eval::TaskData data,
                eval::build_task(*task, task_options, source ? *source : eval::no_data()));
     const bool lacks_examples =
-        !task_options.num_fewshot && data.num_fewshot < task->default_fewshot;
+        !task_options.fewshot_of(name) && data.num_fewshot < task->default_fewshot;
     const std::string note =
         lacks_examples ? "these prompts have no examples; for those of 'muster run', pass "
                          "--num_fewshot " +
                              std::to_string(task->default_fewshot)
                        : data.note;
-    for (const std::string& text : {note, eval::fewshot_note(*task, task_options.num_fewshot)}) {
+    for (const std::string& text :
+         {note, eval::fewshot_note(*task, task_options.fewshot_of(name))}) {
       if (!text.empty()) print_requests_note(std::string(name).append(": ").append(text));
     }
     print_task_requests(data);
@@ -138,6 +140,9 @@ Status print_requests(const RequestsOptions& options) {
   MUSTER_TRY(const TaskWords words, split_task_words(options.run.tasks, options.benchmark));
   MUSTER_TRY(const eval::TaskOptions task_options, resolve_task_options(options));
   MUSTER_TRY(const auto files, load_benchmarks(words.files, options.benchmark, task_options));
+  TaskSources sources{.built_in = words.built_in, .files = words.files};
+  for (const eval::TaskData& file : files) sources.files.push_back(file.task);
+  MUSTER_TRY_STATUS(divide_task_fewshot(options.run, sources));
   if (!words.built_in.empty()) {
     MUSTER_TRY_STATUS(print_built_in_requests(options, words.built_in, task_options));
   }
@@ -162,16 +167,17 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
       ->add_option("--limit", options->run.limit,
                    "Print only the first N items, or that fraction if N is below 1")
       ->check(number_between(1e-9, 1e9));
-  command
-      ->add_option("--num_fewshot", options->run.num_fewshot,
-                   "The number of examples in each prompt")
-      ->type_name("N")
-      ->check(CLI::Range(0, 1'000'000));
+  add_fewshot_flag(*command, "--num_fewshot", options->run);
   command->add_option("--seed", options->lm_eval.seed, "The seed, as for 'muster run'")
       ->type_name("SEED");
   command
       ->add_option("--gen_kwargs", options->lm_eval.gen_kwargs,
                    "The settings for generating text, as for 'muster run'")
+      ->type_name("ARGS")
+      ->allow_extra_args(false);
+  command
+      ->add_option("--metadata", options->lm_eval.metadata,
+                   "Arguments for tasks of lm-eval, as for 'muster run'")
       ->type_name("ARGS")
       ->allow_extra_args(false);
   add_data_dir_flag(*command, options->data);
@@ -187,7 +193,8 @@ void add_requests_command(CLI::App& app, Commands& commands, OpenDataSource open
     flags.llm_names = {flags.llm_name};
     const ChatFlags& chat = flags.chat;
     const bool is_plain = flags.llm_name.empty() && flags.model_args.empty() &&
-                          chat.options.empty() && chat.local.include_path.empty();
+                          flags.metadata.empty() && chat.options.empty() &&
+                          chat.local.include_path.empty();
     return is_plain ? print_requests(*options) : print_model_requests(*options);
   };
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "cli/flags/fewshot_flag.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/task_flags.h"
@@ -40,7 +41,6 @@ constexpr OtherFlag kOtherFlags[] = {
     {"--cache_requests", "", Takes::kOptionalValue, Verdict::kNote,
      "the pool builds the prompts itself"},
     {"--check_integrity", "", Takes::kNothing, Verdict::kNote, "muster runs no tests of tasks"},
-    {"--metadata", "", Takes::kManyValues, Verdict::kNote, "no built-in task reads metadata"},
     {"--verbosity", "-v", Takes::kOneValue, Verdict::kNote,
      "'muster why JOB' shows the details of a job"},
     {"--write_out", "-w", Takes::kNothing, Verdict::kNote,
@@ -62,7 +62,8 @@ constexpr OtherFlag kOtherFlags[] = {
 constexpr std::string_view kAppliedFlags[] = {
     "--model",       "--model_args",  "--tasks",        "--limit",
     "--num_fewshot", "--output_path", "--log_samples",  "--predict_only",
-    "--seed",        "--gen_kwargs",  "--include_path", "--confirm_run_unsafe_code"};
+    "--seed",        "--gen_kwargs",  "--include_path", "--confirm_run_unsafe_code",
+    "--metadata"};
 
 void add_other_flag(CLI::App& command, const OtherFlag& flag, LmEvalFlags& flags) {
   const std::string name(flag.name);
@@ -112,13 +113,7 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
         return positive ? "" : "must be more than 0: a number of items, or a fraction below 1";
       })
       ->group(kModelGroup);
-  command
-      .add_option("-f,--num_fewshot", run.num_fewshot,
-                  "The number of examples in each prompt (default: lm-eval's for each task)")
-      ->type_name("N")
-      ->take_last()
-      ->check(CLI::Range(0, 1'000'000))
-      ->group(kModelGroup);
+  add_fewshot_flag(command, "-f,--num_fewshot", run)->group(kModelGroup);
   command
       .add_option("--seed", flags.seed,
                   "The seed for few-shot examples and for sampling, or lm-eval's four seeds, of "
@@ -130,6 +125,12 @@ void add_task_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& r
       .add_option("--gen_kwargs", flags.gen_kwargs,
                   "Settings for tasks that generate text, as KEY=VALUE pairs or a JSON object: " +
                       eval::applied_settings())
+      ->type_name("ARGS")
+      ->group(kModelGroup);
+  command
+      .add_option("--metadata", flags.metadata,
+                  "Arguments for tasks of lm-eval, as KEY=VALUE pairs or a JSON object, such as "
+                  "RULER's max_seq_lengths=[4096,8192]. This machine then builds those tasks")
       ->type_name("ARGS")
       ->group(kModelGroup);
 }

@@ -20,7 +20,7 @@ struct LmEvalFlags {
   std::string model = "hf";
   std::vector<std::string> model_args;
   std::string seed;
-  std::vector<std::string> gen_kwargs;
+  std::vector<std::string> gen_kwargs, metadata;
   std::string output_path;
   bool log_samples = false;
   // The flags that are not applied, by long name, with their last value.

@@ -8,9 +8,13 @@
 #include <utility>
 
 #include "cli/flags/arguments.h"
+#include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
+#include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
 #include "wire/job_options.h"
+#include "wire/model/capabilities.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -161,12 +165,57 @@ TEST(LmEvalFlags, EverySpellingGivesTheSameJob) {
   }
 }
 
+TEST(LmEvalFlags, TheNarrowestNameSetsATasksShots) {
+  const auto run = parse_with_model("-f 7 -f mmlu_stem=2,mmlu=5,1,mmlu_anatomy=0,arc_*=25").run;
+  const pb::JobRequest request = client::job_options_of(run);
+  const eval::TaskOptions options = wire::task_options(request);
+  const eval::NamedShots expected = {{"mmlu_anatomy", 0},
+                                     {"mmlu_astronomy", 2},
+                                     {"mmlu_marketing", 5},
+                                     {"arc_easy", 25},
+                                     {"piqa", 1}};
+  for (const auto& [task, shots] : expected) EXPECT_EQ(options.fewshot_of(task), shots) << task;
+  EXPECT_EQ(wire::fewshot_text(request), "arc_*=25,mmlu=5,mmlu_anatomy=0,mmlu_stem=2,1");
+  EXPECT_TRUE(wire::needs_of(request).features[pb::FEATURE_TASK_OPTIONS]);
+}
+
+TEST(LmEvalFlags, MalformedShotsAreRefused) {
+  for (const std::string value :
+       {"x", "1,2", "a=1,a=2", "=1", "a=", "a=-1", "a=1.5", "a=101", "\xff=1"}) {
+    EXPECT_THROW(parse_with_model("-f " + value), CLI::ValidationError) << value;
+  }
+}
+
+TEST(LmEvalFlags, EachJobGetsTheShotsOfItsOwnTasks) {
+  const auto run = parse_with_model("-f arc_*=1,drop=2,mmlu=3,quiz.csv=4").run;
+  TaskSources sources{{"arc_easy", "mmlu_anatomy"}, {"arc_de", "drop"}, {"quiz.csv"}};
+  const JobShots shots = divide_task_fewshot(run, sources).value();
+  EXPECT_EQ(shots.built_in, R"({"arc_*":1,"mmlu":3})");
+  EXPECT_EQ(shots.lm_eval, R"({"arc_*":1,"drop":2})");
+  sources.lm_eval.clear();
+  EXPECT_THAT(divide_task_fewshot(run, sources).error().message, HasSubstr("'drop'"));
+}
+
+TEST(LmEvalFlags, MetadataHasTheTypesOfLmEval) {
+  const auto read = [](const std::string& words) {
+    Parsed parsed = parse_with_model("--metadata " + words);
+    const Status applied = apply_metadata(parsed.flags.metadata, parsed.run);
+    return applied ? parsed.run.options.lm_eval().metadata() : applied.error().message;
+  };
+  const std::string expected = R"({"a":[1,2],"b":["8P",null],"c":true,"d":"4k","e":"1"})";
+  EXPECT_EQ(read(expected), expected);
+  EXPECT_EQ(read("e='1',a=(1,2,) b=['8P',None] --metadata c=True,d=4k"), expected);
+  EXPECT_THAT(read("a=[1"), HasSubstr("KEY=VALUE"));
+  EXPECT_THAT(read("token=hf_a"), HasSubstr("HF_TOKEN"));
+  EXPECT_THAT(read("a=" + std::string(5000, 'x')), HasSubstr("4096"));
+}
+
 TEST(LmEvalFlags, HarmlessFlagsGetOneNote) {
   const Words cases = CLI::detail::split(
       "--batch_size auto:4|-b 8|--batch 1 --batch 2|--max_batch_size 8|--device cuda:0|"
       "--seed 42 -f 0|--seed 0,None,8,None -t piqa|--seed 7 -f 5 -t tinyMMLU,mmlu|"
       "--use_cache db|-c db|--cache_requests|--cache_requests refresh|--check_integrity|"
-      "--gen_kwargs temperature=0 top_p=1|--metadata a=1 b=2|--verbosity DEBUG|-v INFO|--write_out|"
+      "--gen_kwargs temperature=0 top_p=1|--verbosity DEBUG|-v INFO|--write_out|"
       "-w|--show_config|--wandb_args project=p name=n|--wandb_config_args a=1|--trackio_args a=1|"
       "--hf_hub_log_args token=hf_secret|--trust_remote_code|-a enable_thinking=False",
       '|');

@@ -2,15 +2,20 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
 #include <limits>
 #include <optional>
 
+#include "base/printable.h"
 #include "cli/flags/key_values.h"
 #include "client/benchmark_file.h"
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "wire/bounds.h"
+#include "wire/job_options.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -27,11 +32,10 @@ TaskNeeds needs_of_tasks(const client::RunOptions& run) {
         run.tasks.empty() || !std::ranges::all_of(run.tasks, [&](const std::string& word) {
           return client::names_benchmark_file(word) || (!run.lm_eval && eval::select_tasks({word}));
         });
-    return {run.num_fewshot != 0, true, true, uses_lm_eval};
+    return {run.num_fewshot != 0 || !run.options.task_fewshot().empty(), true, true, uses_lm_eval};
   }
-  const eval::TaskOptions options{.num_fewshot = run.num_fewshot,
-                                  .default_fewshot = true,
-                                  .gen_kwargs = run.options.gen_kwargs()};
+  eval::TaskOptions options = wire::task_options(client::job_options_of(run));
+  options.default_fewshot = true;
   TaskNeeds needs;
   for (const eval::Task& task : eval::tasks()) {
     if (std::ranges::count(selection->tasks, task.name) == 0) continue;
@@ -82,7 +86,59 @@ Json typed_value(const KeyValue& pair) {
                                                                               : Json(pair.value);
 }
 
+// Rewrites Python's quotes, tuples and constants. Its other syntax stays invalid JSON.
+std::string literal_as_json(const std::string& literal) {
+  std::string json;
+  char quote = 0;
+  for (const char c : literal) {
+    if (quote == 0 ? c == '"' || c == '\'' : c == quote && !json.ends_with('\\')) {
+      quote = quote == 0 ? c : '\0';
+      json += '"';
+    } else if (quote != 0) {
+      json += c;
+    } else if (c == ')' || c == ']') {
+      if (json.ends_with(',')) json.pop_back();
+      json += ']';
+    } else {
+      json += c == '(' ? '[' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      if (json.ends_with("none")) json.replace(json.size() - 4, 4, "null");
+    }
+  }
+  return json;
+}
+
+Result<Json> metadata_value(const KeyValue& pair) {
+  Json value = typed_value(pair);
+  if (!value.is_string() || pair.is_quoted) return value;
+  if (const auto flag = pair.as_bool()) return Json(*flag);
+  if (pair.value.find_first_of("[({") != 0) return value;
+  const std::string json = literal_as_json(pair.value);
+  return parse_json(json, json.size());
+}
+
 }  // namespace
+
+Status apply_metadata(const std::vector<std::string>& words, client::RunOptions& run) {
+  const Error malformed{Code::kInvalidArgument,
+                        "--metadata must be KEY=VALUE pairs, such as max_seq_lengths=[4096,8192], "
+                        "or a JSON object"};
+  const auto pairs = parse_key_values(words);
+  if (!pairs || !std::ranges::all_of(words, is_utf8)) return fail(malformed);
+  Json metadata = Json::object();
+  for (const KeyValue& pair : *pairs) {
+    const auto value = metadata_value(pair);
+    if (!value) return fail(malformed);
+    metadata[pair.key] = *value;
+  }
+  if (get_or_null(metadata, "token").is_string()) {
+    return fail(Code::kInvalidArgument,
+                "--metadata is stored with the job, so it must not have a token; set HF_TOKEN");
+  }
+  if (metadata.empty()) return {};
+  run.options.mutable_lm_eval()->set_metadata(wire::plain_text(metadata));
+  const Status fits = wire::check_bounds(run.options);
+  return fits ? fits : fail(Code::kInvalidArgument, "--metadata: " + fits.error().message);
+}
 
 Result<std::vector<std::string>> apply_seed(const std::string& text, client::RunOptions& run) {
   MUSTER_TRY(const auto seeds, parse_seeds(text));

@@ -20,4 +20,8 @@ Result<std::vector<std::string>> apply_seed(const std::string& text, client::Run
 Result<std::vector<std::string>> apply_gen_kwargs(const std::vector<std::string>& words,
                                                   client::RunOptions& run);
 
+// --metadata, in the same forms, for a job whose tasks lm-eval builds. Python's lists, tuples and
+// dictionaries become JSON. kInvalidArgument: it is malformed or has a token.
+Status apply_metadata(const std::vector<std::string>& words, client::RunOptions& run);
+
 }  // namespace muster::cli

@@ -8,6 +8,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
 #include "wire/route.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 
@@ -48,6 +49,9 @@ pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
     for (const wire::JobOption& option : wire::kJobOptions) {
       if (option.get(request).is_null()) option.set(option.get(other), request);
     }
+    eval::NamedShots shots = wire::named_shots(request).value_or(eval::NamedShots());
+    shots.merge(wire::named_shots(other).value_or(eval::NamedShots()));
+    if (!shots.empty()) request.set_task_fewshot(Json(shots).dump());
     // Either run may be an old one, so the time between them does not count.
     const auto duration_ms = run.ended_at_ms() - run.accepted_at_ms();
     joined.set_ended_at_ms(std::max(joined.ended_at_ms(), joined.accepted_at_ms() + duration_ms));

@@ -93,12 +93,15 @@ std::vector<std::string> plugin_task_flags(const LmEvalFlags& flags,
     if (!value.empty()) words.push_back(value);
   };
   add("--tasks", CLI::detail::join(run.tasks, ","));
-  if (run.num_fewshot) add("--num_fewshot", std::to_string(*run.num_fewshot));
+  // lm-eval has one number for all tasks.
+  if (run.num_fewshot && run.options.task_fewshot().empty())
+    add("--num_fewshot", std::to_string(*run.num_fewshot));
   if (run.limit) add("--limit", number_word(*run.limit));
   if (!flags.seed.empty()) add("--seed", flags.seed);
   for (const std::string& settings : flags.gen_kwargs) add("--gen_kwargs", settings);
+  for (const std::string& settings : flags.metadata) add("--metadata", settings);
   for (const auto& [flag, value] : flags.others) {
-    if (is_plugin_flag(flag) || flag == "--metadata") add(flag, value);
+    if (is_plugin_flag(flag)) add(flag, value);
   }
   const ChatFlags& chat = flags.chat;
   for (const wire::JobOption& option : wire::kJobOptions) {

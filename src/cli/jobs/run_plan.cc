@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "base/printable.h"
+#include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/model_list.h"
+#include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
 #include "client/benchmark_file.h"
 #include "eval/model_name.h"
@@ -58,9 +60,10 @@ Status check_built_in_tasks(const RunFlags& options) {
     print_run_note("--tasks selects " + std::to_string(selection.tasks.size()) +
                    " built-in tasks; in lm-eval a pattern may match more");
   }
+  const eval::TaskOptions asked = task_options_of(options.run);
   for (const std::string& name : selection.tasks) {
     MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-    const std::string note = eval::fewshot_note(*task, options.run.num_fewshot);
+    const std::string note = eval::fewshot_note(*task, asked.fewshot_of(name));
     if (!note.empty()) print_run_note(std::string(name).append(": ").append(note));
   }
   return {};
@@ -101,10 +104,7 @@ std::vector<std::string> take_lm_eval_words(const client::RunOptions& run,
 
 Result<RunPlan> plan_lm_eval_tasks(const RunFlags& flags, std::vector<std::string> tasks,
                                    RunPlan plan) {
-  if (flags.lm_eval.others.contains("--metadata")) {
-    return fail(leave_to_plugin(
-        {Code::kUnsupported, "--metadata is not supported for tasks that lm-eval builds"}, flags));
-  }
+  MUSTER_TRY_STATUS(apply_metadata(flags.lm_eval.metadata, plan.run));
   plan.run.tasks = std::move(tasks);
   plan.run.lm_eval = true;
   return plan;
@@ -120,6 +120,19 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
   }
   plan.run.tasks.clear();  // The upload names them.
   return plan;
+}
+
+Status assign_task_fewshot(const client::RunOptions& run, TaskSources sources,
+                           std::vector<RunPlan>& plans) {
+  for (const RunPlan& plan : plans) {
+    for (const eval::TaskData& file : plan.files) sources.files.push_back(file.task);
+  }
+  MUSTER_TRY(const JobShots shots, divide_task_fewshot(run, sources));
+  for (RunPlan& plan : plans) {
+    plan.run.options.set_task_fewshot(plan.run.lm_eval ? shots.lm_eval : shots.built_in);
+    if (!plan.files.empty()) plan.run.options.clear_task_fewshot();
+  }
+  return {};
 }
 
 // Only lm-eval knows what its tasks do.
@@ -172,10 +185,13 @@ Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
   }
   if (!others.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_lm_eval_tasks(flags, others, plan));
+  } else if (!flags.lm_eval.metadata.empty()) {
+    print_run_note("--metadata has no effect: no built-in task reads metadata");
   }
   if (!words.files.empty()) {
     MUSTER_TRY(plans.emplace_back(), plan_files(flags, words.files, plan));
   }
+  MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, {words.built_in, others, words.files}, plans));
   drop_unused_generation_options(plans);
   return plans;
 }

@@ -19,6 +19,8 @@ std::string reason_to_build_here(const RunPlan& plan) {
   if (!plan.run.lm_eval) return "";
   if (plan.chat.score_locally) return "--score_locally is given";
   if (!plan.chat.local.include_path.empty()) return "a coordinator does not read --include_path";
+  if (!plan.run.options.lm_eval().metadata().empty())
+    return "a coordinator does not read --metadata";
   const bool shares_template = plan.share && plan.run.options.lm_eval().apply_chat_template();
   return shares_template ? "a coordinator does not read a shared model's chat template" : "";
 }

@@ -10,6 +10,7 @@
 #include "results/results_file.h"
 #include "results/run_settings.h"
 #include "wire/results/result_table.h"
+#include "wire/task_options.h"
 
 namespace muster::cli {
 namespace {
@@ -56,10 +57,10 @@ std::string results_table(const pb::JobRow& row) {
   Json settings = results::run_settings(request);
   settings.erase("gen_kwargs");
   const std::string chat = settings.empty() ? "" : ", " + results::describe_settings(settings);
+  const std::string shots = printable(wire::fewshot_text(request));
   return "hf (" + printable(results::model_args(row), kMostModelWords) + "), " + gen_kwargs +
          "limit: " + number_or_none(request.has_limit(), request.limit()) +
-         ", num_fewshot: " + number_or_none(request.has_num_fewshot(), request.num_fewshot()) +
-         chat + "\n" + tables + legend;
+         ", num_fewshot: " + (shots.empty() ? "None" : shots) + chat + "\n" + tables + legend;
 }
 
 }  // namespace muster::cli

@@ -145,7 +145,7 @@ Result<Prompting> prompting_for(const Task& task, const TaskOptions& options) {
                       .seed = options.fewshot_seed,
                       .chat = options.chat};
   if (options.num_fewshot > kMaxExamples) return bad_file("--num_fewshot must be at most 100");
-  MUSTER_TRY(prompting.num_fewshot, resolve_fewshot(task, options.num_fewshot));
+  MUSTER_TRY(prompting.num_fewshot, resolve_fewshot(task, options));
   if (prompting.output == Output::kGenerate) {
     MUSTER_TRY(prompting.generation, generation_of(task, options));
   }

@@ -48,7 +48,7 @@ const Task* task_named(std::string_view name) {
 
 // The split of the examples; null if the task runs without any.
 const Split* examples_split(const Task& task, const TaskOptions& options) {
-  const auto shots = resolve_fewshot(task, options.num_fewshot, options.default_fewshot);
+  const auto shots = resolve_fewshot(task, options);
   return task.examples && shots.value_or(0) > 0 ? &*task.examples : nullptr;
 }
 
@@ -88,8 +88,7 @@ Result<Prompting> prompting_of(const Task& task, const TaskOptions& options) {
                       .description = task.description,
                       .sampler = task.sampler,
                       .seed = options.fewshot_seed};
-  MUSTER_TRY(prompting.num_fewshot,
-             resolve_fewshot(task, options.num_fewshot, options.default_fewshot));
+  MUSTER_TRY(prompting.num_fewshot, resolve_fewshot(task, options));
   if (prompting.output == Output::kGenerate) {
     MUSTER_TRY(prompting.generation, generation_of(task, options));
   }
@@ -98,7 +97,8 @@ Result<Prompting> prompting_of(const Task& task, const TaskOptions& options) {
 
 std::string task_note(const Task& task, const TaskOptions& options, const TaskRows& rows) {
   std::string note;
-  if (!options.num_fewshot && task.default_fewshot > 0 && !examples_split(task, options)) {
+  if (!options.fewshot_of(task.name) && task.default_fewshot > 0 &&
+      !examples_split(task, options)) {
     note = "lm-eval's " + std::to_string(task.default_fewshot) +
            " few-shot examples must be downloaded, and this job uses only built-in data; running "
            "with 0";
@@ -147,14 +147,21 @@ int64_t limited(int64_t documents, std::optional<double> limit) {
   return static_cast<int64_t>(count);
 }
 
-Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked,
-                                bool default_fewshot) {
+std::optional<int64_t> TaskOptions::fewshot_of(const std::string& task) const {
+  const auto own = task_fewshot.find(task);
+  return own == task_fewshot.end() ? num_fewshot : own->second;
+}
+
+Result<int64_t> resolve_fewshot(const Task& task, const TaskOptions& options) {
   if (!task.examples) return 0;
-  if (!asked) return task.is_bundled && !default_fewshot ? 0 : task.default_fewshot;
+  const auto asked = options.fewshot_of(task.name);
+  if (!asked) return task.is_bundled && !options.default_fewshot ? 0 : task.default_fewshot;
   if (*asked >= 0 && *asked <= task.examples->rows) return *asked;
-  return fail(Code::kUnsupported, task.name + " has " + std::to_string(task.examples->rows) +
-                                      " few-shot examples, so it cannot run with --num_fewshot " +
-                                      std::to_string(*asked));
+  return fail(
+      Code::kUnsupported,
+      task.name + " has " + std::to_string(task.examples->rows) +
+          " few-shot examples, so it cannot run with --num_fewshot " + std::to_string(*asked) +
+          "; give each task or group its own number, as in --num_fewshot hellaswag=10,mmlu=5");
 }
 
 std::string fewshot_note(const Task& task, std::optional<int64_t> asked) {

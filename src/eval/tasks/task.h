@@ -13,6 +13,7 @@
 #include "eval/item.h"
 #include "eval/scoring.h"
 #include "eval/task_data.h"
+#include "eval/tasks/task_group.h"
 
 namespace muster::eval {
 
@@ -67,16 +68,18 @@ struct TaskOptions {
   uint32_t fewshot_seed = kDefaultSeed;
   std::string gen_kwargs;  // A JSON object that overrides the task's generation_kwargs, or empty.
   uint64_t sampling_seed = kDefaultSeed;
-  ChatOptions chat;  // Only for benchmark files.
+  ChatOptions chat;         // Only for benchmark files.
+  NamedShots task_fewshot;  // Replaces `num_fewshot`, by the name of a task or the path of a file.
+
+  // The number of examples that was asked for this task, if any.
+  [[nodiscard]] std::optional<int64_t> fewshot_of(const std::string& task) const;
 };
 
 // How many documents --limit leaves of `documents`.
 int64_t limited(int64_t documents, std::optional<double> limit);
 
-// The number of examples that will run; the arguments are those of TaskOptions. kUnsupported if
-// the task has fewer than were asked for.
-Result<int64_t> resolve_fewshot(const Task& task, std::optional<int64_t> asked,
-                                bool default_fewshot = false);
+// The number of examples that will run. kUnsupported if the task has fewer than were asked for.
+Result<int64_t> resolve_fewshot(const Task& task, const TaskOptions& options);
 
 // A note for a user whose --num_fewshot the task ignores; otherwise empty.
 std::string fewshot_note(const Task& task, std::optional<int64_t> asked);

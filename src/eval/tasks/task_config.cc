@@ -96,8 +96,7 @@ Result<Json> task_config(const Task& task, const TaskOptions& options) {
   config["target_delimiter"] = " ";
   config["fewshot_delimiter"] = "\n\n";
   config["fewshot_config"] = lm_eval_fewshot_config(task, config);
-  MUSTER_TRY(config["num_fewshot"],
-             resolve_fewshot(task, options.num_fewshot, options.default_fewshot));
+  MUSTER_TRY(config["num_fewshot"], resolve_fewshot(task, options));
   config["metric_list"] = lm_eval_metric_list(task.scoring);
   config["output_type"] = std::string(to_string(task.scoring.output));
   config["repeats"] = 1;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "eval/tasks/catalog.h"
 #include "eval/tasks/task.h"
@@ -95,6 +96,23 @@ Result<Selection> select_tasks(const std::vector<std::string>& words) {
                   [&](const std::string& name) { return is_subgroup(name, parent); });
   }
   return selection;
+}
+
+bool selects_any(const std::string& word, const std::vector<std::string>& tasks) {
+  const auto selected = select_tasks({word});
+  return selected && std::ranges::find_first_of(tasks, selected->tasks) != tasks.end();
+}
+
+NamedShots shots_by_task(NamedShots shots) {
+  std::multimap<size_t, std::pair<std::vector<std::string>, int64_t>> by_size;
+  for (const auto& [word, count] : shots) {
+    if (const auto selected = select_tasks({word}))
+      by_size.emplace(selected->tasks.size(), std::pair(selected->tasks, count));
+  }
+  for (const auto& [size, entry] : by_size) {
+    for (const std::string& task : entry.first) shots.try_emplace(task, entry.second);
+  }
+  return shots;
 }
 
 bool is_task_pattern(std::string_view word) {

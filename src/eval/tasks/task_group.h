@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +35,17 @@ struct Selection {
 // Expands the names of tasks, groups and lm-eval's tags, and patterns with *, ? or [...].
 // kUnsupported: a word matches nothing. kInvalidArgument: a word is given twice.
 Result<Selection> select_tasks(const std::vector<std::string>& words);
+
+// Whether `word` selects at least one of these built-in tasks.
+bool selects_any(const std::string& word, const std::vector<std::string>& tasks);
+
+// Numbers of few-shot examples, by words like those of --tasks.
+using NamedShots = std::map<std::string, int64_t>;
+
+// Adds an entry for each built-in task that a word selects. Of several words, the one that selects
+// the fewest tasks wins, and then the first in the map. python/muster/tasks/catalog.py does the
+// same.
+NamedShots shots_by_task(NamedShots shots);
 
 // Whether select_tasks() takes the word as a pattern.
 bool is_task_pattern(std::string_view word);

@@ -78,12 +78,13 @@ TEST(Tasks, ALimitCountsDocumentsOrTakesAShare) {
 }
 
 TEST(Tasks, FewshotDefaultsAreLmEvalsExceptInRequestsOfRelease1) {
-  EXPECT_EQ(resolve_fewshot(task("tinyMMLU"), 5), 0);
-  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), std::nullopt), 0);
-  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), std::nullopt, true), 10);
-  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), 0, true), 0);
-  EXPECT_EQ(resolve_fewshot(task("gsm8k"), std::nullopt), 5);
-  EXPECT_EQ(resolve_fewshot(task("mmlu_anatomy"), 6).error().code, Code::kUnsupported);
+  EXPECT_EQ(resolve_fewshot(task("tinyMMLU"), {.num_fewshot = 5}), 0);
+  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), {}), 0);
+  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), {.default_fewshot = true}), 10);
+  EXPECT_EQ(resolve_fewshot(task("tinyHellaswag"), {.num_fewshot = 0, .default_fewshot = true}), 0);
+  EXPECT_EQ(resolve_fewshot(task("gsm8k"), {}), 5);
+  EXPECT_EQ(resolve_fewshot(task("mmlu_anatomy"), {.num_fewshot = 6}).error().code,
+            Code::kUnsupported);
 }
 
 TEST(Tasks, OtherExamplesThanExpectedGetANote) {

@@ -59,6 +59,8 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
   const pb::JobRequest& request = job.request();
   const pb::LmEvalOptions& chat = request.lm_eval();
   const auto& words = chat.selection().empty() ? request.tasks() : chat.selection();
+  if (settings.stock_only && !chat.metadata().empty())
+    return fail(Code::kUnsupported, "a coordinator does not read --metadata", Cause::kNeedsClient);
   Json json = settings_request(settings);
   json["tasks"] = std::vector<std::string>(words.begin(), words.end());
   MUSTER_TRY_STATUS(eval::parse_gen_kwargs(request.gen_kwargs()));

@@ -65,7 +65,6 @@ Status check_groups(const pb::JobRequest& request, const std::set<std::string>& 
 
 Status check_built_in(const std::string& name, const eval::TaskOptions& options) {
   MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  MUSTER_TRY_STATUS(eval::resolve_fewshot(*task, options.num_fewshot));
   if (task->scoring.output == eval::Output::kGenerate) {
     MUSTER_TRY_STATUS(eval::generation_of(*task, options));
   }
@@ -75,9 +74,7 @@ Status check_built_in(const std::string& name, const eval::TaskOptions& options)
 Status check_tasks(const pb::JobRequest& request) {
   if (request.tasks().empty()) return refuse("a job must have at least one task");
   if (request.tasks_size() > kMostTasks) return refuse("a job may have at most 256 tasks");
-  if (request.num_fewshot() < 0 || request.num_fewshot() > wire::kMostShots) {
-    return refuse("--num_fewshot must be 0 to 100");
-  }
+  MUSTER_TRY_STATUS(wire::check_fewshot(request));
   std::set<std::string> names;
   for (const std::string& name : request.tasks()) {
     if (!names.insert(name).second) return refuse("task " + name + " is named twice");

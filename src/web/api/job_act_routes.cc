@@ -83,10 +83,7 @@ std::vector<int64_t> shots_of(const pb::JobRequest& request) {
   std::vector<int64_t> shots;
   for (const std::string& name : request.tasks()) {
     const auto task = eval::find_task(name);
-    shots.push_back(
-        task ? eval::resolve_fewshot(**task, options.num_fewshot, options.default_fewshot)
-                   .value_or(-1)
-             : -1);
+    shots.push_back(task ? eval::resolve_fewshot(**task, options).value_or(-1) : -1);
   }
   return shots;
 }
@@ -210,13 +207,9 @@ bool check_tasks(pb::JobRequest& request, Body& body) {
 }
 
 void check_shots(const pb::JobRequest& request, Body& body) {
-  if (!request.has_num_fewshot()) return;
-  for (const std::string& name : request.tasks()) {
-    const auto task = eval::find_task(name);
-    if (!task) continue;
-    const auto shots = eval::resolve_fewshot(**task, request.num_fewshot());
-    if (!shots) return body.refuse("num_fewshot", shots.error().message);
-  }
+  if (const Status valid = wire::check_fewshot(request); !valid)
+    body.refuse(request.task_fewshot().empty() ? "num_fewshot" : "task_fewshot",
+                valid.error().message);
 }
 
 // Of a request whose tasks are all known.
@@ -279,7 +272,8 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   return same_tasks && settings == results::run_settings(request) &&
          other.is_private() == request.is_private() && other.has_limit() == request.has_limit() &&
          other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
-         other.num_fewshot() == request.num_fewshot() && votes(other) == votes(request);
+         other.num_fewshot() == request.num_fewshot() &&
+         other.task_fewshot() == request.task_fewshot() && votes(other) == votes(request);
 }
 
 // What machines answer for so many items.
@@ -354,7 +348,7 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
   // Only a coordinator can check and count lm-eval's tasks.
   const bool is_built_in = wire::route_of(asked).is_built_in();
   const Work work = is_built_in && check_tasks(asked, body) ? work_of(asked) : Work();
-  if (is_built_in) check_shots(asked, body);
+  check_shots(asked, body);
   MUSTER_ANSWER(const auto runs, runs_of_model(sources, asked.model(), caller));
   const pb::ModelPin* model = runs.empty() ? nullptr : &runs.front().model();
   const auto same = std::find_if(runs.begin(), runs.end(), [&](const pb::JobRow& row) {

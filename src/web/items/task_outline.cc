@@ -26,7 +26,7 @@ int64_t samples_asked(const pb::JobRequest& request, const eval::Scoring& scorin
 void take_from_catalog(const eval::Task& task, const pb::JobRequest& request, TaskOutline& out) {
   const eval::TaskOptions options = wire::task_options(request);
   out.version = task.version;
-  out.shots = eval::resolve_fewshot(task, options.num_fewshot, options.default_fewshot).value_or(0);
+  out.shots = eval::resolve_fewshot(task, options).value_or(0);
   out.items = eval::limited(task.documents, options.limit) * samples_asked(request, task.scoring);
   out.documents = task.documents;
   out.scoring = task.scoring;

@@ -272,16 +272,24 @@ std::string share_flags(const pb::ModelPin& model) {
 // `default_fewshot` runs the bundled tasks without examples, unlike the command without the flag.
 std::optional<int64_t> shots_to_repeat(const pb::JobRequest& request) {
   if (request.has_num_fewshot()) return request.num_fewshot();
+  const eval::TaskOptions options = wire::task_options(request);
   for (const std::string& name : request.tasks()) {
     const eval::Task* task = built_in_task(request, name);
-    if (task == nullptr) continue;
-    const auto shots = eval::resolve_fewshot(*task, std::nullopt, request.default_fewshot());
+    if (task == nullptr || options.fewshot_of(name)) continue;
+    const auto shots = eval::resolve_fewshot(*task, options);
     if (shots && *shots != task->default_fewshot) return *shots;
   }
   return std::nullopt;
 }
 
-// The flags of `muster run` for seeds and generation settings, each after a space.
+std::string fewshot_flag(pb::JobRequest request) {
+  if (const auto shots = shots_to_repeat(request))
+    request.set_num_fewshot(static_cast<int32_t>(*shots));
+  const std::string text = wire::fewshot_text(request);
+  return text.empty() ? "" : " --num_fewshot " + shell_word(text);
+}
+
+// The flags of `muster run` for seeds, generation settings and metadata, each after a space.
 std::string setting_flags(const pb::JobRequest& request) {
   std::string flags;
   if (request.has_fewshot_seed() || request.has_sampling_seed()) {
@@ -292,6 +300,8 @@ std::string setting_flags(const pb::JobRequest& request) {
              std::to_string(options.sampling_seed) + "," + std::to_string(options.fewshot_seed);
   }
   if (!request.gen_kwargs().empty()) flags += " --gen_kwargs " + shell_word(request.gen_kwargs());
+  const std::string& metadata = request.lm_eval().metadata();
+  if (!metadata.empty()) flags += " --metadata " + shell_word(metadata);
   return flags;
 }
 
@@ -379,6 +389,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   const auto shots = shots_to_repeat(request);
   json["shots_to_repeat"] = shots ? Json(*shots) : Json(nullptr);
   json["num_fewshot"] = request.has_num_fewshot() ? Json(request.num_fewshot()) : Json(nullptr);
+  if (const auto named = wire::named_shots(request); named && !named->empty())
+    json["task_fewshot"] = *named;
   json["coordinator"] = row.coordinator().empty() ? Json(nullptr) : Json(row.coordinator());
   json["machines_at_work"] = job.machines;
   json["seconds"] = row.has_result() ? Json(wire::seconds_taken(row)) : Json(nullptr);
@@ -419,9 +431,7 @@ std::string command_of(const pb::JobRow& row) {
     tasks += (tasks.empty() ? "" : ",") + task;
   std::string command = "muster run " + model_flags(row) + " --tasks " + shell_word(tasks);
   if (request.has_limit()) command += " --limit " + limit_text(request.limit());
-  if (const auto shots = shots_to_repeat(request)) {
-    command += " --num_fewshot " + std::to_string(*shots);
-  }
+  command += fewshot_flag(request);
   command += option_flags(request) + setting_flags(request) + share_flags(row.model());
   if (request.quorum_wait_ms() != 0 && request.quorum_wait_ms() != kQuorumWaitMsUnlessAsked) {
     command += " --quorum_wait " + limit_text(request.quorum_wait_ms() / 1000.0);

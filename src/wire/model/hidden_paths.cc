@@ -56,8 +56,10 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
 void hide_paths(pb::JobRow& job) {
   const bool has_private_text = route_of(job.request()).read_by == ReadBy::kOwner;
   for (const JobOption& option : kJobOptions) {
-    if (has_private_text && option.is_private && !option.get(job.request()).is_null())
-      option.set("(private)", *job.mutable_request());
+    if (!has_private_text || !option.is_private || option.get(job.request()).is_null()) continue;
+    const Json hidden = "(private)";
+    option.set(option.type == JobOption::Type::kObject ? Json{{option.key, hidden}} : hidden,
+               *job.mutable_request());
   }
   if (!has_paths(job.model())) return;
   job.set_reason(without_paths(job.reason(), job.model()));

@@ -41,8 +41,7 @@ void forget_between(google::protobuf::RepeatedPtrField<pb::Assignment>& assignme
 // their ids and equal jobs have equal ids.
 Status hash_task(const std::string& name, const eval::TaskOptions& options, Hasher& hasher) {
   MUSTER_TRY(const eval::Task* task, eval::find_task(name));
-  MUSTER_TRY(const int64_t shots,
-             eval::resolve_fewshot(*task, options.num_fewshot, options.default_fewshot));
+  MUSTER_TRY(const int64_t shots, eval::resolve_fewshot(*task, options));
   for (const std::string& field : {task->name, task->version, text_of(shots)}) {
     hasher.add_field(field);
   }
@@ -74,6 +73,7 @@ void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
         text_of(options.sampling_seed), options.gen_kwargs}) {
     hasher.add_field(field);
   }
+  if (!request.task_fewshot().empty()) hasher.add_field("shots " + request.task_fewshot());
 }
 
 Status hash_tasks(const pb::JobRequest& request, const std::string& researcher, Hasher& hasher) {
