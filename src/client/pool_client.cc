@@ -30,6 +30,7 @@
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
 #include "wire/release.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::client {
@@ -350,6 +351,8 @@ Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
   MUSTER_TRY_STATUS(check_capabilities(asked.request()));
   if (asked.idempotency_key().empty()) asked.set_idempotency_key(draw_idempotency_key());
   const auto send = [&](auto& stub, auto* context, auto* out) {
+    if (wire::route_of(asked.request()).needs_lm_eval())
+      context->set_deadline(std::chrono::system_clock::now() + wire::kMaxResolveWait);
     return stub.Submit(context, asked, out);
   };
   return call<pb::SubmitReply>(send, kSubmitTries);

@@ -7,17 +7,19 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
 #include <thread>
 
 #include "base/cause.h"
 #include "base/child_process.h"
 #include "base/printable.h"
-#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
 
 constexpr size_t kMaxTaskLogBytes = size_t{64} << 20;
+// Enough for the extracted answers of a job with the most items.
+constexpr size_t kMaxTaskReplyBytes = size_t{2} << 30;
 
 bool is_passed_to_lm_eval(std::string_view name, bool stock_only) {
   constexpr std::string_view kNeededPrefixes[] = {"PATH",
@@ -32,7 +34,7 @@ bool is_passed_to_lm_eval(std::string_view name, bool stock_only) {
                                                   "REQUESTS_CA_BUNDLE",
                                                   "CURL_CA_BUNDLE",
                                                   "PYTHON",
-                                                  "NLTK_DATA",
+                                                  "NLTK_",
                                                   "LD_LIBRARY_PATH"};
   if (name.starts_with("MUSTER_")) return false;
   return !stock_only || name.ends_with("_proxy") || name.ends_with("_PROXY") ||
@@ -56,13 +58,23 @@ ChildOptions task_child_options(const LmEvalSettings& settings, int log) {
   return options;
 }
 
+// Changes when the child reads or writes a file, as in imports and downloads, or reports progress.
+std::string progress_mark(const ChildProcess& child, const Path& folder) {
+  std::string counters;
+  std::ifstream file("/proc/" + std::to_string(child.pid()) + "/io");
+  std::getline(file, counters, '\0');
+  std::error_code error;
+  return counters + std::to_string(std::filesystem::file_size(folder / "progress", error));
+}
+
 Result<ChildExit> wait_for_task_child(ChildProcess& child, const LmEvalSettings& settings,
                                       const Path& log, std::chrono::seconds timeout) {
   if (const char* text = std::getenv("MUSTER_LM_EVAL_TIMEOUT")) {
     const int64_t given = std::strtoll(text, nullptr, 10);
     if (given > 0) timeout = std::chrono::seconds(std::min<int64_t>(given, INT32_MAX));
   }
-  for (const auto end = std::chrono::steady_clock::now() + timeout;
+  std::string mark;
+  for (auto end = std::chrono::steady_clock::now() + timeout;
        std::chrono::steady_clock::now() < end;) {
     if (const auto exit = child.try_wait()) return *exit;
     if (settings.is_stopped && settings.is_stopped())
@@ -72,8 +84,12 @@ Result<ChildExit> wait_for_task_child(ChildProcess& child, const LmEvalSettings&
       return fail(Code::kFailed, "it printed more than 64 MiB");
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    if (std::string latest = progress_mark(child, log.parent_path()); latest != mark) {
+      mark = std::move(latest);
+      end = std::chrono::steady_clock::now() + timeout;
+    }
   }
-  return fail(Code::kFailed, "it did not finish within " + std::to_string(timeout.count()) +
+  return fail(Code::kFailed, "it made no progress for " + std::to_string(timeout.count()) +
                                  " s; MUSTER_LM_EVAL_TIMEOUT sets that limit");
 }
 
@@ -125,7 +141,7 @@ Result<Json> TaskProcess::run(const LmEvalSettings& settings, const std::string&
   const auto exit = wait_for_task_child(child, settings, file("log"), timeout);
   ::kill(-child.pid(), SIGKILL);
   if (!exit) return fail(exit.error().in(subject));
-  const auto text = read_file(file("reply.json"), wire::kMaxScoresBytes);
+  const auto text = read_file(file("reply.json"), kMaxTaskReplyBytes);
   auto reply = text.and_then([](const std::string& json) { return parse_json(json, json.size()); });
   if (reply && reply->contains("error")) return fail(task_child_error((*reply)["error"]));
   if (exit->succeeded())

@@ -32,10 +32,12 @@ class TaskProcess {
 
   [[nodiscard]] Path file(const char* name) const { return folder_ / name; }
 
-  // Returns the reply or its error. MUSTER_LM_EVAL_TIMEOUT replaces `timeout`. kFailed: the child
+  // Returns the reply or its error. The child may go without progress for `timeout`, which
+  // MUSTER_LM_EVAL_TIMEOUT replaces. kFailed: the child
   // crashed or hung. kInterrupted: it was stopped. No process of its group outlives the call.
   [[nodiscard]] Result<Json> run(const LmEvalSettings& settings, const std::string& step,
-                                 const Json& request, std::chrono::seconds timeout) const;
+                                 const Json& request,
+                                 std::chrono::seconds timeout = std::chrono::hours(2)) const;
 
  private:
   explicit TaskProcess(Path folder) : folder_(std::move(folder)) {}

@@ -17,6 +17,8 @@
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/records/keys.h"
+#include "wire/route.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 namespace {
@@ -51,6 +53,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
   Unary(Lines& lines, std::function<void(const pb::Envelope&)> fill)
       : lines_(lines), fill_(std::move(fill)), begun_(std::chrono::steady_clock::now()) {}
   void begin(std::shared_ptr<Unary> self, pb::Envelope ask, const Result<Peer>& peer) {
+    if (wire::route_of(ask.submit().request()).needs_lm_eval()) timeout_ += wire::kMaxResolveWait;
     self_ = self;
     name_ = lines_.add_call(std::move(self));
     if (!peer) return end(denied(peer.error().message));
@@ -70,7 +73,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
     Finish(grpc::Status::OK);
   }
   void tick(Instant now) override {
-    if (now - begun_ < kAnswerWait) return;
+    if (now - begun_ < timeout_) return;
     end({grpc::StatusCode::DEADLINE_EXCEEDED, "the request timed out on the server"});
   }
   void OnCancel() override { end(grpc::Status::CANCELLED); }
@@ -88,6 +91,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
   Lines& lines_;
   std::function<void(const pb::Envelope&)> fill_;
   const Instant begun_;
+  std::chrono::seconds timeout_ = kAnswerWait;
   std::string name_;
   std::atomic<bool> finished_ = false, answered_ = false;
   std::shared_ptr<Unary> self_;

@@ -6,6 +6,7 @@
 #include "host/tasks/frozen_tasks.h"
 #include "wire/failure.h"
 #include "wire/route.h"
+#include "wire/task_options.h"
 
 namespace muster::io {
 namespace {
@@ -47,7 +48,10 @@ void ModelLookup::pin(pb::Role owner, const roles::PinModel& pin) {
 Result<pb::ModelPin> ModelLookup::look_up(const Work& work,
                                           std::optional<pb::ResolvedTasks>& tasks) {
   const auto waited = std::chrono::steady_clock::now() - work.asked;
-  if (waited > kLongestWait) return fail(Code::kTryLater, kBusy);
+  // The server waits for lm-eval, so these look-ups may also wait for each other.
+  const bool is_slow = wire::route_of(work.pin.request).needs_lm_eval();
+  if (waited > (is_slow ? wire::kMaxResolveWait : kLongestWait))
+    return fail(Code::kTryLater, kBusy);
   return wire::in_words(guarded([&]() -> Result<pb::ModelPin> {
     // An error about the model comes first, because the client retries after one about data.
     MUSTER_TRY(pb::ModelPin pin, hub_.pin(work.pin.request, [this] { return stopped_.load(); }));

@@ -185,6 +185,8 @@ void Coordinator::drop_lost_jobs(Effects& effects) {
 }
 
 void Coordinator::on_pin_model(const pb::PinModel& ask, Effects& effects) {
+  // The server repeats a look-up that takes long.
+  if (std::ranges::any_of(pins_, [&](const auto& pin) { return pin.second == ask.call(); })) return;
   pins_[next_pin_] = ask.call();
   pb::JobRequest request = ask.request();
   request.set_model(ask.model());  // A server of release 1 sends nothing else.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "roles/server/state/client_replies.h"
 #include "wire/envelope.h"
+#include "wire/route.h"
 
 namespace muster::roles::server {
 
@@ -47,6 +48,12 @@ std::optional<Submission> Submissions::take_pinned(const std::string& coordinato
 
 void Submissions::expire(Instant now, Effects& effects) {
   for (auto it = pinning_.begin(); it != pinning_.end();) {
+    if (LookUp& waiting = it->second;
+        waiting.give_up_at <= now && !waiting.coordinator.empty() &&
+        wire::route_of(waiting.submission.submit.request()).needs_lm_eval()) {
+      waiting.give_up_at = now + kPinWait;
+      ask(it->first, waiting, effects);
+    }
     effects.wake_by(it->second.give_up_at);
     if (it->second.give_up_at > now) {
       ++it;

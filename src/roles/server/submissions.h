@@ -23,7 +23,9 @@ struct Submission {
 //
 // A look-up is numbered above those of every server before, and answered by the coordinator that
 // was asked last: when that is lost another is, or the next that comes. After kPinWait nobody waits
-// for it any more. Orders that meet a row wait for it however long that takes.
+// for it any more, unless lm-eval resolves its tasks, which can take longer: the coordinator is
+// then asked again, in case a message was dropped, until the call ends. Orders that meet a row wait
+// for it however long that takes.
 //
 // Bounds: kMostPinning look-ups, kMostAsking orders of one job; beyond, the first are refused (see
 // has_room), and the others are not answered, so that their clients say them again.

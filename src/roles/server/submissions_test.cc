@@ -47,6 +47,19 @@ TEST_F(SubmissionsTest, AreAnsweredByWhoWasAskedAndOnce) {
   submissions_.check();
 }
 
+TEST_F(SubmissionsTest, WaitForLmEvalWhileItsCoordinatorIsConnected) {
+  Submission submission = of("c1");
+  submission.submit.mutable_request()->mutable_lm_eval();
+  submissions_.look_up(kStart, "coord", submission, effects_);
+  said(effects_);
+  for (const int elapsed_s : {60, 61, 120})
+    submissions_.expire(kStart + seconds(elapsed_s), effects_);
+  EXPECT_EQ(said(effects_), (Said{"coord:5", "coord:5"}));
+  submissions_.ask_another("coord", "", effects_);
+  submissions_.expire(kStart + seconds(180), effects_);
+  EXPECT_EQ(said(effects_), Said{"c1!"});
+}
+
 TEST_F(SubmissionsTest, AskAgainWhoComesBack) {
   submissions_.look_up(kStart, "coord", of("c1"), effects_);
   submissions_.look_up(kStart, "another", of("c2"), effects_);
