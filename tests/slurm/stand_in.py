@@ -1,6 +1,7 @@
 """Stands in for sbatch, squeue and scancel: stand_in.py FOLDER PROGRAM ARGUMENT...
 
-Its only partition is "main". A job starts at once if enough of CPUS are free, and otherwise stays pending."""
+Its only partition is "main". A job starts at once if enough of CPUS are free, and otherwise stays pending.
+While FOLDER/drained exists, --test-only finds no node."""
 
 import argparse
 import contextlib
@@ -34,16 +35,23 @@ def state_of(folder, job):
     return "COMPLETED" if job["pid"] else "PENDING"
 
 
+def exported(names: str) -> dict[str, str]:
+    """MUSTER_STAND_IN stands for what a login profile sets."""
+    kept = {"HOME", "MUSTER_STAND_IN", *names.split(",")}
+    return {name: value for name, value in os.environ.items() if "ALL" in kept or name in kept}
+
+
 def sbatch(folder, jobs, flags):
     if flags.partition != "main":
         sys.exit(f"sbatch: error: invalid partition specified: {flags.partition}")
-    if flags.cpus_per_task > CPUS:
+    if flags.cpus_per_task > CPUS or (flags.test_only and (folder / "drained").exists()):
         sys.exit("allocation failure: Requested node configuration is not available")
     if flags.test_only:
         return
     job = {"id": str(len(jobs) + 1), "name": flags.job_name, "cpus": flags.cpus_per_task, "pid": None}
+    job["arguments"] = sys.argv[3:]
     if sum(other["cpus"] for other in jobs if state_of(folder, other) == "RUNNING") + job["cpus"] <= CPUS:
-        env = {**os.environ, "SLURM_JOB_ID": job["id"], "SLURM_CPUS_ON_NODE": str(job["cpus"])}
+        env = {**exported(flags.export), "SLURM_JOB_ID": job["id"], "SLURM_CPUS_ON_NODE": str(job["cpus"])}
         with open(flags.output.replace("%%", "%"), "a") as log:
             command = ["sh", "-c", flags.wrap]
             job["pid"] = subprocess.Popen(command, env=env, stdout=log, stderr=log, start_new_session=True).pid
@@ -59,6 +67,7 @@ def main():
         parser.add_argument("--" + name)
     for name in ("test-only", "parsable", "noheader", "all"):
         parser.add_argument("--" + name, action="store_true")
+    parser.add_argument("--export", default=os.environ.get("SBATCH_EXPORT", "ALL"))
     parser.add_argument("--partition", default="main")
     parser.add_argument("--cpus-per-task", type=int, default=1)
     parser.add_argument("ids", nargs="*")

@@ -123,7 +123,8 @@ Status lend_cluster(const CLI::App& command, const WorkerOptions& options,
   const Path folder = std::filesystem::absolute(daemon->folder(), ignored);
   const cli::BatchWorker worker{batch_command(command, address),
                                 server.local_port != 0 ? address.host : ""};
-  MUSTER_TRY(const auto queue, cli::SlurmQueue::open({folder, slurm.sbatch_args, worker}));
+  const auto warn = [](const std::string& text) { spdlog::warn(printable(text, 2000)); };
+  MUSTER_TRY(const auto queue, cli::SlurmQueue::open({folder, slurm.sbatch_args, worker, warn}));
   MUSTER_TRY(auto access, enroll_slots(server, folder, slurm.workers, options.owner));
   client::PoolClient pool(std::move(access));
   if (const auto demand = pool.demand(); !demand) {
@@ -139,7 +140,7 @@ Status lend_cluster(const CLI::App& command, const WorkerOptions& options,
        .idle_time = cli::parse_duration(options.idle_exit).value_or(kSlurmIdleExit),
        .server = address.text(),
        .note = [](const std::string& text) { spdlog::info(printable(text, 2000)); },
-       .warn = [](const std::string& text) { spdlog::warn(printable(text, 2000)); },
+       .warn = warn,
        .is_temporary_pool = slurm.is_temporary_pool},
       *queue);
   Status followed = follow_demand(pool, fleet, daemon->signal());

@@ -21,6 +21,7 @@ struct BatchJob {
   Phase phase = Phase::kPending;
   std::string state, reason;  // In the scheduler's words, for messages.
   bool is_hopeless = false;   // It was accepted, but stays pending unless a limit is raised.
+  std::string advice{};       // Set if it may stay pending until a person acts.
 
   [[nodiscard]] bool has_ended() const { return phase > Phase::kCompleting; }
 };
@@ -29,7 +30,8 @@ struct BatchJob {
 class BatchQueue {
  public:
   virtual ~BatchQueue() = default;
-  // Submits the worker of this slot, and returns the job's id.
+  // Submits the worker of this slot, and returns the job's id. kUnavailable: the queue is closed
+  // for now.
   virtual Result<std::string> submit(size_t slot) = 0;
   // Jobs that have ended stay in the list for a time that the scheduler chooses.
   virtual Result<std::vector<BatchJob>> list() = 0;

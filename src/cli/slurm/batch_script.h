@@ -12,7 +12,12 @@ struct BatchWorker {
   std::string direct_host;           // A host that must not be reached through a proxy, or empty.
 };
 
-// The POSIX shell commands that become the slot's worker. They contain no token.
+// The POSIX shell commands that become the slot's worker. Other users may be able to read them,
+// so they contain no token and no secret variable.
 std::string batch_script(const BatchWorker& worker, const WorkerSlot& slot);
+
+// The flag that makes sbatch pass on the secret variables if SBATCH_EXPORT would drop them, or else
+// an empty string. It has only their names, and sbatch reads the values from its environment.
+std::string secret_export_flag();
 
 }  // namespace muster::cli

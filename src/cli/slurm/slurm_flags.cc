@@ -78,4 +78,19 @@ Status check_sbatch_args(const std::vector<std::string>& args) {
   return {};
 }
 
+bool asks_for_several_nodes(const std::vector<std::string>& args) {
+  std::string_view nodes = "1";
+  for (size_t i = 0; i < args.size(); ++i) {
+    const std::string_view arg = args[i];
+    if ((arg == "-N" || arg == "--nodes") && i + 1 < args.size()) {
+      nodes = args[i + 1];
+    } else if (arg.starts_with("--nodes=")) {
+      nodes = arg.substr(arg.find('=') + 1);
+    } else if (arg.starts_with("-N")) {
+      nodes = arg.substr(2);
+    }
+  }
+  return nodes != "1" && nodes != "1-1";
+}
+
 }  // namespace muster::cli

@@ -27,4 +27,7 @@ CLI::Option* add_slurm_flags(CLI::App& command, SlurmFlags& flags, const std::st
 // kInvalidArgument for an option of sbatch that would hide a job from muster or multiply it.
 Status check_sbatch_args(const std::vector<std::string>& args);
 
+// Whether sbatch's arguments let a job have more than one node, as -N 4 and --nodes=1-4 do.
+bool asks_for_several_nodes(const std::vector<std::string>& args);
+
 }  // namespace muster::cli

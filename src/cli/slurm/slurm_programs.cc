@@ -54,12 +54,26 @@ BatchJob::Phase phase_of_state(const std::string& state) {
   return found == kPhases.end() ? Phase::kPending : found->second;
 }
 
-// `reason` is one of squeue's reason codes, such as QOSMaxGRESPerJob. With several partitions, it
-// may hold for only one of them.
-bool is_permanent_reason(const std::string& reason, const std::string& partitions) {
-  return partitions.find(',') == std::string::npos &&
-         (reason == "PartitionTimeLimit" || reason == "DependencyNeverSatisfied" ||
-          reason.ends_with("PerJob") || reason.ends_with("PerJobLimit"));
+// `reason` is one of squeue's reason codes, such as QOSMaxGRESPerJob.
+bool is_permanent_reason(const std::string& reason) {
+  return reason == "PartitionTimeLimit" || reason == "DependencyNeverSatisfied" ||
+         reason == "MaxMemPerLimit" || reason.starts_with("QOSMin") ||
+         reason.ends_with("NotAllowed") || reason.ends_with("PerNode") ||
+         reason.ends_with("PerJob") || reason.ends_with("PerJobLimit");
+}
+
+std::string advice_for_reason(const std::string& reason) {
+  if (reason == "JobHeldAdmin") return "ask the cluster's administrators to release the jobs";
+  if (reason == "JobHeldUser" || reason == "JobHoldMaxRequeue" || reason.ends_with("held"))
+    return "release the jobs with 'scontrol release', or cancel them";
+  if (reason == "QOSMinGRES")
+    return "request a GPU after --, such as --gres gpu:1, or choose another partition";
+  if (reason.starts_with("QOSMin"))
+    return "request at least the minimum that 'sacctmgr show qos' lists as MinTRES";
+  const bool is_suspect = reason == "BadConstraints" || reason == "PartitionConfig" ||
+                          reason == "InvalidQOS" || reason == "ReservationDeleted" ||
+                          reason == "ReservationInvalid";
+  return is_suspect || is_permanent_reason(reason) ? "change the arguments after --" : "";
 }
 
 std::string complaint_of(const std::string& program, const ChildOutput& output) {
@@ -110,7 +124,13 @@ std::vector<BatchJob> parse_squeue(const std::string& output) {
     if (fields.size() < 2 || !slurm_number(fields[0])) continue;
     const bool has_reason = fields.size() > 2 && fields[2] != "None";
     jobs.push_back({fields[0], phase_of_state(fields[1]), fields[1], has_reason ? fields[2] : ""});
-    jobs.back().is_hopeless = fields.size() > 3 && is_permanent_reason(fields[2], fields[3]);
+    BatchJob& job = jobs.back();
+    if (job.phase != BatchJob::Phase::kPending) continue;
+    // With several partitions, a limit may hold for only one of them.
+    const bool has_one_partition = fields.size() > 3 && fields[3].find(',') == std::string::npos;
+    job.is_hopeless = has_one_partition && is_permanent_reason(job.reason);
+    if (has_one_partition || !is_permanent_reason(job.reason))
+      job.advice = advice_for_reason(job.reason);
   }
   return jobs;
 }
@@ -121,6 +141,17 @@ std::optional<std::string> parse_sbatch(const std::string& output) {
     if (std::string first = line.substr(0, line.find(';')); slurm_number(first)) id = first;
   }
   return id;
+}
+
+// sbatch exits with 1 for every error, so only the text tells them apart.
+SbatchRefusal refusal_kind(const std::string& message) {
+  const auto has = [&](const char* words) { return message.find(words) != std::string::npos; };
+  if (has("partition not available")) return SbatchRefusal::kPartitionClosed;
+  const bool may_pass = has("node configuration is not available") || has("node not available") ||
+                        has("not available now") || has("not usable now") ||
+                        has("nodes are busy") || has("DOWN state") ||
+                        has("maintenance reservation");
+  return may_pass ? SbatchRefusal::kNoNodeNow : SbatchRefusal::kFinal;
 }
 
 std::optional<std::chrono::seconds> parse_slurm_time(const std::string& text) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +25,14 @@ inline constexpr const char* kSqueueFormat = "--format=%i|%T|%r|%P";
 std::vector<BatchJob> parse_squeue(const std::string& output);
 // The job id in the output of `sbatch --parsable`.
 std::optional<std::string> parse_sbatch(const std::string& output);
+// What an error message of sbatch means.
+enum class SbatchRefusal : uint8_t {
+  kFinal,
+  kNoNodeNow,  // --test-only ignores drained nodes, so only a submission shows whether any node
+               // fits.
+  kPartitionClosed,
+};
+SbatchRefusal refusal_kind(const std::string& message);
 // [[DAYS-]HOURS:]MINUTES:SECONDS. Nothing for other text, such as UNLIMITED.
 std::optional<std::chrono::seconds> parse_slurm_time(const std::string& text);
 

@@ -65,5 +65,34 @@ TEST(BatchScript, KeepsTextAsText) {
   EXPECT_EQ(output->err, "");
 }
 
+TEST(SlurmOutput, HasAdviceForJobsThatNeedAPerson) {
+  const auto job = [](const std::string& reason) {
+    return parse_squeue("1|PENDING|" + reason + "|a").at(0);
+  };
+  for (const char* reason : {"QOSMinGRES", "QOSMinMemory", "QOSMaxCpuPerNode", "QOSNotAllowed"})
+    EXPECT_TRUE(job(reason).is_hopeless && !job(reason).advice.empty()) << reason;
+  for (const char* reason : {"JobHeldAdmin", "JobHeldUser", "launch failed requeued held"})
+    EXPECT_TRUE(!job(reason).is_hopeless && !job(reason).advice.empty()) << reason;
+  for (const char* reason : {"Priority", "PartitionDown", "QOSMaxGRESPerUser", "None"})
+    EXPECT_TRUE(!job(reason).is_hopeless && job(reason).advice.empty()) << reason;
+}
+
+TEST(SlurmOutput, ShowsRefusalsThatMayPass) {
+  EXPECT_EQ(refusal_kind("Requested node configuration is not available"),
+            SbatchRefusal::kNoNodeNow);
+  EXPECT_EQ(refusal_kind("Required partition not available (inactive or drain)"),
+            SbatchRefusal::kPartitionClosed);
+  EXPECT_EQ(refusal_kind("invalid partition specified: gpu"), SbatchRefusal::kFinal);
+}
+
+TEST(SbatchArguments, ShowSeveralNodes) {
+  using Args = std::vector<std::string>;
+  for (const Args& args :
+       {Args{"-N", "4"}, Args{"-N10"}, Args{"--nodes=1-4"}, Args{"--nodes", "2"}})
+    EXPECT_TRUE(asks_for_several_nodes(args)) << args[0];
+  for (const Args& args : {Args{"-n", "4"}, Args{"--nodelist=a"}, Args{"-N4", "--nodes=1"}})
+    EXPECT_FALSE(asks_for_several_nodes(args)) << args[0];
+}
+
 }  // namespace
 }  // namespace muster::cli

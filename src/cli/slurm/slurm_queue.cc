@@ -40,7 +40,17 @@ Result<std::unique_ptr<SlurmQueue>> SlurmQueue::open(Options options) {
   if (previous.starts_with(kJobNamePrefix)) MUSTER_TRY_STATUS(run_slurm(scancel_by_name(previous)));
   std::unique_ptr<SlurmQueue> queue(
       new SlurmQueue(std::move(options), kJobNamePrefix + std::to_string(std::random_device()())));
-  MUSTER_TRY_STATUS(queue->sbatch("--test-only", WorkerSlot::at(queue->options_.folder, 0)));
+  if (const auto tested = queue->sbatch("--test-only", WorkerSlot::at(queue->options_.folder, 0));
+      !tested) {
+    if (refusal_kind(tested.error().message) == SbatchRefusal::kFinal) return fail(tested.error());
+    queue->options_.warn("no node can run a worker now (" + tested.error().message +
+                         "); workers will be submitted anyway");
+  }
+  if (asks_for_several_nodes(queue->options_.sbatch_args)) {
+    queue->options_.warn(
+        "each worker uses only one node, so the other nodes of its job stay idle; "
+        "remove --nodes (-N), and set the number of workers with --slurm");
+  }
   MUSTER_TRY_STATUS(queue->list());
   MUSTER_TRY_STATUS(write_file_atomically(name_file, queue->name_));
   MUSTER_TRY_STATUS(queue->start_guard());
@@ -80,12 +90,16 @@ Result<std::string> SlurmQueue::sbatch(const char* mode, const WorkerSlot& slot)
                                         "--output=" + output_pattern(slot.log().string()),
                                         "--open-mode=append",
                                         "--wrap=" + batch_script(options_.worker, slot)};
+  if (std::string flag = secret_export_flag(); !flag.empty()) arguments.push_back(std::move(flag));
   arguments.insert(arguments.end(), options_.sbatch_args.begin(), options_.sbatch_args.end());
   return run_slurm(std::move(arguments));
 }
 
 Result<std::string> SlurmQueue::submit(size_t slot) {
-  MUSTER_TRY(const auto output, sbatch("--parsable", WorkerSlot::at(options_.folder, slot)));
+  auto submitted = sbatch("--parsable", WorkerSlot::at(options_.folder, slot));
+  if (!submitted && refusal_kind(submitted.error().message) == SbatchRefusal::kPartitionClosed)
+    submitted.error().code = Code::kUnavailable;
+  MUSTER_TRY(const auto output, std::move(submitted));
   if (auto id = parse_sbatch(output)) return *id;
   return fail(Code::kUnsupported, "sbatch printed no job id: '" + printable(output, 200) + "'");
 }

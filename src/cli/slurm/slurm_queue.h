@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,9 +24,10 @@ class SlurmQueue final : public BatchQueue {
     Path folder;  // Absolute, and locked by the caller. It contains the WorkerSlots.
     std::vector<std::string> sbatch_args;
     BatchWorker worker;
+    std::function<void(const std::string&)> warn;
   };
 
-  // Submits nothing, but fails if Slurm is missing or would refuse the request.
+  // Submits nothing, but fails if Slurm is missing or would always refuse the request.
   static Result<std::unique_ptr<SlurmQueue>> open(Options options);
   // Cancels all jobs. Without it, destroying the queue leaves them running.
   Status close();

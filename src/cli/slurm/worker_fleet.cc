@@ -16,6 +16,12 @@ size_t WorkerFleet::connected() const {
       workers_, [](const auto& entry) { return entry.second.is_connected(); }));
 }
 
+bool WorkerFleet::has_queued_workers() const {
+  return std::ranges::any_of(workers_, [](const auto& entry) {
+    return !entry.second.is_connected() && entry.second.job.advice.empty();
+  });
+}
+
 Status WorkerFleet::step(Instant now, const pb::Demand& demand) {
   if (demand.wanted() > 0) wanted_at_ = now;
   if (now >= poll_at_) MUSTER_TRY_STATUS(poll(now));
@@ -59,8 +65,11 @@ Status WorkerFleet::poll(Instant now) {
     }
     if (worker.job.is_hopeless && !has_worked_) {
       return fail(Code::kUnsupported, "Slurm will never start the workers (" + worker.job.reason +
-                                          "); change the arguments after --");
+                                          "); " + worker.job.advice);
     }
+    if (!worker.job.advice.empty() && advised_.insert(worker.job.reason).second)
+      options_.warn("Slurm is not starting a worker (" + worker.job.reason + "); " +
+                    worker.job.advice);
     if (worker.job.has_ended()) ended.emplace(slot, worker);
   }
   for (const auto& [slot, worker] : ended) {
@@ -143,7 +152,7 @@ Status WorkerFleet::submit(Instant now, uint64_t missing) {
     poll_at_ = std::min(poll_at_, now + kMinPoll);
     const auto id =
         WorkerSlot::at(options_.folder, slot).reset().and_then([&] { return queue_.submit(slot); });
-    if (!id && !has_submitted_) return fail(id.error());
+    if (!id && !has_submitted_ && id.error().code != Code::kUnavailable) return fail(id.error());
     if (!id) {
       warn_once("cannot submit more workers for now: " + id.error().message);
       submit_at_ = now + kRefusalPause;

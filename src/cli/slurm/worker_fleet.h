@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,6 +47,8 @@ class WorkerFleet {
   // is refused or hopeless, or kMaxFailures workers (at most the limit) fail before any has
   // answered.
   Status step(Instant now, const pb::Demand& demand);
+  // Whether a worker is pending or starting, and needs no person to act.
+  [[nodiscard]] bool has_queued_workers() const;
 
  private:
   struct Worker {
@@ -73,6 +76,7 @@ class WorkerFleet {
   size_t failures_ = 0;
   bool has_submitted_ = false, has_worked_ = false;
   std::string last_summary_, last_warning_;
+  std::set<std::string> advised_;  // The reasons for which advice was given.
 };
 
 }  // namespace muster::cli

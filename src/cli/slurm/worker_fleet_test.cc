@@ -14,7 +14,7 @@ using Phase = BatchJob::Phase;
 // A job's id is its index in `jobs`.
 struct FakeQueue final : BatchQueue {
   Result<std::string> submit(size_t slot) override {
-    if (jobs.size() >= capacity) return fail(Code::kUnsupported, "over the limit");
+    if (jobs.size() >= capacity) return fail(refusal, "over the limit");
     slots.push_back(slot);
     jobs.push_back({std::to_string(jobs.size()), Phase::kPending, "", "Priority"});
     return jobs.back().id;
@@ -32,6 +32,7 @@ struct FakeQueue final : BatchQueue {
   std::vector<size_t> slots;
   size_t capacity = 1000, lists = 0;
   bool is_down = false;
+  Code refusal = Code::kUnsupported;
 };
 
 class WorkerFleetTest : public testing::Test {
@@ -148,6 +149,27 @@ TEST_F(WorkerFleetTest, CancelsAJobWhoseIdItNeverReceived) {
   ASSERT_TRUE(queue_.submit(0) && run(5, 1));
   EXPECT_EQ(queue_.jobs[0].phase, Phase::kStopped);
   EXPECT_EQ(queue_.jobs[1].phase, Phase::kPending);
+}
+
+TEST_F(WorkerFleetTest, WaitsForAClosedPartition) {
+  queue_.capacity = 0;
+  queue_.refusal = Code::kUnavailable;
+  ASSERT_TRUE(run(200, 1));
+  EXPECT_EQ(warnings_.size(), 1U);
+  queue_.capacity = 1;
+  ASSERT_TRUE(run(61, 1));
+  EXPECT_EQ(queue_.jobs.size(), 1U);
+}
+
+TEST_F(WorkerFleetTest, AHeldWorkerGetsAdviceOnceAndIsNotAwaited) {
+  ASSERT_TRUE(run(1, 2));
+  set(0, Phase::kRunning, WorkerStage::kWorked);
+  ASSERT_TRUE(run(30, 1));
+  EXPECT_TRUE(fleet_.has_queued_workers());
+  queue_.jobs[1].advice = "release it";
+  ASSERT_TRUE(run(60, 1));
+  EXPECT_FALSE(fleet_.has_queued_workers());
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("release it")));
 }
 
 }  // namespace
