@@ -142,9 +142,9 @@ const std::vector<Command> kCommands = {
     // agreed with others on so many items, and what is over is kept for `retain` seconds. The first
     // `storage` workers do not compute.
     {"pool", "workers=N storage=N coordinators=N agreed=N retain=N loud", pool},
-    {"join", "NAME role=auto|compute|storage|coordinator owner=NAME loud",
+    {"join", "NAME role=auto|compute|storage|coordinator owner=NAME release=older loud",
      [](Stage& stage, const CommandLine& line) {
-       stage.join(line.subject, flag_of(line.get("role")), line.get("owner"));
+       stage.join(line.subject, flag_of(line.get("role")), line.get("owner"), line.has("release"));
      }},
 
     // The researcher.

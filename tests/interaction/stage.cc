@@ -55,9 +55,11 @@ sim::Node& Stage::node(const std::string& name) { return pool_.node(name); }
 
 void Stage::start_server() { pool_.start(node("server")); }
 
-void Stage::join(const std::string& name, pb::RoleFlag flag, const std::string& owner) {
+void Stage::join(const std::string& name, pb::RoleFlag flag, const std::string& owner,
+                 bool is_older) {
   pool_.add(name, flag).engine.model_class.exact = true;
   node(name).owner = owner;
+  if (is_older) node(name).version = "older";
   pool_.start_and_connect_now(node(name));
   advance({});
 }

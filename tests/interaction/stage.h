@@ -15,7 +15,8 @@ class Stage final : private sim::Observer {
   Stage();
 
   void start_server();
-  void join(const std::string& name, pb::RoleFlag flag, const std::string& owner = "");
+  void join(const std::string& name, pb::RoleFlag flag, const std::string& owner = "",
+            bool is_older = false);
   [[nodiscard]] bool has(const std::string& name) const;  // A node, running or not.
   [[nodiscard]] bool has_job() const { return !job_.empty(); }
   [[nodiscard]] bool is_running(const std::string& name) const;

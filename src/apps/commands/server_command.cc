@@ -39,6 +39,7 @@ struct ServerOptions {
   int port = 0;  // 0: that of --ip, else kServerPort.
   uint32_t storage_nodes = 2;
   uint32_t quarantine_after = 3;
+  uint32_t min_release = 1;
   double retain_days = 30;
   double shared_weights_gb = 50;
   std::vector<std::string> coordinators;
@@ -142,7 +143,7 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
                                           const LocalTokens& tokens,
                                           const identity::Authority& authority) {
   return {.storage_nodes = options.storage_nodes,
-          .release = {MUSTER_VERSION, wire::kRelease},
+          .release = {MUSTER_VERSION, wire::kRelease, options.min_release},
           .quarantine_after = options.quarantine_after,
           .started_at_ms = io::unix_ms_now(),
           .retain = retention_of(options, database),
@@ -306,6 +307,11 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                    "With --insecure, the machine id of a coordinator, which it logs at startup. "
                    "Can be repeated (default: the first coordinator that connects, permanently)")
       ->check(CLI::Validator(is_machine_id, "MACHINE"));
+  command
+      ->add_option("--min_release", options->min_release,
+                   "Refuse workers and coordinators older than release N, which is muster 0.N")
+      ->check(CLI::Range(uint32_t{1}, wire::kRelease))
+      ->capture_default_str();
   add_database_flag(*command, options->state);
   add_pool_key_flag(*command, options->state);
   command->add_option(

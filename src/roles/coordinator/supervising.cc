@@ -53,6 +53,7 @@ void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
   std::set<std::string> others;
   for (const std::string& owner : lend.other_owners()) others.insert(owner_of("", owner));
   parts_.owners.set_others(std::move(others));
+  parts_.owners.set_checker_owners({lend.checker_owners().begin(), lend.checker_owners().end()});
   parts_.settling.watch_owners(now, effects);
 }
 

@@ -43,5 +43,17 @@ TEST(ReleaseCheck, WhatAMachineSaysOfItselfIsALine) {
   }
 }
 
+TEST(ReleaseCheck, TheMinimumCannotBeMetByAClaimAlone) {
+  const Release strict{"0.7.0", 7, 3};
+  pb::Hello hello = of_release("0.3.0", 3);
+  EXPECT_THAT(may_work_together(hello, strict).error().message, HasSubstr("requires release 3"));
+  hello.mutable_capabilities()->add_features(pb::FEATURE_LONG_GENERATION);
+  EXPECT_FALSE(may_work_together(hello, strict));
+  hello.mutable_capabilities()->add_features(pb::FEATURE_ENCRYPTED_ANSWERS);
+  EXPECT_TRUE(may_work_together(hello, strict));
+  hello.set_release(2);
+  EXPECT_FALSE(may_work_together(hello, strict));
+}
+
 }  // namespace
 }  // namespace muster::roles::server

@@ -43,6 +43,18 @@ bool continues_at(const Situation& s, const Item& last, uint32_t position) {
          s.holders(next).empty();
 }
 
+// The lent machines that must not take the place of a better checker that could be lent.
+size_t weak_checkers(const Situation& s) {
+  if (s.owners.checker_owners().empty()) return 0;
+  const auto count = std::ranges::count_if(s.machines.lent(), [&](const auto& entry) {
+    return s.machines.is_weak_checker(entry.first);
+  });
+  const auto generates = [&](uint32_t i) { return s.items[i].generates(); };
+  return count > 0 && std::ranges::any_of(s.items.demand().wanting(), generates)
+             ? static_cast<size_t>(count)
+             : 0;
+}
+
 // Whether another machine is checking a segment that this one would continue.
 bool awaits_check(const Situation& s, const std::string& machine) {
   return std::ranges::any_of(s.items.demand().wanting(), [&](uint32_t i) {
@@ -182,7 +194,7 @@ bool is_useful(const Situation& s, const std::string& machine) {
 }
 
 size_t machines_wanted(const Situation& s, Instant now) {
-  size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now);
+  size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now) + weak_checkers(s);
   for (const auto& [id, lease] : s.leases.all()) wanted += lease.is_copy ? 0 : 1;
   return wanted;
 }

@@ -57,6 +57,7 @@ std::optional<Lease> Stragglers::copy_for(const std::string& machine) {
       break;
     if (kMinSpeedup * pace_.seconds_for(machine, item.bytes) >= awaited.seconds_alone) continue;
     if (!may_vote(s, machine, item) || item.failures.contains(machine)) continue;
+    if (is_too_weak_to_check(s, machine, item)) continue;
     if (!item.generates() && has_better_checker(s, machine, item)) continue;
     if (!draft.add(item)) break;
     awaited.is_copied = true;

@@ -267,6 +267,11 @@ const std::string* Machines::class_of(const std::string& name) const {
   return was_ready ? &found->second.numeric_class : nullptr;
 }
 
+bool Machines::is_weak_checker(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() && !found->second.gives_logprobs && !found->second.is_vouched_for;
+}
+
 bool Machines::reads_answers(const std::string& name) const {
   const auto found = known_.find(name);
   return (found != known_.end() && found->second.reads_answers) || holds_plain_answers(name);

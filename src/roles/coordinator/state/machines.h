@@ -140,6 +140,9 @@ class Machines {
   [[nodiscard]] bool holds_plain_answers(const std::string& machine) const {
     return plain_stores_.contains(machine);
   }
+  // A known machine that the operator does not trust and that claims a release without single
+  // log-probabilities. It could accept a draft without computing anything.
+  [[nodiscard]] bool is_weak_checker(const std::string& machine) const;
   [[nodiscard]] bool any_was_ready() const;
   // Lent, and it may be given a lease once it is free.
   [[nodiscard]] bool may_work(const std::string& machine) const;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -32,6 +33,8 @@ class Owners {
   // The pool has machines of several owners, or may have: what those of one say is one voice.
   [[nodiscard]] bool are_many() const { return many_ || !are_known_; }
   void set_others(std::set<std::string> others) { others_ = std::move(others); }
+  // As in pb::Lend.
+  void set_checker_owners(std::set<std::string> owners) { checker_owners_ = std::move(owners); }
   // A machine of his is lent to the job; one is not any more, though it could serve.
   void on_arrival(Instant now, const std::string& owner);
   void on_left(Instant now, const std::string& machine, const std::string& owner) {
@@ -55,8 +58,13 @@ class Owners {
   // That the server sees those of one does not tell: others may be on their way back.
   [[nodiscard]] bool must_be_distinct(const Items& items) const;
   [[nodiscard]] Instant last_vote() const { return last_vote_; }
+  [[nodiscard]] const std::set<std::string>& checker_owners() const { return checker_owners_; }
+  // Whether weak checkers also leave texts to machines that are not lent or not ready. That ends
+  // for the rest of the assignment once a weak checker has seen the job stand still for kPatience.
+  [[nodiscard]] bool awaits_checkers() const { return awaits_checkers_; }
 
  private:
+  bool stop_awaiting_checkers(Instant now, const Machines& machines, bool is_stalled);
   void forget_lost(Instant now, const Standings& standings, Effects& effects);
   [[nodiscard]] std::vector<std::string_view> able_now(Instant now, const Machines& machines,
                                                        const Leases& leases,
@@ -70,6 +78,9 @@ class Owners {
   std::set<std::string> able_;
   std::map<std::string, std::map<std::string, Instant>> may_return_;  // By machine: until when.
   Instant last_vote_{};
+  std::set<std::string> checker_owners_;
+  std::optional<Instant> stalled_since_;
+  bool awaits_checkers_ = true;
 };
 
 }  // namespace muster::roles::coordinator

@@ -83,7 +83,31 @@ bool brings_an_owner(const Situation& s, const std::string& machine, const Item&
   });
 }
 
+bool is_too_weak_to_check(const Situation& s, const std::string& machine, const Item& item) {
+  if (!has_text_to_check(item) || !s.machines.is_weak_checker(machine)) return false;
+  // A weak check by another owner is worth more than an owner's check of their own text.
+  const auto is_new = [&](const std::string& owner) {
+    return !s.items.rules().distinct_owners || !item.votes.has_owner(owner);
+  };
+  const bool awaits = s.owners.awaits_checkers();
+  if (awaits && std::ranges::any_of(s.owners.checker_owners(), is_new)) return true;
+  return std::ranges::any_of(s.machines.lent(), [&](const auto& entry) {
+    const std::string& other = entry.first;
+    if (s.machines.is_weak_checker(other) || !s.machines.is_reliable(other)) return false;
+    if (item.votes.has(other) || !is_new(*s.machines.owner(other))) return false;
+    return s.holders(item).contains(other) ||
+           ((awaits || s.machines.may_work(other)) && may_vote(s, other, item));
+  });
+}
+
+bool is_weak_check(const Machines& machines, const Vote& vote) {
+  if (!vote.took_draft() || !vote.responses.front().logprobs().empty()) return false;
+  const auto known = machines.known().find(vote.machine);
+  return known == machines.known().end() || !known->second.is_vouched_for;
+}
+
 bool has_better_checker(const Situation& s, const std::string& machine, const Item& item) {
+  if (is_too_weak_to_check(s, machine, item)) return true;
   const bool could_copy = item.generates() ? s.machines.reads_answers(machine)
                                            : s.machines.holds_plain_answers(machine);
   if (item.votes.size() == 0 || !could_copy) return false;
@@ -94,7 +118,8 @@ bool has_better_checker(const Situation& s, const std::string& machine, const It
 }
 
 bool may_be_drawn(const Situation& s, const std::string& machine, const Item& item) {
-  return s.machines.may_work(machine) && may_vote(s, machine, item);
+  return s.machines.may_work(machine) && may_vote(s, machine, item) &&
+         !is_too_weak_to_check(s, machine, item);
 }
 
 std::string draw_voter(const Situation& s, const Item& item, Rng& rng) {

@@ -329,5 +329,60 @@ TEST_F(PlainAnswersTest, AStorageNodeThatHoldsThemChecksOnlyIfNoOtherMachineCan)
   EXPECT_FALSE(has_better_checker(situation(), "s1", items[0]));
 }
 
+// The stage's machines give no log-probabilities unless they are upgraded.
+class WeakCheckerTest : public VotersTest {
+ protected:
+  WeakCheckerTest() : VotersTest({.max_tokens = 8}) {
+    set_distinct_owners();
+    ready({"a1", "w1"});
+    vote(0, "a1");
+  }
+  void lend_checker(const std::string& name, bool is_trusted = false) {
+    pb::Lend lend;
+    pb::Loan& loan = *lend.add_loans();
+    loan.set_machine(name);
+    loan.set_owner(name.substr(0, 1));
+    loan.set_trusted(is_trusted);
+    loan.set_gives_logprobs(!is_trusted);
+    (void)machines.arrive(now, lend, effects);
+  }
+};
+
+TEST_F(WeakCheckerTest, ChecksOnlyIfNoCurrentMachineOfAnotherOwnerCan) {
+  lend_checker("a2");
+  EXPECT_TRUE(may_be_drawn("w1"));
+  lend_checker("b1");
+  EXPECT_FALSE(may_be_drawn("w1"));
+  EXPECT_FALSE(is_too_weak_to_check(situation(), "w1", items[1])) << "it may generate";
+  exclude(0, "b1");
+  EXPECT_TRUE(may_be_drawn("w1"));
+  lend_checker("c1");
+  hold("c1", {0});
+  EXPECT_FALSE(may_be_drawn("w1"));
+  lend_checker("w1", true);
+  EXPECT_TRUE(may_be_drawn("w1"));
+}
+
+TEST_F(WeakCheckerTest, WaitsForAnAbsentMachineOnlyForAWhile) {
+  owners.set_checker_owners({"b"});
+  look_at_owners();
+  EXPECT_FALSE(may_be_drawn("w1"));
+  now += Owners::kPatience;
+  look_at_owners();
+  lend_checker("b1");
+  EXPECT_TRUE(may_be_drawn("w1"));
+  machines.on_ready("b1", "A");
+  EXPECT_FALSE(may_be_drawn("w1"));
+}
+
+TEST_F(WeakCheckerTest, OnlyAnUntrustedVoteForADraftIsWeak) {
+  Vote check = item.votes.all().front();
+  EXPECT_FALSE(is_weak_check(machines, check));
+  check.drafts = {check.text};
+  EXPECT_TRUE(is_weak_check(machines, check));
+  lend_checker("a1", true);
+  EXPECT_FALSE(is_weak_check(machines, check));
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

@@ -16,6 +16,7 @@
 #include "wire/model/model_needs.h"
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
+#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -59,14 +60,27 @@ std::vector<Free> free_machines(const Situation& pool) {
   return free;
 }
 
+// Whether the job generates text that a storage node would check better than an older worker.
+bool has_checking_store(const Situation& pool, const pb::JobRow& job) {
+  const auto& stores = pool.view.view().members();
+  const auto can_check = [&](const pb::Member& store) {
+    const Nodes::Node* node = pool.nodes.find(store.machine());
+    return node != nullptr && is_full_checker(pool, store.machine(), *node) &&
+           may_take(pool, job, store.machine(), *node);
+  };
+  return std::any_of(stores.begin(), stores.end(), can_check) &&
+         wire::has_kind(job.request(), pb::REQUEST_KIND_GENERATE);
+}
+
 // Whether fewer machines than the job wants votes could compute for it and do not store. In a large
 // pool the first few tell.
 bool needs_stores(const Situation& pool, const pb::JobRow& job) {
+  const bool counts_any = !has_checking_store(pool, job);
   size_t others = 0;
   for (const auto& [machine, node] : pool.nodes.all()) {
     if (others >= job.request().redundancy()) return false;
     const bool is_other = !pool.view.contains(machine) && may_take(pool, job, machine, node);
-    others += is_other ? 1 : 0;
+    others += is_other && (counts_any || is_full_checker(pool, machine, node)) ? 1 : 0;
   }
   return others < job.request().redundancy();
 }
@@ -209,15 +223,14 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_trusted(is_trusted(pool, machine, node));
     loan->set_assumed_speed(assumed_speed(node.hello, job.model()));
     loan->set_reads_answers(storing.contains(loan->owner()));
-    loan->set_gives_logprobs(
-        supports(node.hello.capabilities(), needs_of(pb::FEATURE_LONG_GENERATION)));
+    loan->set_gives_logprobs(gives_logprobs(node));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {
     lend.add_quarantined(std::move(machine));
   }
   uint32_t elsewhere = 0;
-  std::set<std::string> owners, others;
+  std::set<std::string> owners, others, checkers;
   int best = 0;
   for (const auto& [machine, node] : pool.nodes.all()) {
     const std::string& working_for = pool.loans.job_of(machine);
@@ -230,8 +243,12 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
       owners.insert(owner);
       best = std::max(best, family_count(node.hello.abilities()));
     }
-    if (!lent.contains(machine) && is_of_use) others.insert(owner);
+    if (lent.contains(machine) || !is_of_use) continue;
+    others.insert(owner);
+    if (std::ssize(checkers) < kMostOwners && is_full_checker(pool, machine, node))
+      checkers.insert(owner);
   }
+  lend.mutable_checker_owners()->Add(checkers.begin(), checkers.end());
   for (const std::string& owner : others) {
     if (lend.other_owners_size() < kMostOwners) lend.add_other_owners(owner);
   }

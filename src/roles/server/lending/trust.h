@@ -3,6 +3,7 @@
 #include <string>
 
 #include "roles/server/state/situation.h"
+#include "wire/model/capabilities.h"
 #include "wire/owner.h"
 
 namespace muster::roles::server {
@@ -16,6 +17,16 @@ namespace muster::roles::server {
   if (row != nullptr && row->has_trusted()) return row->trusted();
   return node.holder.role() == pb::POOL_ROLE_WORKER &&
          (node.holder.owner().empty() || pool.tokens.is_trusted(node.holder.token()));
+}
+
+[[nodiscard]] inline bool gives_logprobs(const Nodes::Node& node) {
+  return wire::supports(node.hello.capabilities(), wire::needs_of(pb::FEATURE_LONG_GENERATION));
+}
+
+// Whether its check of a generated text can be verified, or does not have to be.
+[[nodiscard]] inline bool is_full_checker(const Situation& pool, const std::string& machine,
+                                          const Nodes::Node& node) {
+  return gives_logprobs(node) || is_trusted(pool, machine, node);
 }
 
 // The owner under which its votes count. A trusted machine is its own owner, so that any other
