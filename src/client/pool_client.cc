@@ -377,9 +377,10 @@ Result<pb::JobList> PoolClient::list() {
       kTries);
 }
 
-Result<pb::Demand> PoolClient::demand() {
+Result<pb::Demand> PoolClient::demand(bool has_queued_workers) {
   pb::GetStatus request;
   request.set_demand_only(true);
+  request.set_has_queued_workers(has_queued_workers);
   const auto send = [&](auto& stub, auto* context, auto* out) {
     return stub.Status(context, request, out);
   };

@@ -63,7 +63,7 @@ class PoolClient {
   // that were there within a week, or are let in or lent no more.
   Result<pb::PoolStatus> status(bool all = false);
   // A worker's certificate may ask this too. Release 3.
-  Result<pb::Demand> demand();
+  Result<pb::Demand> demand(bool has_queued_workers = false);
   Result<pb::CancelReply> cancel(const pb::CancelJob& asked);
   Result<pb::WhyReply> why(const std::string& what);
   // What became of the items of a run; `run` 0: of the latest.

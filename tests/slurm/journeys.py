@@ -85,6 +85,15 @@ class Journeys(HubPoolTest):
         self.wait_for_empty_queue()
         self.assertEqual(self.logs(), [])
 
+    def test_answers_wait_for_a_pending_worker(self) -> None:
+        run = self.run_on_slurm(2, *JOB, "--idle_exit", "1h", *WHOLE_NODE)
+        run.wait_for("waiting up to 1 hour for a queued worker")
+        self.start_next_worker()
+        self.table_of(run, votes=2)
+
+    def start_next_worker(self) -> None:
+        self.slurm("scancel", *(job for job, state in self.queue().items() if state == "RUNNING"))
+
     def test_kill_9_cancels_running_and_pending_workers(self):
         self.engine.scores.close()
         run = self.run_on_slurm(2, *JOB, "--idle_exit", "1h", *WHOLE_NODE)

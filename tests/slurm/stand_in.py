@@ -1,7 +1,7 @@
 """Stands in for sbatch, squeue and scancel: stand_in.py FOLDER PROGRAM ARGUMENT...
 
 Its only partition is "main". A job starts at once if enough of CPUS are free, and otherwise stays pending.
-While FOLDER/drained exists, --test-only finds no node."""
+While FOLDER/drained exists, --test-only finds no node. FOLDER/second-node doubles the CPUs."""
 
 import argparse
 import contextlib
@@ -41,6 +41,10 @@ def exported(names: str) -> dict[str, str]:
     return {name: value for name, value in os.environ.items() if "ALL" in kept or name in kept}
 
 
+def total_cpus(folder: Path) -> int:
+    return 2 * CPUS if (folder / "second-node").exists() else CPUS
+
+
 def sbatch(folder, jobs, flags):
     if flags.partition != "main":
         sys.exit(f"sbatch: error: invalid partition specified: {flags.partition}")
@@ -50,7 +54,7 @@ def sbatch(folder, jobs, flags):
         return
     job = {"id": str(len(jobs) + 1), "name": flags.job_name, "cpus": flags.cpus_per_task, "pid": None}
     job["arguments"] = sys.argv[3:]
-    if sum(other["cpus"] for other in jobs if state_of(folder, other) == "RUNNING") + job["cpus"] <= CPUS:
+    if sum(other["cpus"] for other in jobs if state_of(folder, other) == "RUNNING") + job["cpus"] <= total_cpus(folder):
         env = {**exported(flags.export), "SLURM_JOB_ID": job["id"], "SLURM_CPUS_ON_NODE": str(job["cpus"])}
         with open(flags.output.replace("%%", "%"), "a") as log:
             command = ["sh", "-c", flags.wrap]

@@ -91,7 +91,7 @@ Status follow_demand(client::PoolClient& pool, cli::WorkerFleet& fleet, io::Stop
   cli::notify_parent(cli::DaemonNotice::kConnected);
   bool was_reachable = true;
   while (stopped.wait_for(kDemandInterval) == std::future_status::timeout) {
-    const auto demand = pool.demand();
+    const auto demand = pool.demand(fleet.has_queued_workers());
     if (!demand && demand.error().code == Code::kPermission && !pool.is_refused_by_proxy()) {
       return fail(demand.error());
     }

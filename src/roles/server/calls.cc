@@ -29,7 +29,6 @@ namespace muster::roles::server {
 namespace {
 
 constexpr uint32_t kDefaultRedundancy = 2;
-constexpr uint32_t kDefaultQuorumWaitMs = 30'000;
 
 // The call of a submission whose model is known: it needs no look-up any more.
 pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {

@@ -152,6 +152,7 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
     return effects.send.push_back(
         {dismissal(from, "the server has dropped this connection; connect again")});
   }
+  if (is_client && envelope.get_status().demand_only()) lender_.on_queue_report(now, envelope);
   if (is_client) return calls_.on_call(now, envelope, effects);
   switch (envelope.body_case()) {
     case pb::Envelope::kHeartbeat:

@@ -16,6 +16,11 @@ class StandInSlurm(journeys.Journeys):
         super().setUp()
         self.environment |= stand_in.install(self.path("slurm"))
 
+    def start_next_worker(self) -> None:
+        """The stand-in starts a job only when it is submitted."""
+        Path(self.path("slurm", "second-node")).touch()
+        self.slurm("scancel", *(job for job, state in self.queue().items() if state == "PENDING"))
+
     def test_a_drained_site_that_exports_nothing(self) -> None:
         Path(self.path("slurm", "drained")).touch()
         needed = {

@@ -11,6 +11,9 @@ namespace {
 
 constexpr int kMostAttempts = 3;  // At having the model ready.
 constexpr const char* kTooFewVoters = "too few machines can vote; waiting for another";
+constexpr Duration kMaxQueueWait = seconds(3600);  // Since the last vote.
+constexpr const char* kQueuedVoters =
+    "waiting up to 1 hour for a queued worker to cross-check; --quorum_wait sets another limit";
 
 // What the machines that are here do before they are ready, or why they cannot be; somebody at
 // work: nothing.
@@ -48,12 +51,24 @@ bool only_lacks_further_votes(const Situation& s) {
                                          [&](uint32_t i) { return s.items[i].votes.size() > 0; });
 }
 
+// Whether a worker in a batch queue could add a vote to an answered item. A text counts the votes
+// of its weakest segment, so a later segment waits only for as many as the one before it had.
+bool awaits_queued_voter(const Situation& s) {
+  return s.owners.has_queued_workers() &&
+         std::ranges::any_of(s.items.demand().wanting(), [&](uint32_t i) {
+           const Item& item = s.items[i];
+           return item.votes.size() > 0 && (item.previous == nullptr || item.votes.disputed() ||
+                                            item.votes.size() < item.previous->votes_at_settling);
+         });
+}
+
 }  // namespace
 
 bool is_stuck(const Situation& s, Instant now) {
   const bool others_may_vote = s.items.demand().wanting().empty() ? s.machines.may_return(now)
                                                                   : s.machines.others_may_come(now);
   if (!s.leases.empty() || others_may_vote) return false;
+  if (now - s.owners.last_vote() < kMaxQueueWait && awaits_queued_voter(s)) return false;
   const auto& lent = s.machines.lent();
   const bool can_go_on = std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
     return s.machines.may_serve(entry.first) && is_useful(s, entry.first);
@@ -102,6 +117,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
     const auto& [name, entry] = *backoffs.begin();
     return {"machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later"};
   }
+  if (lent.empty() && !stuck && awaits_queued_voter(s)) return {kQueuedVoters};
   if (lent.empty() && stuck && only_lacks_further_votes(s))
     return {kTooFewVoters, Cause::kTooFewVoters};
   if (lent.empty()) return {"no machine is free to compute"};

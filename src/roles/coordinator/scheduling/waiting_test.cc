@@ -203,5 +203,17 @@ TEST_F(PaceTest, IsSetBySlowMachinesOnlyWhileFewerAreFastThanVotes) {
   EXPECT_EQ(pace_note(situation(), 2), "");
 }
 
+class QueuedVoterTest : public SituationStage {};
+
+TEST_F(QueuedVoterTest, AnAnsweredItemWaitsForAnHour) {
+  vote(0, "a1");
+  EXPECT_TRUE(coordinator::is_stuck(situation(), now));
+  owners.set_queued_workers(true);
+  EXPECT_FALSE(coordinator::is_stuck(situation(), now + seconds(3599)));
+  EXPECT_TRUE(coordinator::waiting_reason(situation(), false, false)
+                  .text.starts_with("waiting up to 1 hour"));
+  EXPECT_TRUE(coordinator::is_stuck(situation(), now + seconds(3600)));
+}
+
 }  // namespace
 }  // namespace muster::roles::coordinator

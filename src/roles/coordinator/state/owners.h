@@ -34,6 +34,7 @@ class Owners {
   [[nodiscard]] bool are_many() const { return many_ || !are_known_; }
   void set_others(std::set<std::string> others) { others_ = std::move(others); }
   // As in pb::Lend.
+  void set_queued_workers(bool has_some) { has_queued_workers_ = has_some; }
   void set_checker_owners(std::set<std::string> owners) { checker_owners_ = std::move(owners); }
   // A machine of his is lent to the job; one is not any more, though it could serve.
   void on_arrival(Instant now, const std::string& owner);
@@ -58,6 +59,7 @@ class Owners {
   // That the server sees those of one does not tell: others may be on their way back.
   [[nodiscard]] bool must_be_distinct(const Items& items) const;
   [[nodiscard]] Instant last_vote() const { return last_vote_; }
+  [[nodiscard]] bool has_queued_workers() const { return has_queued_workers_; }
   [[nodiscard]] const std::set<std::string>& checker_owners() const { return checker_owners_; }
   // Whether weak checkers also leave texts to machines that are not lent or not ready. That ends
   // for the rest of the assignment once a weak checker has seen the job stand still for kPatience.
@@ -71,6 +73,7 @@ class Owners {
                                                        const Standings& standings) const;
 
   bool many_ = false;
+  bool has_queued_workers_ = false;
   bool has_looked_ = false;
   bool are_known_ = true;
   bool waits_for_others_ = true;

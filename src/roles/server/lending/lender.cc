@@ -8,6 +8,8 @@
 #include "roles/server/lending/lending.h"
 #include "roles/server/lending/next_jobs.h"
 #include "roles/server/lending/suitability.h"
+#include "roles/server/lending/trust.h"
+#include "roles/server/state/job_row.h"
 #include "wire/envelope.h"
 #include "wire/short_id.h"
 
@@ -41,6 +43,14 @@ void Lender::on_want(Instant now, const std::string& from, const pb::WantWorkers
     nodes_.mark_stale(machine);
   }
   if (loans_.is_due(now, job->row.job())) tell(now, job->row, effects);
+}
+
+void Lender::on_queue_report(Instant now, const pb::Envelope& call) {
+  const pb::Holder& holder = call.holder();
+  queued_until_.erase(holder.token());
+  if (call.get_status().has_queued_workers() && has_trusted_token(pool_, holder) &&
+      pool_.tokens.may_be_here(holder))
+    queued_until_[holder.token()] = now + kQueueReportLifetime;
 }
 
 void Lender::lend(Instant now, Effects& effects) {
@@ -86,6 +96,10 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   if (run.coordinator().empty()) return;
   pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, run.coordinator()));
   *envelope.mutable_lend() = lend_message(pool_, run);
+  std::erase_if(queued_until_, [now](const auto& entry) { return entry.second <= now; });
+  // A researcher who sets --quorum_wait has said how long to wait.
+  envelope.mutable_lend()->set_has_queued_workers(
+      !queued_until_.empty() && run.request().quorum_wait_ms() == kDefaultQuorumWaitMs);
   envelope.mutable_lend()->set_revision(nodes_.next_revision());
   effects.send.push_back({std::move(envelope)});
   loans_.note_told(now, run.job());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -17,6 +18,8 @@ namespace muster::roles::server {
 class Lender {
  public:
   static constexpr Duration kLossInterval = milliseconds(100);
+  // A cluster reports every second, unless a command of its scheduler hangs.
+  static constexpr Duration kQueueReportLifetime = seconds(90);
 
   // `start`, what `pool` looks at and the parts outlive the object.
   Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs)
@@ -29,6 +32,9 @@ class Lender {
                   Effects& effects);
   // By a coordinator: what it can use. What it cannot is free for other jobs.
   void on_want(Instant now, const std::string& from, const pb::WantWorkers& want, Effects& effects);
+  // A cluster's call for the demand, which says whether its workers are queued. Jobs wait for them,
+  // so only a trusted token counts.
+  void on_queue_report(Instant now, const pb::Envelope& call);
 
   // ---- What is done.
 
@@ -56,6 +62,7 @@ class Lender {
   std::set<std::string> stale_;  // Jobs, by the end of lend().
   std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
   Instant next_loss_report_{};
+  std::map<std::string, Instant> queued_until_;  // By token.
 };
 
 }  // namespace muster::roles::server

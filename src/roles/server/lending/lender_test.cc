@@ -104,5 +104,31 @@ TEST_F(LenderTest, NobodyLendsHimselfButToAServerThatCannotKnow) {
   EXPECT_EQ(holds(lender(kStart + kServerGrace), kStart), "j");
 }
 
+TEST_F(LenderTest, JobsWaitOnlyForTheQueueOfATrustedClusterThatKeepsReporting) {
+  Lender its = lender();
+  const auto report = [&](const std::string& owner, bool has_queued) {
+    pb::Envelope call;
+    call.mutable_holder()->set_role(pb::POOL_ROLE_WORKER);
+    call.mutable_holder()->set_owner(owner);
+    call.mutable_get_status()->set_has_queued_workers(has_queued);
+    its.on_queue_report(kStart, call);
+  };
+  const auto waits = [&](Instant now, uint32_t quorum_wait_ms = 30'000) {
+    pb::JobRow row = pool_.jobs.at("j").row;
+    row.mutable_request()->set_quorum_wait_ms(quorum_wait_ms);
+    its.tell(now, row, effects_);
+    return effects_.send.back().envelope.lend().has_queued_workers();
+  };
+  report("stranger", true);
+  EXPECT_FALSE(waits(kStart));
+  report("", true);
+  EXPECT_TRUE(waits(kStart));
+  EXPECT_FALSE(waits(kStart, 100));
+  report("", false);
+  EXPECT_FALSE(waits(kStart));
+  report("", true);
+  EXPECT_FALSE(waits(kStart + Lender::kQueueReportLifetime));
+}
+
 }  // namespace
 }  // namespace muster::roles::server

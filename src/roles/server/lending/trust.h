@@ -8,6 +8,11 @@
 
 namespace muster::roles::server {
 
+[[nodiscard]] inline bool has_trusted_token(const Situation& pool, const pb::Holder& holder) {
+  return holder.role() == pb::POOL_ROLE_WORKER &&
+         (holder.owner().empty() || pool.tokens.is_trusted(holder.token()));
+}
+
 // Whether the operator vouches for a connected machine: by marking it or its token, or by admitting
 // it without an owner, which only an operator's token or the server's own can do. Nothing that the
 // machine reports about itself counts.
@@ -15,8 +20,7 @@ namespace muster::roles::server {
                                      const Nodes::Node& node) {
   const pb::MachineRow* row = pool.standings.row_of(machine);
   if (row != nullptr && row->has_trusted()) return row->trusted();
-  return node.holder.role() == pb::POOL_ROLE_WORKER &&
-         (node.holder.owner().empty() || pool.tokens.is_trusted(node.holder.token()));
+  return has_trusted_token(pool, node.holder);
 }
 
 [[nodiscard]] inline bool gives_logprobs(const Nodes::Node& node) {
