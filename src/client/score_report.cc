@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "base/disk/spool.h"
 #include "client/job_pages.h"
@@ -10,6 +11,8 @@
 #include "host/scores/score_job.h"
 #include "muster/v1/pages.pb.h"
 #include "wire/results/report.h"
+#include "wire/score_limits.h"
+#include "wire/wide_job.h"
 
 namespace muster::client {
 namespace {
@@ -32,38 +35,69 @@ void add_reported_metrics(const std::string& name,
 }
 
 // The metrics as a wire::Report, which /api/v1 serves. Empty if they exceed its limits.
-std::string plain_report(const pb::JobResult& scores, const std::string& source) {
+std::string plain_report(const pb::JobResult& scores, const std::string& source, bool is_wide) {
   Json report{{"source", source.empty() ? Json() : Json(source)}};
   for (const auto& task : scores.tasks())
     add_reported_metrics(task.task(), task.metrics(), report["metrics"]);
   for (const auto& group : scores.groups())
     add_reported_metrics(group.group(), group.metrics(), report["metrics"]);
   const std::string text = report.dump();
+  // Only the server of a wide job is known to take more than release 3 does.
+  if (!is_wide && (text.size() > (512U << 10) || report["metrics"].size() > 4096)) return "";
   return wire::parse_report(text) ? text : "";
+}
+
+// Sends `call` and empties it.
+Status send_report(PoolClient& pool, const pb::JobRow& row, pb::PutReport& call) {
+  call.set_job(row.job());
+  call.set_run(row.run());
+  const pb::PutReport sent = std::exchange(call, {});
+  return through_outage(pool, [&] { return pool.put_report(sent); });
+}
+
+// The server reads the job's row for each call, so the tasks of a wide job share calls.
+Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
+                        const std::vector<pb::ItemScores>& tasks) {
+  const bool is_wide = wire::is_wide(row.request());
+  pb::PutReport call;
+  int items = 0;
+  for (const pb::ItemScores& task : tasks) {
+    for (int first = 0; first < task.items_size(); first += kScoredItemsPerCall) {
+      const int end = std::min(first + kScoredItemsPerCall, task.items_size());
+      pb::ItemScores& part = call.has_items() ? *call.add_more_items() : *call.mutable_items();
+      part.set_task(task.task());
+      part.set_first(static_cast<uint32_t>(first));
+      part.mutable_items()->Assign(task.items().begin() + first, task.items().begin() + end);
+      items += end - first;
+      if (is_wide && items + kScoredItemsPerCall <= wire::kMaxReportedItems &&
+          1 + call.more_items_size() < wire::kMaxReportedTasks)
+        continue;
+      MUSTER_TRY_STATUS(send_report(pool, row, call));
+      items = 0;
+    }
+  }
+  return call.has_items() ? send_report(pool, row, call) : Status();
 }
 
 Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
                        const host::JobEvaluation& evaluation, const std::string& source,
                        const pb::JobRequest& settings) {
+  constexpr size_t kPartBytes = 1U << 20;  // The server takes calls of up to 4 MiB.
+  MUSTER_TRY_STATUS(send_item_scores(pool, row, evaluation.items));
   pb::PutReport call;
-  call.set_job(row.job());
-  call.set_run(row.run());
-  const auto send = [&] { return through_outage(pool, [&] { return pool.put_report(call); }); };
-  for (const pb::ItemScores& task : evaluation.items) {
-    for (int first = 0; first < task.items_size(); first += kScoredItemsPerCall) {
-      const int end = std::min(first + kScoredItemsPerCall, task.items_size());
-      pb::ItemScores& part = *call.mutable_items();
-      part.set_task(task.task());
-      part.set_first(static_cast<uint32_t>(first));
-      part.mutable_items()->Assign(task.items().begin() + first, task.items().begin() + end);
-      MUSTER_TRY_STATUS(send());
+  call.set_report(plain_report(evaluation.result, source, wire::is_wide(row.request())));
+  size_t bytes = call.report().size();
+  for (const pb::TaskResult& task : evaluation.result.tasks()) {
+    if (bytes > kPartBytes) {
+      MUSTER_TRY_STATUS(send_report(pool, row, call));
+      bytes = 0;
     }
+    *call.mutable_scores()->add_tasks() = task;
+    bytes += task.ByteSizeLong();
   }
-  call.clear_items();
-  call.set_report(plain_report(evaluation.result, source));
-  *call.mutable_scores() = evaluation.result;
+  *call.mutable_scores()->mutable_groups() = evaluation.result.groups();
   *call.mutable_settings() = settings;
-  return send();
+  return send_report(pool, row, call);
 }
 
 Result<std::vector<roles::Responses>> read_settled(PoolClient& pool, const pb::JobRow& row,

@@ -326,7 +326,7 @@ TEST(Report, AnythingElseIsRefused) {
       {R"({"metrics": [{"task": "t", "metric": "m", "value": "1"}]})", "metric 1: value"},
       {R"({"metrics": [{"task": "t", "metric": "m", "value": 1e999}]})", "JSON"},
       {R"({"metrics": [{"task": "\u001b", "metric": "m", "value": 1}]})", "control characters"},
-      {std::string(kMaxReportBytes + 1, ' '), "524288"}};
+      {std::string(kMaxReportBytes + 1, ' '), "3145728"}};
   for (const auto& [text, words] : cases) {
     EXPECT_THAT(message_of(parse_report(text), Code::kDataLoss), HasSubstr(words));
   }

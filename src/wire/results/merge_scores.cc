@@ -8,6 +8,7 @@
 #include "wire/bounds.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/notes.h"
+#include "wire/score_limits.h"
 
 namespace muster::wire {
 namespace {
@@ -51,8 +52,8 @@ Status check_group_trees(const pb::JobResult& scores) {
 
 Status check_scores(const pb::JobResult& scores) {
   MUSTER_TRY_STATUS(check_score_bounds(scores));
-  if (scores.ByteSizeLong() > kMaxEnvelopeBytes / 2) {
-    return fail(Code::kDataLoss, "the metrics exceed 512 KiB; run fewer tasks at once");
+  if (scores.ByteSizeLong() > kMaxJobMetricsBytes) {
+    return fail(Code::kDataLoss, "the metrics exceed 8 MiB; run fewer tasks at once");
   }
   for (const pb::TaskResult& task : scores.tasks())
     MUSTER_TRY_STATUS(check_score_metrics(task.metrics()));

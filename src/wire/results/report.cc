@@ -6,7 +6,7 @@
 namespace muster::wire {
 namespace {
 
-constexpr size_t kMaxReportedMetrics = 4096, kMaxReportedNameBytes = 256;
+constexpr size_t kMaxReportedMetrics = 32768, kMaxReportedNameBytes = 256;
 
 // `otherwise` is the value of a key that is absent or null; without it the key is required.
 Result<std::string> reported_name(const Json& object, const char* key,
@@ -36,7 +36,7 @@ Result<Report> read_report_text(std::string_view text) {
   MUSTER_TRY_STATUS(check_keys(json, {"metrics", "source"}));
   const Json& metrics = get_or_null(json, "metrics");
   if (!metrics.is_array() || metrics.empty() || metrics.size() > kMaxReportedMetrics) {
-    return fail(Code::kDataLoss, "metrics must be a list of 1 to 4096 objects");
+    return fail(Code::kDataLoss, "metrics must be a list of 1 to 32768 objects");
   }
   Report report;
   MUSTER_TRY(report.source, reported_name(json, "source", ""));

@@ -11,7 +11,7 @@
 
 namespace muster::wire {
 
-constexpr size_t kMaxReportBytes = 512u << 10;
+constexpr size_t kMaxReportBytes = 3U << 20;
 
 struct ReportedMetric {
   std::string task, metric, filter;

@@ -1,6 +1,8 @@
 #include "io/database/jobs/reported_scores.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
 
 #include "base/printable.h"
 #include "io/database/jobs/item_rows.h"
@@ -8,33 +10,36 @@
 #include "io/database/schema/rows.h"
 #include "wire/bounds.h"
 #include "wire/results/merge_scores.h"
+#include "wire/score_limits.h"
+#include "wire/wide_job.h"
 
 namespace muster::io {
 namespace {
 
-constexpr int kMaxReportedItems = 256;  // Of one call.
+using TasksByName = std::map<std::string, pb::TaskResult*>;
 
-Status check_still_sendable(const google::protobuf::Message& message) {
+Status check_still_sendable(const google::protobuf::Message& message, size_t max_bytes) {
   constexpr size_t kRoomForTheRest = size_t{32} << 10;
   MUSTER_TRY_STATUS(wire::check_bounds(message));
-  if (message.ByteSizeLong() + kRoomForTheRest <= wire::kMaxEnvelopeBytes) return {};
+  if (message.ByteSizeLong() + kRoomForTheRest <= max_bytes) return {};
   return fail(Code::kDataLoss, "the reported scores are too large");
 }
 
-Result<pb::TaskResult*> reportable_task(const std::string& name, pb::JobRow& row) {
-  for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) {
-    if (task.task() != name) continue;
-    if (task.reported() || task.output_type() == "unscored") return &task;
-    return fail(Code::kUnsupported, "the pool has computed the metrics of " + name + " itself");
-  }
-  return fail(Code::kDataLoss, "job " + row.job() + " has no task '" + printable(name) + "'");
+Result<pb::TaskResult*> reportable_task(const std::string& name, const pb::JobRow& row,
+                                        const TasksByName& tasks) {
+  const auto found = tasks.find(name);
+  if (found == tasks.end())
+    return fail(Code::kDataLoss, "job " + row.job() + " has no task '" + printable(name) + "'");
+  if (found->second->reported() || found->second->output_type() == "unscored") return found->second;
+  return fail(Code::kUnsupported, "the pool has computed the metrics of " + name + " itself");
 }
 
-Status store_item_scores(soci::session& sql, pb::JobRow& row, const pb::ItemScores& scores) {
+Status store_item_scores(soci::session& sql, const pb::JobRow& row, const TasksByName& tasks,
+                         const pb::ItemScores& scores) {
   MUSTER_TRY_STATUS(wire::check_scores(scores));
-  MUSTER_TRY(const pb::TaskResult* task, reportable_task(scores.task(), row));
+  MUSTER_TRY(const pb::TaskResult* task, reportable_task(scores.task(), row, tasks));
   const int64_t end = int64_t{scores.first()} + scores.items_size();
-  if (scores.items_size() > kMaxReportedItems || end > task->items()) {
+  if (end > task->items()) {
     return fail(Code::kDataLoss, "a report has scores for too many items of " + task->task());
   }
   MUSTER_TRY(auto chunks, read_chunks(sql, row.job(), row.run(), task->task(), scores.first(),
@@ -45,16 +50,17 @@ Status store_item_scores(soci::session& sql, pb::JobRow& row, const pb::ItemScor
       if (index >= 0 && index < scores.items_size()) wire::merge_scores(scores.items(index), item);
       ++index;
     }
-    MUSTER_TRY_STATUS(check_still_sendable(kept.chunk));
+    MUSTER_TRY_STATUS(check_still_sendable(kept.chunk, wire::kMaxEnvelopeBytes));
     write_items(sql, {row.job(), row.run(), kept.at_ms, kept.chunk, {}});
   }
   return {};
 }
 
-Status store_result_scores(soci::session& sql, pb::JobRow& row, const pb::PutReport& report) {
+Status store_result_scores(soci::session& sql, pb::JobRow& row, const TasksByName& tasks,
+                           const pb::PutReport& report) {
   MUSTER_TRY_STATUS(wire::check_scores(report.scores()));
   for (const pb::TaskResult& scores : report.scores().tasks()) {
-    MUSTER_TRY(pb::TaskResult * task, reportable_task(scores.task(), row));
+    MUSTER_TRY(pb::TaskResult * task, reportable_task(scores.task(), row, tasks));
     wire::merge_scores(scores, *task);
     task->set_reported(true);
   }
@@ -66,7 +72,9 @@ Status store_result_scores(soci::session& sql, pb::JobRow& row, const pb::PutRep
     row.mutable_request()->set_think_end_token(settings.think_end_token());
     row.mutable_request()->set_gen_kwargs(settings.gen_kwargs());
   }
-  MUSTER_TRY_STATUS(check_still_sendable(row));
+  // Lists abridge only the rows of jobs with many tasks.
+  MUSTER_TRY_STATUS(check_still_sendable(
+      row, wire::has_many_tasks(row) ? wire::kMaxMessageBytes / 2 : wire::kMaxEnvelopeBytes));
   write_row(sql, row);
   return {};
 }
@@ -75,9 +83,17 @@ Status store_result_scores(soci::session& sql, pb::JobRow& row, const pb::PutRep
 
 Status store_reported_scores(soci::session& sql, const pb::JobRow& run,
                              const pb::PutReport& report) {
+  int items = report.items().items_size();
+  for (const pb::ItemScores& scores : report.more_items()) items += scores.items_size();
+  if (items > wire::kMaxReportedItems || report.more_items_size() >= wire::kMaxReportedTasks)
+    return fail(Code::kDataLoss, "a report has scores for too many items in one call");
   pb::JobRow row = lock_run(sql, {run.job(), run.run()});
-  if (report.has_items()) MUSTER_TRY_STATUS(store_item_scores(sql, row, report.items()));
-  return report.has_scores() ? store_result_scores(sql, row, report) : Status();
+  TasksByName tasks;
+  for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) tasks[task.task()] = &task;
+  if (report.has_items()) MUSTER_TRY_STATUS(store_item_scores(sql, row, tasks, report.items()));
+  for (const pb::ItemScores& scores : report.more_items())
+    MUSTER_TRY_STATUS(store_item_scores(sql, row, tasks, scores));
+  return report.has_scores() ? store_result_scores(sql, row, tasks, report) : Status();
 }
 
 }  // namespace muster::io
