@@ -8,6 +8,7 @@
 #include "wire/failure.h"
 #include "wire/records/run_key.h"
 #include "wire/short_id.h"
+#include "wire/wide_job.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -187,6 +188,7 @@ void Coordinator::drop_lost_jobs(Effects& effects) {
 void Coordinator::on_pin_model(const pb::PinModel& ask, Effects& effects) {
   // The server repeats a look-up that takes long.
   if (std::ranges::any_of(pins_, [&](const auto& pin) { return pin.second == ask.call(); })) return;
+  server_takes_wide_jobs_ = ask.takes_wide_jobs();
   pins_[next_pin_] = ask.call();
   pb::JobRequest request = ask.request();
   request.set_model(ask.model());  // A server of release 1 sends nothing else.
@@ -198,7 +200,12 @@ void Coordinator::on_pinned(const ModelPinned& pinned, Effects& effects) {
   if (asked.empty()) return;  // On an earlier line.
   pb::Envelope answer = envelope_to_server();
   answer.mutable_pinned()->set_call(asked.mapped());
-  if (pinned.model) {
+  if (pinned.tasks && is_wide(*pinned.tasks) && !server_takes_wide_jobs_) {
+    *answer.mutable_pinned()->mutable_failure() = to_failure(
+        {Code::kUnsupported,
+         "the server runs an older release of muster, whose jobs have at most 256 tasks and 64 "
+         "groups with names of 64 bytes; upgrade it, or select fewer tasks"});
+  } else if (pinned.model) {
     *answer.mutable_pinned()->mutable_model() = *pinned.model;
     if (pinned.tasks) *answer.mutable_pinned()->mutable_tasks() = *pinned.tasks;
   } else {

@@ -13,6 +13,7 @@
 #include "roles/coordinator/state/voters.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
+#include "wire/model/capabilities.h"
 #include "wire/records/run_key.h"
 #include "wire/route.h"
 #include "wire/short_id.h"
@@ -112,6 +113,10 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   commit.mutable_commit_frozen()->set_digest(items_.frozen().digest());
   commit.mutable_commit_frozen()->set_items(static_cast<int64_t>(items_.size()));
   commit.mutable_commit_frozen()->set_manifest(frozen.manifest);
+  if (std::any_of(items_.begin(), items_.end(), [](const Item& item) { return item.is_large(); })) {
+    commit.mutable_commit_frozen()->set_large_prompts(true);
+    add_need(pb::FEATURE_LARGE_PROMPTS, *row_.mutable_model());
+  }
   request_.say(std::move(commit));
 }
 
@@ -125,8 +130,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
   }
   switch (envelope.body_case()) {
     case pb::Envelope::kFrozenCommitted:
-      if (phase_ == Phase::kCommitting) seal(effects);
-      return;
+      return on_frozen_committed(envelope.frozen_committed(), effects);
     case pb::Envelope::kLend:
       return supervising_.on_lend(now, envelope.lend(), effects);
     case pb::Envelope::kClassCommitted:
@@ -146,7 +150,8 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
     case pb::Envelope::kUnable:
       return give_up_if(supervising_.on_unable(now, from, envelope.unable(), effects), effects);
     case pb::Envelope::kProgress:
-      return supervising_.on_progress(now, from, envelope.progress().lease());
+      return supervising_.on_progress(now, from, envelope.progress().lease(),
+                                      envelope.progress().is_receiving());
     case pb::Envelope::kLeaseFailed:
       return give_up_if(supervising_.on_lease_failed(now, from, envelope.lease_failed(), effects),
                         effects);
@@ -258,8 +263,16 @@ void Job::run(Instant now, Effects& effects) {
 
 // ---- The records of the run.
 
-void Job::seal(Effects& effects) {
+void Job::on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects) {
+  if (phase_ != Phase::kCommitting) return;
+  const bool has_large_prompts = request_.said()->commit_frozen().large_prompts();
   request_.on_answer();
+  if (has_large_prompts && !committed.large_prompts()) {
+    return give_up({Code::kUnsupported,
+                    "the server runs an older release of muster, which takes no prompt above 256 "
+                    "KiB; upgrade it"},
+                   effects);
+  }
   phase_ = Phase::kSealing;
   journal_.seal(life_of(rng_.fork("seal"), started_));
   if (is_taken_over())

@@ -96,7 +96,7 @@ class Job {
   // Somebody had this run before, or this coordinator under another epoch.
   [[nodiscard]] bool is_taken_over() const { return row_.assignments_size() > 1; }
 
-  void seal(Effects& effects);
+  void on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects);
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
   void on_feed(Instant now, const std::string& store, const pb::Feed& feed, Effects& effects);

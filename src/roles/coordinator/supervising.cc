@@ -173,11 +173,13 @@ void Supervising::adopt_lease(Instant now, const std::string& name, const pb::He
   parts_.leasing.adopt(now, id, terms, held, effects);
 }
 
-void Supervising::on_progress(Instant now, const std::string& name, const pb::LeaseId& id) {
+void Supervising::on_progress(Instant now, const std::string& name, const pb::LeaseId& id,
+                              bool is_receiving) {
   const Lease* lease = parts_.leases.find(to_lease_id(id));
   if (lease == nullptr) return;
   if (lease->machine != name)
     return refusals_.note(name, "it reported progress on another machine's lease");
+  if (!is_receiving) parts_.leases.note_delivered(to_lease_id(id));
   parts_.leases.renew(to_lease_id(id), now + Lease::kWithoutProgress);
 }
 

@@ -50,7 +50,8 @@ class Supervising {
   void on_ready(Instant now, const std::string& machine, const pb::Ready& ready, Effects& effects);
   [[nodiscard]] std::optional<Error> on_unable(Instant now, const std::string& machine,
                                                const pb::Unable& unable, Effects& effects);
-  void on_progress(Instant now, const std::string& machine, const pb::LeaseId& lease);
+  void on_progress(Instant now, const std::string& machine, const pb::LeaseId& lease,
+                   bool is_receiving = false);
   [[nodiscard]] std::optional<Error> on_lease_failed(Instant now, const std::string& machine,
                                                      const pb::LeaseFailed& failed,
                                                      Effects& effects);

@@ -10,6 +10,7 @@
 #include "wire/model/option_values.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
+#include "wire/wide_job.h"
 
 namespace muster::wire {
 namespace {
@@ -25,6 +26,7 @@ void require_options(const pb::ModelOptions& options, const std::string& dtype, 
 }
 
 void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
+  require(pb::FEATURE_WIDE_JOBS, is_wide(request), needs);
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
@@ -93,6 +95,10 @@ Needs needs_of(const pb::JobRow& job) {
   Needs needs = needs_of(job.model());
   require_for_tasks(job.request(), needs);
   return needs;
+}
+
+void add_need(pb::Feature feature, pb::ModelPin& model) {
+  if (!needs_of(model).features[feature]) model.add_features(feature);
 }
 
 Needs unmet(const pb::Capabilities& capabilities, Needs needs) {

@@ -22,6 +22,9 @@ Needs needs_of(const pb::ModelPin& model);
 Needs needs_of(const pb::JobRequest& request);
 Needs needs_of(const pb::JobRow& job);
 
+// Makes the job need this of its engines, unless it does already.
+void add_need(pb::Feature feature, pb::ModelPin& model);
+
 // The part of `needs` that `capabilities` lacks.
 Needs unmet(const pb::Capabilities& capabilities, Needs needs);
 bool supports(const pb::Capabilities& capabilities, const Needs& needs);

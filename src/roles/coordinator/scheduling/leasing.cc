@@ -70,13 +70,17 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   Allocator allocator(s, pace, now);
   std::vector<std::string> still_idle;
   for (const std::string& name : idle) {
-    while (auto lease = allocator.cached_segments(name)) {
+    while (can_receive(now, name, effects)) {
+      auto lease = allocator.cached_segments(name);
+      if (!lease) break;
       grant(std::move(*lease), effects);
       if (!can_extend_batch(name)) break;
     }
   }
   for (const std::string& name : idle) {
-    while (auto lease = allocator.next_lease(name, rng_)) {
+    while (can_receive(now, name, effects)) {
+      auto lease = allocator.next_lease(name, rng_);
+      if (!lease) break;
       grant(std::move(*lease), effects);
       if (can_extend_batch(name)) continue;
       if (leases_.of(name).size() >= engines_to_fill(*machines_.find(name))) break;
@@ -128,6 +132,20 @@ bool Leasing::can_extend_batch(const std::string& name) const {
          machines_.known().at(name).gives_logprobs && machines_.is_reliable(name);
 }
 
+// This process holds a large grant until it has arrived, and only one for each machine. A slow
+// transfer stops counting towards the job's limit, so that it cannot hold up other machines.
+bool Leasing::can_receive(Instant now, const std::string& name, Effects& effects) {
+  constexpr size_t kMaxTransfers = 16;
+  constexpr Duration kSlowTransfer = seconds(10);
+  std::erase_if(transfers_, [&](const LeaseId& id) {
+    const Lease* lease = leases_.find(id);
+    return lease == nullptr || !lease->is_in_transit || now - lease->granted >= kSlowTransfer;
+  });
+  if (transfers_.size() < kMaxTransfers) return !leases_.is_receiving(name);
+  look_again_at(leases_.find(transfers_.front())->granted + kSlowTransfer, effects);
+  return false;
+}
+
 std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
@@ -155,6 +173,7 @@ void Leasing::copy_stragglers(Instant now, const Situation& s, const Pace& pace,
   Stragglers stragglers(s, pace, now);
   if (stragglers.empty()) return;
   for (const std::string& name : idle) {
+    if (!can_receive(now, name, effects)) continue;
     auto copy = stragglers.copy_for(name);
     if (!copy) continue;
     MUSTER_PROBE("an idle machine copies a lease");
@@ -167,8 +186,10 @@ void Leasing::copy_stragglers(Instant now, const Situation& s, const Pace& pace,
 
 void Leasing::grant(Lease granted, Effects& effects) {
   machines_.note_last_item(granted.machine, granted.items.back());
+  granted.is_in_transit = items_[granted.items.front()].is_large();  // Such an item is alone.
   const LeaseId id = leases_.add(std::move(granted));
   const Lease& lease = *leases_.find(id);
+  if (lease.is_in_transit) transfers_.push_back(id);
   effects.note("lease " + std::to_string(id.number) + " to " + short_id(lease.machine) + ": " +
                    describe(lease.items) + (lease.is_copy ? ", a copy" : ""),
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});

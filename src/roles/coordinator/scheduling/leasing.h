@@ -71,6 +71,7 @@ class Leasing {
   std::vector<std::string> idle_machines(Instant now, Effects& effects);
   [[nodiscard]] bool needs_lease(const std::string& name, const Machines::Lent& machine) const;
   [[nodiscard]] bool can_extend_batch(const std::string& name) const;
+  bool can_receive(Instant now, const std::string& name, Effects& effects);
   void look_again_at(Instant due, Effects& effects);
   void copy_stragglers(Instant now, const Situation& situation, const Pace& pace,
                        const std::vector<std::string>& idle, Effects& effects);
@@ -91,9 +92,10 @@ class Leasing {
   Machines& machines_;
   Rng& rng_;
   ItemIndices ended_disputes_;
-  std::string run_secret_;      // See wire/records/record_batch.h.
-  uint64_t seen_ = UINT64_MAX;  // Changes, when it was last looked.
-  Instant due_{};               // When something else would be found all the same.
+  std::vector<LeaseId> transfers_;  // Recent leases that were in transit.
+  std::string run_secret_;          // See wire/records/record_batch.h.
+  uint64_t seen_ = UINT64_MAX;      // Changes, when it was last looked.
+  Instant due_{};                   // When something else would be found all the same.
 };
 
 }  // namespace muster::roles::coordinator

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "eval/item_list.h"
 #include "roles/coordinator/state/votes.h"
+#include "wire/job_limits.h"
 
 namespace muster::roles::coordinator {
 
@@ -49,6 +50,7 @@ struct Item {
     return first == machine || (first.empty() && votes.size() == 0);
   }
   [[nodiscard]] size_t text_bytes() const { return facts->text_bytes; }  // Of its requests.
+  [[nodiscard]] bool is_large() const { return text_bytes() > wire::kMaxOrdinaryItemBytes; }
   [[nodiscard]] size_t message_bytes() const;  // An upper bound on the size of requests().
 
   // These two decode the item. The cost of requests() grows with the prompt.

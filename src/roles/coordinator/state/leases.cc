@@ -29,7 +29,7 @@ void take_out(std::map<Key, std::set<Value>>& sets, const Key& key, const Value&
 void Lease::add(const Item& item) {
   items.push_back(item.index());
   bytes += item.bytes;
-  is_long |= item.is_long;
+  is_long |= item.is_long || item.is_large();
   is_exclusive |= item.generates();
   if (item.is_lengthy) lengthy_tokens = std::max(lengthy_tokens, item.max_tokens);
   if (item.is_lengthy && item.votes.size() == 0) without_draft.insert(item.index());
@@ -117,6 +117,15 @@ bool Leases::is_stalled(const Lease& lease, Instant now) const {
   return std::ranges::all_of(of(lease.machine), [&](const LeaseId& id) {
     return quiet >= Lease::kTimePerToken * leases_.at(id).lengthy_tokens;
   });
+}
+
+void Leases::note_delivered(const LeaseId& id) {
+  if (std::exchange(leases_.at(id).is_in_transit, false)) ++changes_;
+}
+
+bool Leases::is_receiving(const std::string& machine) const {
+  return std::ranges::any_of(of(machine),
+                             [this](const LeaseId& id) { return leases_.at(id).is_in_transit; });
 }
 
 void Leases::allow_copies(const LeaseId& id) {

@@ -31,7 +31,8 @@ struct Lease {
   Instant latest{};             // However much progress there is.
   bool is_copy = false;         // Other machines hold its items, but are late.
   bool is_measured = true;      // How long it takes tells the machine's speed.
-  bool is_long = false;         // Some item is (Item::is_long).
+  bool is_long = false;         // Some item is long or large.
+  bool is_in_transit = false;   // Its grant has a large prompt, and has not arrived yet.
   bool is_exclusive = false;    // It generates text and may not be copied yet.
   uint32_t lengthy_tokens = 0;  // The largest token limit of its lengthy items.
   // The most items that its engine had open at once, as a multiple of its own.
@@ -77,6 +78,7 @@ class Leases {
   // Each engine of the machine has so many items open.
   void note_load(const std::string& machine, size_t items);
   void note_lengthy_vote(const std::string& machine, Instant now);
+  void note_delivered(const LeaseId& id);
   void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);
@@ -95,6 +97,7 @@ class Leases {
   // Whether the machine of a lengthy lease should have voted by now. A text may wait for room in
   // the engine's batch, so the machine's longest text counts, and so does a vote on any other.
   [[nodiscard]] bool is_stalled(const Lease& lease, Instant now) const;
+  [[nodiscard]] bool is_receiving(const std::string& machine) const;  // A lease is in transit.
   // The machines that are at an item.
   [[nodiscard]] const std::set<std::string>& holders(uint32_t item) const;
   // The machine went away with the item, and nobody was granted it since.
