@@ -30,6 +30,7 @@
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
 #include "wire/release.h"
+#include "wire/results/row_changes.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
@@ -82,8 +83,12 @@ static std::shared_ptr<grpc::Channel> open_channel(
 // A Watch under way.
 class PoolClient::Watching final : public grpc::ClientReadReactor<pb::JobUpdate> {
  public:
-  Watching(pb::Pool::Stub& stub, const std::string& job) {
+  // `timeout` outlives the object. It doubles when it expires, because a large row takes long on a
+  // slow connection.
+  Watching(pb::Pool::Stub& stub, const std::string& job, std::chrono::seconds& timeout)
+      : timeout_(timeout) {
     request_.set_job(job);
+    request_.set_takes_changes(true);
     stub.async()->Watch(&context_, &request_, this);
     StartRead(&update_);
     StartCall();
@@ -95,17 +100,19 @@ class PoolClient::Watching final : public grpc::ClientReadReactor<pb::JobUpdate>
   }
   void cancel() { context_.TryCancel(); }
 
-  // The next one; none when it is over, or when nothing came for kWatchSilence: then it is ended.
+  // The next update, with a whole row. None when the call has ended or timed out.
   std::optional<pb::JobUpdate> next() {
     std::unique_lock lock(mutex_);
     const auto ready = [this] { return over_ || !updates_.empty(); };
-    if (!changed_.wait_for(lock, kWatchSilence, ready)) {
+    if (!changed_.wait_for(lock, timeout_, ready)) {
+      timeout_ = std::min(2 * timeout_, 16 * kWatchSilence);
       context_.TryCancel();
       return {};
     }
     if (updates_.empty()) return {};
-    auto update = std::move(updates_.front());
-    updates_.pop_front();
+    pb::JobUpdate update = take_oldest();
+    if (update.is_change()) *update.mutable_row() = row_;
+    update.clear_is_change();
     return update;
   }
   // Waits for the end.
@@ -120,7 +127,7 @@ class PoolClient::Watching final : public grpc::ClientReadReactor<pb::JobUpdate>
     {
       std::lock_guard lock(mutex_);
       updates_.push_back(std::move(update_));
-      if (updates_.size() > kMostAhead) updates_.pop_front();
+      if (updates_.size() > kMostAhead) take_oldest();
       changed_.notify_all();
     }
     update_.Clear();
@@ -136,6 +143,15 @@ class PoolClient::Watching final : public grpc::ClientReadReactor<pb::JobUpdate>
  private:
   static constexpr size_t kMostAhead = 1000;  // Then the oldest are left out.
 
+  pb::JobUpdate take_oldest() {
+    pb::JobUpdate update = std::move(updates_.front());
+    updates_.pop_front();
+    wire::apply_update(update, row_);
+    return update;
+  }
+
+  std::chrono::seconds& timeout_;
+  pb::JobRow row_;  // After the updates that were taken.
   pb::Watch request_;
   grpc::ClientContext context_;
   pb::JobUpdate update_;
@@ -187,6 +203,7 @@ struct PoolClient::Line {
   std::atomic<bool> given_up = false;
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<pb::Pool::Stub> stub;
+  std::chrono::seconds watch_timeout = kWatchSilence;
   std::mutex mutex;  // Guards what follows.
   Watching* watching = nullptr;
   bool interrupted = false;
@@ -586,7 +603,7 @@ Result<pb::RevokeTokenReply> PoolClient::revoke_token(const std::string& id) {
 Status PoolClient::watch(const std::string& job,
                          const std::function<bool(const pb::JobUpdate&)>& visit) {
   MUSTER_TRY_STATUS(line_->open());
-  Watching watching(*line_->stub, job);
+  Watching watching(*line_->stub, job, line_->watch_timeout);
   {
     std::lock_guard lock(line_->mutex);
     line_->watching = &watching;

@@ -69,8 +69,13 @@ Result<ComparedSide> find_side(client::PoolClient& pool, const std::string& text
   }
   MUSTER_TRY(const auto jobs, pool.list());
   auto rows = find_model_runs(jobs, text);
-  if (rows) return ComparedSide{text, std::nullopt, std::move(*rows)};
-  return fail(as_job && rows.error().code == Code::kNotFound ? *as_job : rows.error());
+  if (!rows) return fail(as_job && rows.error().code == Code::kNotFound ? *as_job : rows.error());
+  for (pb::JobRow& row : *rows) {
+    if (!row.has_abridged()) continue;
+    MUSTER_TRY(const auto whole, pool.items(row.job(), row.run()));
+    row = whole.row();
+  }
+  return ComparedSide{text, std::nullopt, std::move(*rows)};
 }
 
 Result<RunItems> fetch(client::PoolClient& pool, const ComparedSide& side, const pb::JobRow& row) {

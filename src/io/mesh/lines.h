@@ -11,6 +11,7 @@
 #include "io/intake.h"
 #include "io/mesh/admissions.h"
 #include "io/mesh/half_said.h"
+#include "io/mesh/reply_budget.h"
 #include "io/mesh/seldom.h"
 #include "io/mesh/send_queue.h"
 #include "io/mesh/twins.h"
@@ -68,6 +69,7 @@ class Lines {
 
   Intake& intake;
   HalfSaid half_said;
+  ReplyBudget replies;
   // What waits to be written to all of them.
   const SendQueue::Total waiting = std::make_shared<std::atomic<size_t>>(0);
   // A sentence for the console, and what a node said that was not passed on. Any thread calls them.

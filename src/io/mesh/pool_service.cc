@@ -8,6 +8,7 @@
 #include <mutex>
 #include <optional>
 
+#include "base/name_key.h"
 #include "io/mesh/limits.h"
 #include "io/mesh/peer.h"
 #include "io/mesh/weights_service.h"
@@ -58,6 +59,7 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
     name_ = lines_.add_call(std::move(self));
     if (!peer) return end(denied(peer.error().message));
     *ask.mutable_holder() = peer->holder;
+    user_ = key_of(peer->holder.owner());
     if (const Status checked = wire::check_bounds(ask); !checked) {
       if (ask.has_submit()) return answer(submit_refusal(checked.error()));
       return end({grpc::StatusCode::INVALID_ARGUMENT, checked.error().message});
@@ -69,6 +71,8 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
     if (finished_.exchange(true)) return;
     answered_ = true;
     if (envelope.has_refused()) return Finish(denied(envelope.refused().reason()));
+    reserved_ = lines_.replies.reserve(user_, envelope.ByteSizeLong());
+    if (!reserved_) return Finish({grpc::StatusCode::RESOURCE_EXHAUSTED, kBehind});
     fill_(envelope);
     Finish(grpc::Status::OK);
   }
@@ -92,7 +96,8 @@ class Unary final : public grpc::ServerUnaryReactor, public Call {
   std::function<void(const pb::Envelope&)> fill_;
   const Instant begun_;
   std::chrono::seconds timeout_ = kAnswerWait;
-  std::string name_;
+  std::string name_, user_;
+  std::optional<ReplyBudget::Reservation> reserved_;  // For the reply that is being written.
   std::atomic<bool> finished_ = false, answered_ = false;
   std::shared_ptr<Unary> self_;
 };
@@ -111,7 +116,9 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     }
     pb::Envelope ask;
     *ask.mutable_holder() = peer->holder;
+    user_ = key_of(peer->holder.owner());
     *ask.mutable_watch() = request;
+    takes_changes_ = request.takes_changes();
     if (const Status checked = wire::check_bounds(ask); !checked) {
       std::lock_guard lock(mutex_);
       return finish({grpc::StatusCode::INVALID_ARGUMENT, checked.error().message});
@@ -126,16 +133,20 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     if (envelope.has_refused()) return finish(denied(envelope.refused().reason()));
     const pb::JobUpdate& update = envelope.job_update();
     // Only the newest state matters to a slow reader; what was said in words is kept.
-    if (!queue_.empty() && queue_.back().message().empty()) queue_.pop_back();
-    queue_.push_back(update);
+    if (!queue_.empty() && supersedes(update, queue_.back().update)) queue_.pop_back();
+    auto reserved = lines_.replies.reserve(user_, update.ByteSizeLong());
+    // No change may be dropped. The client watches again, and gets the whole row.
+    if (!reserved || (takes_changes_ && queue_.size() >= kMostWaiting))
+      return finish({grpc::StatusCode::UNAVAILABLE, kBehind});
+    queue_.push_back({update, *std::move(reserved)});
     if (queue_.size() > kMostWaiting) queue_.pop_front();
     write_next();
   }
   void tick(Instant now) override {
     std::lock_guard lock(mutex_);
     if (writing_ || !written_ || now - *written_ < kRepeatEvery) return;
-    queue_.push_back(outgoing_);
-    queue_.back().clear_message();
+    queue_.push_back({outgoing_, nullptr});
+    queue_.back().update.clear_message();
     write_next();
   }
   void OnWriteDone(bool ok) override {
@@ -144,6 +155,12 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     written_ = std::chrono::steady_clock::now();
     const bool over = outgoing_.has_failure() || wire::is_over(outgoing_.row().state());
     if (!ok || over) return finish(grpc::Status::OK);
+    if (takes_changes_) {  // What is repeated as a sign of life stays small.
+      outgoing_.set_is_change(true);
+      outgoing_.mutable_row()->clear_request();
+      outgoing_.mutable_row()->clear_partial();
+    }
+    reserved_.reset();
     write_next();
   }
   void OnCancel() override {
@@ -159,10 +176,20 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
  private:
   static constexpr size_t kMostWaiting = 100;  // Then the oldest words are left out.
 
+  struct Waiting {
+    pb::JobUpdate update;
+    ReplyBudget::Reservation reserved;
+  };
+
+  static bool supersedes(const pb::JobUpdate& later, const pb::JobUpdate& earlier) {
+    const bool has_only_progress = earlier.is_change() && !earlier.row().has_partial();
+    return earlier.message().empty() && (!later.is_change() || has_only_progress);
+  }
   void write_next() {
     if (writing_ || finished_ || queue_.empty()) return;
     writing_ = true;
-    outgoing_ = std::move(queue_.front());
+    outgoing_ = std::move(queue_.front().update);
+    reserved_ = std::move(queue_.front().reserved);
     queue_.pop_front();
     connection_->sent();
     StartWrite(&outgoing_);
@@ -173,12 +200,13 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
 
   Lines& lines_;
   const std::shared_ptr<HalfSaid::Connection> connection_;
-  std::string name_;
+  std::string name_, user_;
+  std::optional<ReplyBudget::Reservation> reserved_;  // For the reply that is being written.
   std::mutex mutex_;
-  std::deque<pb::JobUpdate> queue_;  // kMostWaiting.
-  pb::JobUpdate outgoing_;           // The last one, too, when nothing is being written.
+  std::deque<Waiting> queue_;  // kMostWaiting.
+  pb::JobUpdate outgoing_;     // The last one, too, when nothing is being written.
   std::optional<Instant> written_;
-  bool writing_ = false, finished_ = false;
+  bool takes_changes_ = false, writing_ = false, finished_ = false;
   std::shared_ptr<Watching> self_;
 };
 

@@ -350,16 +350,22 @@ void Calls::on_watch(Instant now, const pb::Envelope& call, const FoundJobs* fou
                      Cause::kPoolFull};
     return effects.send.push_back({failed(call, full)});
   }
+  if (job != nullptr && !parts_.watchers.has_room_at(job->row, viewer_of_call(call))) {
+    const Error full{Code::kTryLater, "32 calls are already watching this job; try again later",
+                     Cause::kPoolFull};
+    return effects.send.push_back({failed(call, full)});
+  }
+  const auto add_watcher = [&] {
+    parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call),
+                        call.watch().takes_changes());
+  };
   if (job != nullptr && job->row.run() > 0) {
-    parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call));
-    *update.mutable_job_update()->mutable_row() = wire::row_for(viewer_of_call(call), job->row);
-    return effects.send.push_back({std::move(update)});
+    add_watcher();
+    return parts_.watchers.send_first(job->row, client, effects);
   }
   if (found == nullptr && !id.empty()) return search(now, call, {.named = id}, effects);
   const pb::JobRow* row = found == nullptr ? nullptr : row_of(*found, id);
-  if (row == nullptr && job != nullptr) {  // It begins.
-    return parts_.watchers.add(id, client, call.holder().token(), viewer_of_call(call));
-  }
+  if (row == nullptr && job != nullptr) return add_watcher();  // It begins.
   if (row == nullptr) {
     return effects.send.push_back(
         {failed(call, {Code::kNotFound, "there is no job named '" + id + "'"})});
@@ -434,9 +440,6 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
       wire::row_for(viewer_of_call(call), found->rows.front());
   for (const pb::TaskMarks& marks : found->marks) *reply.mutable_items_reply()->add_tasks() = marks;
   if (!found->chunk.task().empty()) *reply.mutable_items_reply()->mutable_chunk() = found->chunk;
-  if (reply.ByteSizeLong() > kMostFound) {
-    return refuse(Code::kUnsupported, "that run's items do not fit into one message");
-  }
   effects.send.push_back({std::move(reply)});
 }
 

@@ -12,6 +12,7 @@
 #include "eval/tasks/task_group.h"
 #include "roles/server/lm_eval_request.h"
 #include "wire/failure.h"
+#include "wire/job_limits.h"
 #include "wire/model/generation_needs.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/shared_weights.h"
@@ -22,8 +23,7 @@
 namespace muster::roles::server {
 namespace {
 
-constexpr int kMostTasks = 256;
-constexpr size_t kMaxTaskNameBytes = 64, kManifestDigestBytes = 32;
+constexpr size_t kManifestDigestBytes = 32;
 constexpr uint32_t kLongestQuorumWaitMs = 86'400'000;
 constexpr double kMostLimit = 1e9;
 
@@ -38,8 +38,8 @@ Status check_upload(const pb::JobRequest& request) {
     return refuse("a manifest's digest must have 32 bytes");
   }
   for (const std::string& name : request.tasks()) {
-    if (name.empty() || !is_text(name, kMaxTaskNameBytes)) {
-      return refuse("a task's name must have 1 to 64 printable bytes");
+    if (name.empty() || !is_text(name, wire::kMaxTaskNameBytes)) {
+      return refuse("a task's name must have 1 to 128 printable bytes");
     }
   }
   const auto& kinds = request.kinds();
@@ -73,7 +73,8 @@ Status check_built_in(const std::string& name, const eval::TaskOptions& options)
 
 Status check_tasks(const pb::JobRequest& request) {
   if (request.tasks().empty()) return refuse("a job must have at least one task");
-  if (request.tasks_size() > kMostTasks) return refuse("a job may have at most 256 tasks");
+  if (static_cast<size_t>(request.tasks_size()) > wire::kMaxJobTasks)
+    return refuse("a job may have at most 4096 tasks; split them among several commands");
   MUSTER_TRY_STATUS(wire::check_fewshot(request));
   std::set<std::string> names;
   for (const std::string& name : request.tasks()) {

@@ -14,6 +14,7 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
 #include "wire/role_flag.h"
+#include "wire/wide_job.h"
 
 namespace muster::roles::server {
 namespace {
@@ -117,7 +118,7 @@ void list_jobs(const Situation& pool, const wire::JobViewer& viewer, pb::PoolSta
   uint32_t left_out = 0;
   Room half(kMostFound / 2);  // Of many jobs: there are machines, too.
   for (const std::string& id : pool.jobs.live()) {
-    const pb::JobRow row = wire::row_for(viewer, pool.jobs.at(id).row);
+    const pb::JobRow row = wire::row_for(viewer, wire::abridged(pool.jobs.at(id).row));
     if (!wire::may_see(viewer, row)) continue;
     half.take(row) ? void(*status.add_jobs() = row) : void(++left_out);
   }
@@ -208,7 +209,7 @@ pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::J
   pb::JobList list;
   Room room;
   for (const pb::JobRow* row : rows) {
-    pb::JobRow shown = wire::row_for(viewer, *row);
+    pb::JobRow shown = wire::row_for(viewer, wire::abridged(*row));
     if (!room.take(shown)) break;
     *list.add_rows() = std::move(shown);
   }

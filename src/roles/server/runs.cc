@@ -141,6 +141,7 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_frozen_committed()->mutable_key() = commit.key();
   answer.mutable_frozen_committed()->set_digest(commit.digest());
+  answer.mutable_frozen_committed()->set_large_prompts(commit.large_prompts());
   if (job->row.frozen_digest() == commit.digest() && job->row.manifest() == commit.manifest()) {
     effects.send.push_back({std::move(answer)});
     return;
@@ -148,6 +149,7 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::JobRow row = job->row;
   row.set_frozen_digest(commit.digest());
   row.set_manifest(commit.manifest());
+  if (commit.large_prompts()) add_need(pb::FEATURE_LARGE_PROMPTS, *row.mutable_model());
   row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
   if (const Status may = parts_.limits.add(counted_run(row, items)); !may) {
@@ -191,7 +193,7 @@ void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgre
   if (row.reason() != progress.reason() && !progress.reason().empty()) {
     note_event(now, row, "", "waited: " + progress.reason(), effects);
   }
-  if (parts_.jobs.note_progress(row.job(), progress)) parts_.watchers.tell(row, "", effects);
+  if (parts_.jobs.note_progress(row.job(), progress)) parts_.watchers.tell_progress(row, effects);
   parts_.notices.note_reason(now, start_.unix_ms(now), row, row.reason());
 }
 

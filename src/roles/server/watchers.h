@@ -1,9 +1,11 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "roles/role.h"
+#include "wire/results/row_changes.h"
 
 namespace muster::roles::server {
 
@@ -15,15 +17,23 @@ class Watchers {
   static constexpr size_t kMost = 10'000;
 
   [[nodiscard]] bool has_room() const { return size() < kMost; }
-  // `token`: the id of the one that let him in.
+  // Each watcher gets a copy of the result, so a job with many tasks has a limit of its own. It
+  // applies once to the owner and operators, and once to all others.
+  static constexpr size_t kMaxOfWideJob = 32;
+  [[nodiscard]] bool has_room_at(const pb::JobRow& row, const wire::JobViewer& viewer) const;
+  // `token`: the id of the one that let him in. `takes_changes` is as in pb::Watch.
   void add(const std::string& job, const std::string& client, const std::string& token = "",
-           const wire::JobViewer& viewer = {}) {
-    by_job_[job].emplace(client, Watcher{token, viewer});
+           const wire::JobViewer& viewer = {}, bool takes_changes = false) {
+    by_job_[job].clients.emplace(client, Watcher{token, viewer, takes_changes});
   }
+  // Sends the first update to a watcher that was added.
+  void send_first(const pb::JobRow& row, const std::string& client, Effects& effects);
   // The call has ended: it watches nothing any more.
   void hang_up(const std::string& client);
   // Tells them how the job's row is now; `message` is what a row does not say.
-  void tell(const pb::JobRow& row, const std::string& message, Effects& effects) const;
+  void tell(const pb::JobRow& row, const std::string& message, Effects& effects);
+  // The same if no score has changed. Its cost does not depend on the number of tasks.
+  void tell_progress(const pb::JobRow& row, Effects& effects);
   // The job is not there, after all. They hear no more.
   void fail(const std::string& job, const Error& error, Effects& effects);
   // Whom this token let in hears why he hears no more.
@@ -36,9 +46,18 @@ class Watchers {
   struct Watcher {
     std::string token;
     wire::JobViewer viewer;
+    bool takes_changes = false, has_row = false;
   };
-  // By job and client; kMost in all.
-  std::map<std::string, std::map<std::string, Watcher>> by_job_;
+  struct Watched {
+    std::map<std::string, Watcher> clients;
+    wire::ScoreChanges scores;
+  };
+
+  // Without a `change`, the update has the whole row.
+  static pb::Envelope update_for(const std::string& client, Watcher& watcher, const pb::JobRow& row,
+                                 const std::optional<pb::JobRow>& change);
+
+  std::map<std::string, Watched> by_job_;  // kMost clients in all.
 };
 
 }  // namespace muster::roles::server

@@ -17,6 +17,7 @@
 #include "web/json/task_facts.h"
 #include "web/request/body.h"
 #include "web/request/parameters.h"
+#include "wire/job_limits.h"
 #include "wire/job_options.h"
 #include "wire/job_state.h"
 #include "wire/model/model_needs.h"
@@ -28,7 +29,6 @@ namespace muster::web {
 namespace {
 
 constexpr Rate kSubmits{"submit by", 30.0 / 60, 30};
-constexpr size_t kMostTasks = 256;
 constexpr Length kTaskText{1, kMostTask};
 constexpr double kMostLimit = 1'000'000;
 
@@ -37,7 +37,7 @@ constexpr double kMostLimit = 1'000'000;
 pb::JobRequest read_request(Body& body, size_t least) {
   pb::JobRequest request;
   request.set_model(body.text("model", {least, kMostModel}));
-  for (const std::string& task : body.texts("tasks", {least, kMostTasks}, kTaskText)) {
+  for (const std::string& task : body.texts("tasks", {least, wire::kMaxJobTasks}, kTaskText)) {
     request.add_tasks(task);
   }
   if (const auto limit = body.positive_if_any("limit", kMostLimit)) request.set_limit(*limit);
