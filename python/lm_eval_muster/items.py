@@ -18,7 +18,8 @@ MAX_ITEMS = 1_000_000
 MAX_JOB_BYTES = 192 << 20
 MAX_JOB_MEMORY_BYTES = 900 << 20
 MAX_REQUESTS = 256
-MAX_TEXT_BYTES = 256 << 10
+MAX_TEXT_BYTES = 8 << 20
+_MAX_ORDINARY_BYTES = 256 << 10  # Machines of every release take an item of this size.
 _MAX_TASK_BYTES = 64
 _MAX_DOC_BYTES = 64 << 10  # The document is only shown on the website. A larger one is left out.
 _MAX_DOC_DEPTH = 16
@@ -151,23 +152,25 @@ def _pair(instance: Instance, shorten: Shorten) -> tuple[str, str]:
 
 def _fitting_context(instance: Instance, context: str, other_bytes: int, shorten: Shorten) -> str:
     size_bytes = _size(context) + other_bytes
-    if size_bytes <= MAX_TEXT_BYTES:
-        return context
-    # Rounding gives the choices of a document the same cut, so that they can still share their context.
-    room = (MAX_TEXT_BYTES - other_bytes) // 4096 * 4096
-    shortened = shorten(context, room) if room > 0 else None
-    if shortened is None:
-        raise _too_large(instance, size_bytes)
-    return shortened
+    for limit_bytes in (_MAX_ORDINARY_BYTES, MAX_TEXT_BYTES):
+        if size_bytes <= limit_bytes:
+            return context
+        # Rounding gives the choices of a document the same cut, so that they can still share their context.
+        room = (limit_bytes - other_bytes) // 4096 * 4096
+        if room > 0 and (shortened := shorten(context, room)) is not None:
+            return shortened
+    raise _too_large(instance, size_bytes)
 
 
 def _pack(pairs: list[tuple[str, str]]) -> Iterator[list[dict[str, Any]]]:
     """The requests of one document, in as few items as the limits allow. A repeated context is left out."""
+    is_ordinary = all(sum(map(_size, pair)) <= _MAX_ORDINARY_BYTES for pair in pairs)
+    limit_bytes = _MAX_ORDINARY_BYTES if is_ordinary else MAX_TEXT_BYTES
     requests: list[dict[str, Any]] = []
     size_bytes, previous = 0, None
     for context, continuation in pairs:
         added = _size(continuation) + (0 if context == previous else _size(context))
-        if len(requests) == MAX_REQUESTS or size_bytes + added > MAX_TEXT_BYTES:
+        if len(requests) == MAX_REQUESTS or size_bytes + added > limit_bytes:
             yield requests
             requests, size_bytes, previous = [], 0, None
             added = _size(continuation) + _size(context)

@@ -77,8 +77,8 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
     }
 
 
-def build_report(tasks: list[Entry], groups: Iterable[Any]) -> Entry:
-    """`tasks` come from `task_scores`. The report has those of lm-eval's `groups` whose tasks are all among them."""
+def build_report(tasks: list[Entry], groups: Iterable[Any], with_incomplete_groups: bool = False) -> Entry:
+    """`tasks` come from `task_scores`. One of lm-eval's `groups` is incomplete if it has other tasks."""
     by_name = {task["task"]: task for task in tasks}
     ordered: dict[str, Any] = {}
     for group in groups:
@@ -89,7 +89,7 @@ def build_report(tasks: list[Entry], groups: Iterable[Any]) -> Entry:
     return {
         "source": f"lm-eval {lm_eval.__version__}",
         "tasks": tasks,
-        "groups": [_group_scores(group, by_name) for group in complete],
+        "groups": [_group_scores(group, by_name) for group in (ordered.values() if with_incomplete_groups else complete)],
     }
 
 
@@ -101,7 +101,8 @@ def _group_scores(group: Any, tasks: dict[str, Entry]) -> Entry:
     totals: dict[str, Entry] = {}
     parts: dict[str, list[Entry]] = {}
     for name in _leaves(group):
-        task = tasks[pool_task_name(name)]
+        if (task := tasks.get(pool_task_name(name))) is None:
+            continue
         totals[name] = {"sample_len": len({sample["doc_id"] for sample in task["samples"]})}
         for metric in task["metrics"]:
             stderr = "N/A" if metric["stderr"] is None else metric["stderr"]
@@ -175,7 +176,9 @@ def _document_values(raw: list[Any], metric: Entry, aggregation: Any) -> list[fl
 
 def _choose_main(name: str, metrics: list[Entry]) -> None:
     preferred = [metric for key in (_BUILT_IN_MAIN.get(name), *_PREFERRED) for metric in metrics if _key(metric) == key]
-    for metric in (preferred or metrics)[:1]:
+    # RULER's metrics are lengths, and it reports -1 for its default length if that was not run.
+    measured = [metric for metric in metrics if not (metric["metric"].isdecimal() and metric["value"] == -1)]
+    for metric in (preferred or measured or metrics)[:1]:
         metric["is_main"] = True
 
 

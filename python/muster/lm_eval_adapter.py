@@ -19,7 +19,7 @@ from muster import versions
 # listed because replacing a function that lm-eval no longer calls would fail silently.
 _RELIED_ON = {
     "_cli/run.py": ('"--device"',),
-    "api/task.py": ("def set_config(self, key: str, value: Any, update: bool = False)",),
+    "api/task.py": ("def set_config(self, key: str, value: Any, update: bool = False)", "return self._instances"),
     "evaluator.py": (
         'set_config(key="generation_kwargs", value=gen_kwargs, update=True)',
         "results = evaluate(lm=lm, task_dict=loaded,",
@@ -75,7 +75,7 @@ def index_folder(folder: Path) -> dict[str, IndexEntry]:
 
 
 def caching_includes() -> contextlib.AbstractContextManager[None]:
-    """Makes `index_folder` parse each included file once, instead of once per task. It then detects no cycles."""
+    """Makes lm-eval parse each included file once, instead of once per task. It then detects no cycles."""
     from lm_eval.tasks import _yaml_loader
 
     included = functools.cache(functools.partial(_yaml_loader.load_yaml, resolve_func=False))
@@ -101,7 +101,7 @@ def import_task_code(path: str) -> None:
 class TaskLoader:
     """Like lm-eval's TaskManager.load, but `create` makes each task, and a task may be selected twice."""
 
-    def __init__(self, index: Mapping[str, IndexEntry], metadata: dict[str, str]) -> None:
+    def __init__(self, index: Mapping[str, IndexEntry], metadata: dict[str, Any]) -> None:
         from lm_eval.tasks import TaskManager
         from lm_eval.tasks._index import Entry, Kind
 
@@ -112,13 +112,22 @@ class TaskLoader:
 
     def plan(self, names: list[str], create: Callable[[Settings], Any]) -> Any:
         """`create` gets the result of `read_settings`, so no code of a task runs."""
-        return self._load(names, create, load_yaml=lambda path, **_: read_settings(path))
+        with caching_includes():
+            return self._load(names, create, load_yaml=lambda path, **_: read_settings(path))
 
-    def load(self, names: list[str], create: Callable[[Settings], Any], around: Callable[[str], Any]) -> Any:
-        """Each task's code runs inside the context manager `around(name)`."""
+    def load(
+        self,
+        names: list[str],
+        create: Callable[[Settings], Any],
+        around: Callable[[str], Any],
+        skipped: Mapping[str, Any],
+    ) -> Any:
+        """Each task's code runs inside the context manager `around(name)`. `skipped` has stand-ins for tasks."""
         build_task = self._manager._factory._build_task
 
-        def build_inside(entry: Any, overrides: object) -> Any:
+        def build_inside(entry: Any, overrides: Settings | None) -> Any:
+            if (name := (overrides or {}).get("task", entry.name)) in skipped:
+                return skipped[name]
             with around(entry.name):
                 return build_task(entry, overrides)
 
@@ -139,12 +148,15 @@ def cache_prompt_templates() -> None:
     env.from_string = functools.cache(env.from_string)
 
 
+def set_requests(task: Any, instances: list[Any]) -> None:
+    task._instances = instances
+
+
 def keep_requests(task: Any) -> None:
     """Makes the next lm_eval.evaluate use the task's existing requests and documents, without earlier responses."""
     task.build_all_requests = lambda **_: None
     # lm-eval would process the documents again. gpqa_*_n_shot then shuffles the choices into another order.
-    documents = {instance.doc_id: instance.doc for instance in task.instances}
-    task.doc_iterator = lambda **_: documents.items()
+    task.doc_iterator = lambda **_: {instance.doc_id: instance.doc for instance in task.instances}.items()
     for instance in task.instances:
         instance.resps, instance.filtered_resps = [], {}
 

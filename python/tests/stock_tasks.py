@@ -116,7 +116,7 @@ def _manager():
     )
 
 
-def reference(model, tasks, data, cache, **arguments):
+def reference(model, tasks, data, cache, manager=None, **arguments):
     """lm-eval's own results. `cache` is a new folder for the cache of `datasets`."""
     with (
         contextlib.chdir(data),  # `datasets` then finds OWNER/NAME as a folder.
@@ -126,5 +126,5 @@ def reference(model, tasks, data, cache, **arguments):
         mock.patch("lm_eval.evaluator.add_env_info"),  # It takes seconds.
     ):
         return lm_eval.simple_evaluate(
-            model, tasks=tasks, task_manager=_manager(), confirm_run_unsafe_code=True, **arguments
+            model, tasks=tasks, task_manager=manager or _manager(), confirm_run_unsafe_code=True, **arguments
         )

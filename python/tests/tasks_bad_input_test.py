@@ -115,7 +115,9 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
     ("request_", "error"),
     [
         ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
-        ({"tasks": ["*"]}, ("invalid argument", "more than 256")),
+        ({"tasks": ["global_mmlu_full_??", "afri*_prompt_?"]}, ("invalid argument", "more than 4096")),
+        ({"tasks": ["sciq"], "task_fewshot": {"copa": 1}}, ("invalid argument", "names 'copa', which --tasks")),
+        ({"tasks": ["sciq"], "metadata": {"a": 1}}, ("unsupported", "--metadata", True)),
         ({"tasks": "ifeval"}, ("invalid argument", "tasks must be")),
         ({"tasks": [str(stock_tasks.OWN_FOLDER / "capitals_text.yaml")]}, ("not found", "--include_path")),
         ({"tasks": ["capitals"], "include_path": str(stock_tasks.OWN_FOLDER)}, ("unsupported", "own tasks", True)),
@@ -142,6 +144,28 @@ def test_absent_packages_and_their_data(child):
     check_error(reply, "unsupported", "-m pip install 'lm_eval[math]'", True)
     reply = child.step("build", before="import nltk; nltk.data.path.clear()", tasks=["ifeval"])
     check_error(reply, "unsupported", "-m nltk.downloader punkt_tab")
+    check_error(reply, "unsupported", "NLTK_ALLOW_PROXIED_URLOPEN=1")
+
+
+def test_too_many_shots_name_the_remedy(child):
+    check_error(child.step("build", tasks=["sciq"], num_fewshot=9), "invalid argument", "hellaswag=10,mmlu=5")
+
+
+def test_a_coordinator_checks_the_size_of_data_before_it_downloads(child):
+    child.hub.pages["/rows.jsonl"] = json.dumps({"problem": "x" * 1000, "answer": "1"})
+    source = f"""
+import datasets, shutil, types
+from muster.tasks import downloads
+load = datasets.load_dataset
+datasets.load_dataset = lambda *_: load("json", data_files={{"test": "{child.hub.url}/rows.jsonl"}})
+"""
+    request = {"tasks": ["aime25"], "data_dir": "", "stock_only": True}
+    small_limit = "downloads.MAX_DOWNLOAD_BYTES = 1000"
+    small_disk = "shutil.disk_usage = lambda _: types.SimpleNamespace(free=2000)"
+    for change, message in ((small_limit, "that a coordinator downloads"), (small_disk, "free on the coordinator")):
+        check_error(child.step("build", before=source + change, **request), "unsupported", message, True)
+    assert not list(child.folder.glob("hub/datasets/downloads/*"))
+    assert child.build(before=source, **request) == child.build(before=source + small_limit, **request)
 
 
 def test_broken_tasks_of_the_researcher(child, tmp_path):

@@ -9,6 +9,7 @@ import sys
 import zlib
 from pathlib import Path
 
+import lm_eval.tasks
 import pytest
 import stock_tasks
 import tiny
@@ -126,6 +127,65 @@ def check_document(task, item, record):
         ]
 
 
+def test_a_part_of_the_answers_is_scored_as_in_the_whole_job(child):
+    request = {"tasks": ["sciq", "gpqa_diamond_cot_zeroshot", "gpqa_diamond_zeroshot", "mmlu_pro"], "limit": 3}
+    _, items = child.build(**request)
+    whole = {task["task"]: task for task in child.score(items, scripted_rounds, **request)["tasks"]}
+    # GPQA's order of choices depends on the tasks before it. mmlu_pro_law must not need their data.
+    only_mmlu_pro = "import datasets as d; f = d.load_dataset; d.load_dataset = lambda p, *a, **k: "
+    only_mmlu_pro += "f(p, *a, **k) if 'MMLU-Pro' in p else 1 / 0"
+    for name, before in (("gpqa_diamond_zeroshot", ""), ("mmlu_pro_law", only_mmlu_pro)):
+        part = [item for item in items if item["task"] == name and item["doc_id"] > 0]
+        reply = child.score(part, scripted_rounds, before=before, sample_lines=True, **request)
+        (task,), (group,) = reply["tasks"], reply["groups"]
+        samples = list(map(json.loads, task["sample_lines"].split("\n")))
+        assert samples == whole[name]["samples"][1:]
+        assert task["metrics"][0]["value"] == statistics.fmean(sample["values"][0] for sample in samples)
+        assert len(group["children"]) == 14
+        assert [metric["value"] for metric in group["metrics"]] == ([0.5] if before else [])
+
+
+def test_each_task_has_the_prompts_of_lm_eval_with_its_own_shots(child, llama, tmp_path):
+    shots = {"mmlu_pro": 1, "mmlu_pro_law": 0, "cop?": 3}
+    _, items = child.build(tasks=["mmlu_pro", "copa", "sciq"], task_fewshot=shots, num_fewshot=2, limit=1)
+    built = {item["task"]: prompts(item)[0][0] for item in items}
+    model = ScriptedLM(str(llama), device="cpu")
+    for count, name in enumerate(["mmlu_pro_law", "mmlu_pro_math", "sciq", "copa"]):
+        alone = stock_tasks.reference(model, [name], child.data, tmp_path, limit=1, num_fewshot=count)
+        assert built[name] == alone["samples"][name][0]["arguments"][0][0]
+
+
+def test_ruler_takes_its_lengths_from_the_metadata(child, llama, tmp_path):
+    metadata = {"max_seq_lengths": [900]}
+    manager = lm_eval.tasks.TaskManager(
+        include_path=Path(lm_eval.tasks.__file__).with_name("ruler"),
+        include_defaults=False,
+        metadata=metadata | {"pretrained": str(llama)},
+    )
+    model = ScriptedLM(str(llama), device="cpu")
+    expected = stock_tasks.reference(model, ["ruler_fwe"], child.data, tmp_path, manager, limit=2)
+    request = {"tasks": ["ruler_fwe"], "metadata": metadata, "tokenizer": {"name": str(llama)}, "limit": 2}
+    request["before"] = "from muster.tasks import process; process.allow_torch = lambda: None"
+    _, items = child.build(**request)
+    assert [prompts(item)[0][0] for item in items] == [
+        record["arguments"][0][0] for record in expected["samples"]["ruler_fwe"]
+    ]
+    scores = child.score(items, lambda item: [[{"text": str(item["doc"]["outputs"]) * item["doc_id"]}]], **request)
+    assert [main_metric(scores["tasks"][0])[key] for key in ("metric", "value")] == ["900", 0.5]
+
+
+def test_a_prompt_of_4_mib_passes_the_template_and_keeps_its_choices_in_one_item(child, llama, tmp_path):
+    (llama / "chat_template.jinja").write_text(stock_tasks.TEMPLATE)
+    text = "\N{GRINNING FACE}" + "word" * (1 << 20)
+    row = dict.fromkeys(("question", "correct_answer", "distractor1", "distractor2", "distractor3"), "a")
+    (folder := tmp_path / "allenai/sciq").mkdir(parents=True)
+    for split in ("train", "test"):
+        (folder / f"{split}.jsonl").write_text(json.dumps(row | {"support": text}))
+    request = {"apply_chat_template": True, "tokenizer": {"name": str(llama)}, "data_dir": str(tmp_path)}
+    _, (item,) = child.build(tasks=["sciq"], **request)
+    assert [text in context for context, _ in prompts(item)] == [True] * 4
+
+
 def test_rounds_are_averaged_and_leave_the_standard_error_to_the_parent(child):
     request = {"tasks": ["gsm8k", "copa"], "limit": 2, "stock_only": True}
     _, items = child.build(**request)
@@ -140,7 +200,7 @@ def test_rounds_are_averaged_and_leave_the_standard_error_to_the_parent(child):
     assert [main_metric(gsm8k)[key] for key in ("filter", "value", "stderr")] == ["strict-match", 0.5, None]
     assert [sample["answers"][0] for sample in gsm8k["samples"]] == ["1", "1", "1", None, "2", "5", None, None]
     assert len(copa["samples"]) == 2
-    assert "document 1 changed" in child.score(items[:-1], rounds_of, **request)["error"]["message"]
+    assert "document 1 changed" in child.score([*items, items[-1]], rounds_of, **request)["error"]["message"]
     items[0]["doc"]["answer"] = "#### 9"
     assert "gsm8k: document 0 changed" in child.score(items, rounds_of, **request)["error"]["message"]
 

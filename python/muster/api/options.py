@@ -36,9 +36,10 @@ class SubmitOptions(ConnectionOptions, total=False):
 
     model_args: Mapping[str, object] | str | None
     limit: float | None
-    num_fewshot: int | None
+    num_fewshot: int | Mapping[str, int] | str | None
     seed: int | str | None
     gen_kwargs: Mapping[str, object] | str | None
+    metadata: Mapping[str, object] | str | None
 
     apply_chat_template: bool | str
     system_instruction: str | None
@@ -106,6 +107,8 @@ def flags(options: Mapping[str, object]) -> list[str]:
 
 
 def _words(name: str, value: object) -> list[str]:
+    if isinstance(value, Mapping) and name == "num_fewshot":
+        return [",".join(f"{_text(task)}={shots}" for task, shots in value.items())] if value else []
     if isinstance(value, Mapping):
         return [json.dumps(dict(value), default=_text)]
     if isinstance(value, str) or not isinstance(value, Iterable):

@@ -2,7 +2,6 @@
 
 import itertools
 import json
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -14,10 +13,27 @@ Line = dict[str, Any]
 Round = list[list[Any]]
 
 
-def lines_by_task(path: Path) -> Iterator[tuple[str, list[Line]]]:
+def line_offsets(path: Path) -> dict[str, list[int]]:
+    """Where the lines of each task begin."""
+    offsets: dict[str, list[int]] = {}
     with path.open("rb") as file:
-        for name, lines in itertools.groupby(map(json.loads, filter(bytes.strip, file)), key=lambda line: line["task"]):
-            yield name, list(lines)
+        for line in filter(bytes.strip, file):
+            offsets.setdefault(json.loads(line)["task"], []).append(file.tell() - len(line))
+    return offsets
+
+
+def read_lines(path: Path, offsets: list[int]) -> list[Line]:
+    lines = []
+    with path.open("rb") as file:
+        for offset in offsets:
+            file.seek(offset)
+            lines.append(json.loads(file.readline()))
+    return lines
+
+
+def is_sampled(instance: Any) -> bool:
+    generates = instance.request_type == "generate_until"
+    return bool(generates and pool_settings(instance.args[1], instance.task_name)["do_sample"])
 
 
 def match_rounds(name: str, instances: list[Any], lines: list[Line]) -> list[Round]:
@@ -48,10 +64,7 @@ def _round(name: str, instances: list[Any], counts: list[int], lines: list[Line]
 
 def _response_count(instance: Any) -> int:
     """Repeats without sampling share one response."""
-    samples = (
-        instance.request_type == "generate_until" and pool_settings(instance.args[1], instance.task_name)["do_sample"]
-    )
-    return (instance.repeats or 1) if samples else 1
+    return (instance.repeats or 1) if is_sampled(instance) else 1
 
 
 def _result(kind: str, response: dict[str, Any]) -> object:

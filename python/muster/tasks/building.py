@@ -9,6 +9,7 @@ from typing import Any
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
 from muster.tasks import sandbox
+from muster.tasks.answers import is_sampled
 from muster.tasks.errors import Code, TaskError, python_command
 from muster.tasks.request import Request
 from muster.tasks.selection import Selection
@@ -16,24 +17,24 @@ from muster.tasks.template import ChatTemplate
 
 _MAX_SETTING_CHARACTERS = 4096
 _MAX_TEMPLATE_BYTES = 32 << 10
-_MAX_FILE_BYTES = 1 << 30  # More than any job can hold.
+_MAX_FILE_BYTES = 16 << 30  # The most that a job can hold.
 
 
 def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, Any]]:
     """Returns the description of each task."""
     selection = Selection(request, scratch)
     template = ChatTemplate(request) if request.apply_chat_template else None
-    tasks, _ = selection.build(template)
+    tasks, _ = selection.build(template, selection.tasks)
     descriptions: list[dict[str, Any]] = []
     with items_file.open("wb") as output:
-        for name, task in tasks.items():
+        for name, task in tasks:
             with selection.failures_of(name):
                 output.writelines(item.line for item in _items(task, request.sampling_seed))
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
             if output.tell() > _MAX_FILE_BYTES:
-                raise TaskError(Code.INVALID, "the requests exceed 1 GiB; split the tasks into jobs, or add --limit")
+                raise TaskError(Code.INVALID, "the requests exceed 16 GiB; split the tasks into jobs, or add --limit")
     if template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
         descriptions[0]["config"]["chat_template"] = template.text
     return descriptions
@@ -50,7 +51,9 @@ def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
 def _items(task: Any, seed: int) -> Iterator[items.Item]:
     """In the order of the task's instances."""
     builder = items.ItemBuilder({task.config.task: task}, shorten=lambda *_: None)
-    for kind, run in itertools.groupby(task.instances, key=lambda instance: instance.request_type):
+    # Equal sampled requests are numbered across documents. Otherwise only one document's lines are in memory.
+    samples = any(map(is_sampled, task.instances))
+    for (kind, _), run in itertools.groupby(task.instances, key=lambda one: (one.request_type, samples or one.doc_id)):
         if kind == "generate_until":
             yield from builder.generation([one for one in run for _ in range(one.repeats or 1)], seed)[0]
         else:
@@ -69,6 +72,7 @@ def _check_sentence_data(name: str, task: Any) -> None:
                 task.process_results(instance.doc, ["An answer."])
         except LookupError as error:
             message = f"task {name} needs NLTK's data punkt_tab; run: {python_command('nltk.downloader', 'punkt_tab')}"
+            message += " (behind a proxy that you trust, set NLTK_ALLOW_PROXIED_URLOPEN=1)"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True) from error
 
 

@@ -3,17 +3,19 @@
 import difflib
 import fnmatch
 import os
+import types
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 from lm_eval.api.task import ConfigurableTask
 
-from lm_eval_muster.items import MAX_TASKS
 from muster import lm_eval_adapter
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.index_cache import stock_index
 from muster.tasks.request import Request
+
+_MAX_TASKS, _MAX_GROUPS = 4096, 1024  # As in src/wire/job_limits.h.
 
 
 class PlannedTask(ConfigurableTask):  # type: ignore[misc]
@@ -21,6 +23,10 @@ class PlannedTask(ConfigurableTask):  # type: ignore[misc]
 
     def __init__(self, config: dict[str, Any]) -> None:
         self.settings = config
+
+    @property
+    def config(self) -> Any:
+        return types.SimpleNamespace(task=self.task_name)
 
     @property
     def task_name(self) -> str:
@@ -47,8 +53,10 @@ class Catalog:
             if not os.path.isdir(request.include_path):
                 raise TaskError(Code.NOT_FOUND, f"--include_path {request.include_path}: no such directory")
             self._index.update(lm_eval_adapter.index_folder(Path(request.include_path)))
+        if request.metadata and request.stock_only:
+            raise TaskError(Code.UNSUPPORTED, "a coordinator does not read --metadata", needs_client=True)
         # lm-eval passes the model's arguments to tasks that build their documents with its tokenizer.
-        metadata = {} if request.stock_only else {"pretrained": request.tokenizer.name}
+        metadata = {} if request.stock_only else {"pretrained": request.tokenizer.name} | request.metadata
         self._loader = lm_eval_adapter.TaskLoader(self._index, metadata)
 
     def names(self) -> dict[str, list[str]]:
@@ -63,19 +71,49 @@ class Catalog:
             task = planned.setdefault(config["task"], PlannedTask(config))
             if task.settings != config:
                 raise TaskError(Code.INVALID, f"task {task.task_name} is selected twice with different settings")
-            if len(planned) > MAX_TASKS:
-                raise TaskError(Code.INVALID, f"--tasks selects more than {MAX_TASKS} tasks; split them into jobs")
+            if len(planned) > _MAX_TASKS:
+                raise TaskError(Code.INVALID, f"--tasks selects more than {_MAX_TASKS} tasks; split them into jobs")
             return task
 
-        return self._loader.plan(self._matches(), add)
+        plan = self._loader.plan(self._matches(), add)
+        if len(plan["groups"]) > _MAX_GROUPS:
+            raise TaskError(Code.INVALID, f"--tasks selects more than {_MAX_GROUPS} groups; split them into jobs")
+        return plan
 
-    def load(self, adjust: Callable[[dict[str, Any]], dict[str, Any]]) -> Any:
+    def shots(self, plan: Any) -> dict[str, int]:
+        """The request's `task_fewshot` by task. Of several names for a task, the one with the fewest tasks wins."""
+        named = self._request.task_fewshot
+        covered = {word: self._tasks_of(word, plan) for word in sorted(named)}
+        shots: dict[str, int] = {}
+        for word in sorted(covered, key=lambda word: (len(covered[word]), word not in plan["tasks"])):
+            if covered[word].isdisjoint(plan["tasks"]):
+                message = f"--num_fewshot names '{word}', which --tasks does not select; correct or remove the name"
+                raise TaskError(Code.INVALID, message)
+            shots = dict.fromkeys(covered[word], named[word]) | shots
+        return shots
+
+    def load(self, adjust: Callable[[dict[str, Any]], dict[str, Any]], skipped: list[PlannedTask]) -> Any:
         """Runs the tasks' code and reads their data. `adjust` can change the settings of each task."""
         return self._loader.load(
             self._matches(),
             create=lambda settings: ConfigurableTask(config=adjust(settings)),
             around=lambda name: failures_of(f"task {name}"),
+            skipped={task.task_name: task for task in skipped},
         )
+
+    def _tasks_of(self, word: str, plan: Any) -> set[str]:
+        if word in plan["tasks"]:
+            return {word}
+        if word in plan["groups"]:
+            return {task.task_name for task in plan["groups"][word].get_all_tasks()}
+        names: set[str] = set()
+        for name in self._named_by(word):
+            is_task = self._index[name].kind in ("TASK", "PY_TASK")
+            names |= {name} if is_task else set(self._loader.plan([name], PlannedTask)["tasks"])
+        return names
+
+    def _named_by(self, pattern: str) -> list[str]:
+        return [pattern] if pattern in self._index else sorted(fnmatch.filter(self._index, pattern))
 
     def _matches(self) -> list[str]:
         """Only names of the index, because lm-eval would open any other as a path."""
@@ -83,7 +121,7 @@ class Catalog:
             raise TaskError(Code.INVALID, "no task was given")
         names = []
         for pattern in self._request.tasks:
-            found = [pattern] if pattern in self._index else sorted(fnmatch.filter(self._index, pattern))
+            found = self._named_by(pattern)
             if not found:
                 raise TaskError(Code.NOT_FOUND, f"unknown task '{pattern[:200]}'; {self._advice(pattern)}")
             names += found

@@ -12,6 +12,7 @@ from typing import Any
 from muster import lm_eval_adapter, versions
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.progress import progress
 from muster.tasks.request import read_request
 
 _EXIT_UNSUPPORTED = 78
@@ -44,6 +45,7 @@ def run(step: str, folder: Path) -> int:
     """Writes the reply and returns the exit code. A step changes the state of the process, so it can run only one."""
     reply: dict[str, Any]
     stock_only = False
+    progress.file = folder / "progress"
     try:
         request = read_request(folder / "request.json")
         stock_only = request.stock_only

@@ -11,9 +11,10 @@ import datasets
 import huggingface_hub
 import yaml
 
-from muster.tasks import tiny
+from muster.tasks import downloads, tiny
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import is_refusal
+from muster.tasks.progress import progress
 from muster.tasks.request import Request
 
 _HUB_TIMEOUT_SECONDS = 10
@@ -31,7 +32,9 @@ class DataSets:
 
     def install(self) -> None:
         """Makes all tasks load their data through this object."""
-        datasets.load_dataset = self.load
+        datasets.load_dataset = progress.watch(self.load)
+        if self._request.stock_only:
+            downloads.limit_downloads()
         # Each of MMLU's 57 tasks would parse the same long README, which takes longer than reading its rows.
         parse, parse_once = yaml.safe_load, functools.cache(yaml.safe_load)
         yaml.safe_load = lambda stream: copy.deepcopy(parse_once(stream)) if isinstance(stream, str) else parse(stream)
@@ -90,7 +93,7 @@ class DataSets:
         folder = self._folder(path)
         try:
             return self._read_folder(folder, name, options) if folder else self._load_dataset(path, name, **options)
-        except (MemoryError, ImportError):
+        except (MemoryError, ImportError, TaskError):
             raise
         except Exception as error:
             is_remote = not folder and path not in _FILE_FORMATS and not os.path.isdir(path)

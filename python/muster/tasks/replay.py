@@ -18,6 +18,7 @@ from muster import lm_eval_adapter
 from muster.tasks import code_eval, sandbox
 from muster.tasks.answers import Round
 from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.progress import progress
 
 # For standard errors of metrics that are not means. lm-eval's 100,000 take minutes on one core.
 _BOOTSTRAP_DRAWS = 1000
@@ -41,6 +42,7 @@ def score_task(task: Any, rounds: list[Round]) -> dict[str, Any]:
     """The task's entry in a report. Its requests must have been built."""
     if langdetect := sys.modules.get("langdetect"):  # IFEval's checks of the language are otherwise random.
         langdetect.DetectorFactory.seed = 0
+    task.process_results = progress.watch(task.process_results)
 
     def evaluate_round(results: Round) -> Any:
         lm_eval_adapter.keep_requests(task)

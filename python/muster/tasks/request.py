@@ -25,6 +25,8 @@ class Request:
 
     tasks: list[str] = field(default_factory=list)
     num_fewshot: int = -1  # Negative: each task's default.
+    task_fewshot: dict[str, int] = field(default_factory=dict)
+    metadata: dict[str, Any] = field(default_factory=dict)
     limit: float = 0
     python_seed: int = 0
     numpy_seed: int = 1234
@@ -41,6 +43,7 @@ class Request:
     include_path: str = ""
     confirm_run_unsafe_code: bool = False
     stock_only: bool = False
+    sample_lines: bool = False
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
 

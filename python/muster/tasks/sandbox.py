@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from muster.tasks.process import ENVIRONMENT
+from muster.tasks.progress import progress
 
 MAX_PROCESSES = 32
 _MAX_NEW_THREADS = 512
@@ -118,6 +119,7 @@ def _set_limits(values: dict[int, int]) -> None:
 def _supervise(process: subprocess.Popen[bytes], limits: Limits) -> str:
     deadline = time.monotonic() + limits.wall_seconds
     while time.monotonic() < deadline:
+        progress.report()  # The code has its own limits.
         try:
             status = process.wait(_POLL_SECONDS)
         except subprocess.TimeoutExpired:

@@ -1,29 +1,38 @@
 """The step `score`: rebuilds the tasks and computes their metrics from the pool's answers."""
 
+import json
 from pathlib import Path
 from typing import Any
 
 from lm_eval_muster.chat import Messages
 from lm_eval_muster.scores import build_report
+from muster import lm_eval_adapter
 from muster.tasks import answers, code_eval, guards, replay, tiny
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.request import Request
 from muster.tasks.selection import Selection
 
+_compact_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+
 
 def score(request: Request, answers_file: Path, scratch: Path) -> dict[str, Any]:
+    """Scores the tasks and documents that the file has. Each group aggregates those of its tasks that are there."""
     selection = Selection(request, scratch)
-    tasks, groups = selection.build(_last_message if request.apply_chat_template else None)
+    offsets = answers.line_offsets(answers_file)
+    if unexpected := [name for name in offsets if name not in selection.tasks]:
+        raise TaskError(Code.FAILED, f"the answers of task {unexpected[0]} are unexpected")
+    tasks, groups = selection.build(_last_message if request.apply_chat_template else None, offsets)
     if any(code.is_stock and code.words & {"sympy", "math_verify"} for code in selection.code.values()):
         guards.restrict_sympy()
     if request.stock_only:
         guards.forbid_programs_and_connections()
     scores = {}
-    for name, lines in answers.lines_by_task(answers_file):
-        if name not in tasks or name in scores:
-            raise TaskError(Code.FAILED, f"the answers of task {name} are unexpected")
-        task, code = tasks[name], selection.code[name]
+    for name, task in tasks:
+        code = selection.code[name]
         with selection.failures_of(name):
+            lines = answers.read_lines(answers_file, offsets[name])
+            answered = {line["doc_id"] for line in lines}
+            lm_eval_adapter.set_requests(task, [one for one in task.instances if one.doc_id in answered])
             rounds = answers.match_rounds(name, task.instances, lines)
             if code.executes_answers and not code.uses_only_code_eval:
                 readable = [str(scratch), request.include_path]
@@ -34,9 +43,11 @@ def score(request: Request, answers_file: Path, scratch: Path) -> dict[str, Any]
             scores[name]["note"] = note
         if tiny.is_tiny(name):
             tiny.rename_metrics(scores[name])
-    if missing := [name for name in tasks if name not in scores]:
-        raise TaskError(Code.FAILED, f"task {missing[0]} has no answers")
-    return build_report([scores[name] for name in tasks], groups)
+    report = build_report(list(scores.values()), groups, with_incomplete_groups=True)
+    if request.sample_lines:
+        for entry in report["tasks"]:
+            entry["sample_lines"] = "\n".join(map(_compact_json, entry.pop("samples")))
+    return report
 
 
 def _last_message(messages: Messages, add_generation_prompt: bool = True) -> str:

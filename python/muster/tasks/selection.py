@@ -3,7 +3,7 @@
 import contextlib
 import os
 import random
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,9 +18,12 @@ from muster.tasks import code_eval, guards, process, tiny
 from muster.tasks.catalog import Catalog, PlannedTask
 from muster.tasks.data import DataSets, is_offline
 from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.progress import progress
 from muster.tasks.request import Request
 from muster.tasks.task_code import TaskCode, inspect_task
 from muster.tasks.template import ChatTemplate
+
+Template = Callable[..., str] | None
 
 
 class Selection:
@@ -32,6 +35,7 @@ class Selection:
         plan = self._catalog.plan()
         self.tasks: dict[str, PlannedTask] = {pool_task_name(name): task for name, task in plan["tasks"].items()}
         self.groups = [pool_task_name(name) for name in plan["groups"]]
+        self._shots = self._catalog.shots(plan)
         self.code: dict[str, TaskCode] = {}
         self.notes: dict[str, list[str]] = {name: [] for name in self.tasks}
         self.data = DataSets(request, scratch)
@@ -50,19 +54,28 @@ class Selection:
                 with failures_of(f"task {name}"):
                     lm_eval_adapter.import_task_code(source)
 
-    def build(self, template: Callable[..., str] | None) -> tuple[dict[str, Any], list[Any]]:
-        """Returns lm-eval's tasks with their `instances`, and its groups.
+    def build(self, template: Template, wanted: Collection[str]) -> tuple[Iterator[tuple[str, Any]], list[Any]]:
+        """Reads the data. Returns the wanted tasks with their names, in the job's order, and all of lm-eval's groups.
 
-        Tasks share random generators, so nothing else may use a task before all are built.
+        A task has its `instances` only until the next one is taken. Its documents do not depend on `wanted`: if it
+        may draw random numbers, all tasks are loaded, because loading any task advances Python's generator.
         """
-        tasks, groups = self._load()
+        may_draw = any(self.code[name].may_draw for name in wanted)
+        tasks, groups = self._load(self.tasks if may_draw else wanted)
+        # Using a task can draw numbers too, so these are built before any is used.
         for name, task in tasks.items():
-            with self.failures_of(name):
-                limit = get_sample_size(task, self._request.limit or None)
-                task.build_all_requests(limit=limit, chat_template=template, **self._request.prompt_arguments)
-            if isinstance(template, ChatTemplate):
-                self.notes[name] += template.take_notes()
-        return tasks, groups
+            if self.code[name].may_draw:
+                self._build_requests(name, task, template)
+
+        def one_by_one() -> Iterator[tuple[str, Any]]:
+            for name, task in tasks.items():
+                if name in wanted:
+                    if not self.code[name].may_draw:
+                        self._build_requests(name, task, template)
+                    yield name, task
+                lm_eval_adapter.set_requests(task, [])
+
+        return one_by_one(), groups
 
     @contextlib.contextmanager
     def failures_of(self, name: str) -> Iterator[None]:
@@ -76,19 +89,38 @@ class Selection:
                 raise
             raise TaskError(error.code, f"{error.summary} on gated data; --score_locally shows why") from error
 
-    def _load(self) -> tuple[dict[str, Any], list[Any]]:
+    def _build_requests(self, name: str, task: Any, template: Template) -> None:
+        task.construct_requests = progress.watch(task.construct_requests)
+        with self.failures_of(name):
+            limit = get_sample_size(task, self._request.limit or None)
+            try:
+                task.build_all_requests(limit=limit, chat_template=template, **self._request.prompt_arguments)
+            except (AssertionError, ValueError):
+                _check_examples(name, task)
+                raise
+        del task.construct_requests  # The task may be pickled for the sandbox.
+        if isinstance(template, ChatTemplate):
+            self.notes[name] += template.take_notes()
+
+    def _asked_shots(self, name: str) -> int:
+        """Negative: the task's default."""
+        return self._shots.get(self.tasks[name].task_name, self._request.num_fewshot)
+
+    def _load(self, names: Collection[str]) -> tuple[dict[str, Any], list[Any]]:
         request = self._request
         random.seed(request.python_seed)
         np.random.seed(request.numpy_seed)
-        loaded = self._catalog.load(self._adjust)
-        for task in loaded["tasks"].values():
+        loaded = self._catalog.load(self._adjust, [task for name, task in self.tasks.items() if name not in names])
+        tasks = {pool_task_name(name): task for name, task in loaded["tasks"].items() if pool_task_name(name) in names}
+        for name, task in tasks.items():
             if request.gen_kwargs and task.get_config("output_type") == "generate_until":
                 self._set_generation(task)
-            default = task.get_config("num_fewshot")
-            keeps_default = request.num_fewshot < 0 or default == 0
-            task.set_config("num_fewshot", (default or 0) if keeps_default else request.num_fewshot)
+            default, asked = task.get_config("num_fewshot"), self._asked_shots(name)
+            task.set_config("num_fewshot", (default or 0) if asked < 0 or default == 0 else asked)
+            if default == 0 and self._shots.get(task.config.task):
+                self.notes[name].append("its settings fix it at 0 examples, so --num_fewshot changes nothing")
             task.set_fewshot_seed(request.fewshot_seed)
-        return {pool_task_name(name): task for name, task in loaded["tasks"].items()}, list(loaded["groups"].values())
+        return tasks, list(loaded["groups"].values())
 
     def _set_generation(self, task: Any) -> None:
         """The user's token limit wins under any of its names."""
@@ -149,12 +181,22 @@ class Selection:
 
     def _hellaswag_examples(self, name: str) -> dict[str, Any]:
         """Settings that add the few-shot examples to the bundled rows, or that do without them."""
-        if self._request.num_fewshot != 0:
+        if self._asked_shots(name) != 0:
             try:
                 splits = {"train": self.data.training_split(tiny.HELLASWAG), **self.data.load(tiny.HELLASWAG)}
                 return {"custom_dataset": lambda **_: splits}
             except TaskError:
-                if self._request.num_fewshot > 0:
+                if self._asked_shots(name) > 0:
                     raise
                 self.notes[name].append("run 0-shot, because the few-shot examples are unavailable")
         return {"training_split": None, "num_fewshot": 0}
+
+
+def _check_examples(name: str, task: Any) -> None:
+    available, shots = len(getattr(getattr(task, "sampler", None), "df", ())), task.config.num_fewshot
+    if available < shots:
+        raise TaskError(
+            Code.INVALID,
+            f"{name} has {available} few-shot examples, so it cannot run with --num_fewshot {shots}; "
+            "give each task or group its own number, as in --num_fewshot hellaswag=10,mmlu=5",
+        )

@@ -39,7 +39,8 @@ def _resolve(request: Request, folder: Path, scratch: Path) -> Reply:
 def _build(request: Request, folder: Path, scratch: Path) -> Reply:
     from muster.tasks.building import build
 
-    return {"version": lm_eval.__version__, "tasks": build(request, folder / "items.jsonl", scratch)}
+    tasks = build(request, folder / "items.jsonl", scratch)
+    return {"version": lm_eval.__version__, "tasks": tasks, "keys": list(vars(request))}
 
 
 def _score(request: Request, folder: Path, scratch: Path) -> Reply:

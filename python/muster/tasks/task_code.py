@@ -6,6 +6,7 @@ code from the Hub. This reads lm-eval's own source, which is not hostile. It is 
 
 import ast
 import functools
+import re
 import sys
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -21,6 +22,7 @@ _LOADS_MODELS = {"torch", "transformers", "bert_score", "bleurt", "comet", "sent
 _WITHOUT_TORCH = {*sys.stdlib_module_names, "datasets", "lm_eval", "numpy"}
 _PLAIN_METRICS = "transformers.data.metrics"  # It loads no model.
 _ARGUMENTS = {"code_eval", "swipl", "punkt_tab"}
+_DRAWS = re.compile(rb"random|shuffle|\.sample\(|train_test_split")
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,7 @@ class TaskCode:
     executes_answers: bool
     calls_out: bool  # It contacts a service, or loads further code or a model.
     is_stock: bool
+    may_draw: bool  # Its documents may depend on other tasks, through a random generator that they share.
 
     @property
     def may_need_torch(self) -> bool:
@@ -59,6 +62,7 @@ def inspect_task(settings: dict[str, Any]) -> TaskCode:
         executes_answers=is_marked or (is_stock and bool(words & _EXECUTES)),
         calls_out=has_hub_metric or bool(words & (_CONNECTS | _LOADS_MODELS)),
         is_stock=is_stock,
+        may_draw="random" in words or not is_stock or "config_source" not in settings["metadata"],
     )
 
 
@@ -81,8 +85,9 @@ def _files_of(module: str, folder: Path) -> list[Path]:
 @functools.cache
 def _scan(path: Path) -> tuple[set[str], list[Path]]:
     """A file's words, and the files of tasks that it imports."""
-    words, modules = set(), []
-    for node in ast.walk(ast.parse(path.read_bytes(), str(path))):
+    source, modules = path.read_bytes(), []
+    words = {"random"} if _DRAWS.search(source) else set()
+    for node in ast.walk(ast.parse(source, str(path))):
         if isinstance(node, ast.Import):
             modules += [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom):

@@ -9,12 +9,14 @@ from jinja2.exceptions import SecurityError
 from lm_eval_muster.chat import Messages, render_prompt
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
+from muster.tasks.progress import progress
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.tokenizer_files import TokenizerFiles
 
-# For one conversation.
+# For one conversation, and again for each full _LENGTH_UNIT of its characters.
 MAX_CPU_SECONDS = 3.0
 _MAX_MEMORY_BYTES = 256 << 20
+_LENGTH_UNIT = 1 << 20
 _MAX_ADDED_CHARACTERS = 256 << 10
 _STANDARD_TOKEN = re.compile(r"\b(?:bos|eos|unk|sep|pad|cls|mask)_token\b")
 _RESERVED_ARGUMENTS = {"add_generation_prompt", "continue_final_message", "conversation", "messages", "tokenize"}
@@ -41,22 +43,23 @@ class ChatTemplate:
 
     def __call__(self, messages: Messages, add_generation_prompt: bool = True) -> str:
         renderer, quote = _renderer(), ""
+        length = len(str(messages))
+        units = 1 + length // _LENGTH_UNIT
+        cpu_seconds, memory_bytes = MAX_CPU_SECONDS * units, _MAX_MEMORY_BYTES * units
+        progress.report()
         try:
-            with (
-                process.memory_limit(process.allocated_bytes() + _MAX_MEMORY_BYTES),
-                process.cpu_limit(MAX_CPU_SECONDS),
-            ):
+            with process.memory_limit(process.allocated_bytes() + memory_bytes), process.cpu_limit(cpu_seconds):
                 prompt = render_prompt(renderer, messages, add_generation_prompt, self._arguments, self._notes.add)
         except process.OutOfTime:
-            problem = f"did not finish within {MAX_CPU_SECONDS:g} s"
+            problem = f"did not finish within {cpu_seconds:g} s"
         except MemoryError:
-            problem = f"needs more than {_MAX_MEMORY_BYTES >> 20} MiB of memory"
+            problem = f"needs more than {memory_bytes >> 20} MiB of memory"
         except SecurityError as error:
             problem, quote = "tries to reach Python objects", str(error)
         except Exception as error:
             problem, quote = "failed", str(error)
         else:
-            if len(prompt) <= len(str(messages)) + _MAX_ADDED_CHARACTERS:
+            if len(prompt) <= length + _MAX_ADDED_CHARACTERS:
                 return prompt
             problem = f"adds more than {_MAX_ADDED_CHARACTERS} characters to a prompt"
         raise TaskError(Code.INVALID, f"{self._subject} {problem}", quote=quote)

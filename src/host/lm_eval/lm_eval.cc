@@ -1,6 +1,7 @@
 #include "host/lm_eval/lm_eval.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/printable.h"
 #include "base/python_program.h"
@@ -8,13 +9,15 @@
 #include "host/lm_eval/step_request.h"
 #include "host/tasks/sampled_tasks.h"
 #include "wire/bounds.h"
+#include "wire/job_limits.h"
 #include "wire/pages/asked_items.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
 
-constexpr std::chrono::seconds kResolveTimeout{55};  // The server waits 60 s for a look-up.
+constexpr std::chrono::seconds kResolveTimeout{120};  // Without progress.
+constexpr size_t kRenderBatchBytes = size_t{64} << 20, kRenderBatchMessages = 500'000;
 
 std::vector<std::string> strings_in_reply(const Json& reply, const char* key) {
   std::vector<std::string> names;
@@ -59,6 +62,40 @@ void set_rendered_prompt(const std::string& prompt, eval::Item& item) {
   }
 }
 
+// Renders the first of the items, and returns how many. Batches bound the memory of both processes.
+Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
+                            std::span<eval::Item* const> items, std::string& note) {
+  size_t count = 0;
+  for (size_t bytes = 0, messages = 0;
+       count < items.size() && bytes < kRenderBatchBytes && messages < kRenderBatchMessages;
+       ++count) {
+    const Json& conversation = items[count]->messages;
+    request["conversations"].push_back(conversation);
+    bytes += to_cbor(conversation).size();
+    messages += conversation.size();
+  }
+  MUSTER_TRY(const auto process, TaskProcess::prepare());
+  MUSTER_TRY(const Json reply, process.run(settings, "render", request));
+  const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
+  if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
+  for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], *items[i]);
+  // Notes differ only in whether they also report a dropped system message.
+  const std::string own = get_string(reply, "note").value_or("");
+  if (own.size() > note.size()) note = own;
+  return count;
+}
+
+// The Python package can be older than this program, and ignores keys that it does not know.
+Status check_keys_applied(const Json& request, const Json& reply) {
+  const std::vector<std::string> known = strings_in_reply(reply, "keys");
+  for (const std::string key : {"task_fewshot", "metadata"}) {
+    if (get_or_null(request, key).empty() || std::ranges::count(known, key) > 0) continue;
+    return fail(Code::kUnsupported,
+                "muster's Python package is too old for " + key + "; " + kInstallLmEval);
+  }
+  return {};
+}
+
 }  // namespace
 
 Path find_lm_eval() {
@@ -68,7 +105,7 @@ Path find_lm_eval() {
 Result<Json> list_lm_eval_tasks(const LmEvalSettings& settings) {
   MUSTER_TRY(const Json request, step_request(settings, {}));
   MUSTER_TRY(const auto process, TaskProcess::prepare());
-  return process.run(settings, "list", request, kStepTimeout);
+  return process.run(settings, "list", request);
 }
 
 Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
@@ -87,17 +124,20 @@ Result<pb::ResolvedTasks> resolve_lm_eval_tasks(const LmEvalSettings& settings,
   if (wire::check_bounds(resolved)) return resolved;
   return fail(Code::kUnsupported, "--tasks selects " + std::to_string(resolved.tasks_size()) +
                                       " tasks in " + std::to_string(resolved.groups_size()) +
-                                      " groups, but a job has at most 256 tasks and 64 groups; "
-                                      "select fewer, or use 'lm_eval --model muster'");
+                                      " groups, but a job has at most " +
+                                      std::to_string(wire::kMaxJobTasks) + " tasks and " +
+                                      std::to_string(wire::kMaxJobGroups) +
+                                      " groups; select fewer, or use 'lm_eval --model muster'");
 }
 
 Result<std::vector<eval::TaskData>> build_lm_eval_tasks(const LmEvalSettings& settings,
                                                         pb::JobRow& job) {
   MUSTER_TRY(const Json request, step_request(settings, job));
   MUSTER_TRY(const auto process, TaskProcess::prepare());
-  MUSTER_TRY(const Json reply, process.run(settings, "build", request, kStepTimeout));
+  MUSTER_TRY(const Json reply, process.run(settings, "build", request));
   MUSTER_TRY(const std::string version, get_string(reply, "version"));
   MUSTER_TRY_STATUS(check_lm_eval_version(job, version));
+  MUSTER_TRY_STATUS(check_keys_applied(request, reply));
   job.mutable_request()->mutable_lm_eval()->set_version(version);
   MUSTER_TRY(auto tasks, read_built_items(process.file("items.jsonl")));
   for (const Json& entry : get_or_null(reply, "tasks")) {
@@ -119,7 +159,7 @@ Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed
 
 Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,
                            std::vector<eval::TaskData>& tasks) {
-  MUSTER_TRY(Json request, step_request(settings, job));
+  MUSTER_TRY(const Json request, step_request(settings, job));
   std::vector<eval::Item*> items;
   for (eval::TaskData& task : tasks) {
     Hasher conversations;
@@ -127,18 +167,16 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
       if (item.messages.is_null()) continue;
       conversations.add_field(eval::document_hash(item.messages).view());
       items.push_back(&item);
-      request["conversations"].push_back(item.messages);
     }
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
   if (items.empty()) return {};
-  MUSTER_TRY(const auto process, TaskProcess::prepare());
-  MUSTER_TRY(const Json reply, process.run(settings, "render", request, kStepTimeout));
-  const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
-  if (prompts.size() != items.size())
-    return fail(Code::kFailed, "lm-eval did not render every prompt");
-  for (size_t i = 0; i < items.size(); ++i) set_rendered_prompt(prompts[i], *items[i]);
-  for (eval::TaskData& task : tasks) task.note = printable(get_string(reply, "note").value_or(""));
+  std::string note;
+  for (std::span<eval::Item* const> rest(items); !rest.empty();) {
+    MUSTER_TRY(const size_t count, render_batch(settings, request, rest, note));
+    rest = rest.subspan(count);
+  }
+  for (eval::TaskData& task : tasks) task.note = printable(note);
   return {};
 }
 

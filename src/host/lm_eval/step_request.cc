@@ -41,6 +41,7 @@ Json tokenizer_of_job(const pb::ModelPin& model, bool stock_only) {
 
 Json settings_request(const LmEvalSettings& settings) {
   Json json{{"stock_only", settings.stock_only},
+            {"sample_lines", true},
             {"confirm_run_unsafe_code", settings.confirm_run_unsafe_code}};
   if (settings.stock_only) json["memory_bytes"] = kStockTaskMemoryBytes;
   const auto add_path = [&](const char* key, const Path& path) {

@@ -1,6 +1,7 @@
 #include "host/scores/score_report.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "base/digest.h"
 #include "eval/scoring.h"
@@ -114,6 +115,12 @@ Status read_task_scores(const Json& json, TaskScores& task) {
     metric.mutable_traits()->set_is_proportion(metric.traits().is_mean());
   }
   for (const Json& sample : get_or_null(json, "samples")) {
+    MUSTER_TRY(task.verdicts.emplace_back(), read_sample(sample, result));
+  }
+  // The samples of a large job have too many values to be parsed at once.
+  std::istringstream lines(get_string(json, "sample_lines").value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    MUSTER_TRY(const Json sample, parse_json(line, line.size()));
     MUSTER_TRY(task.verdicts.emplace_back(), read_sample(sample, result));
   }
   add_reasons(task);
