@@ -96,7 +96,8 @@ struct Restored {
   std::string certificate, sealed_key, plain_key;
 };
 
-Status take_line(soci::session& sql, const BackupLine& line, Restored& restored) {
+Status take_line(soci::session& sql, RowInserter& inserter, const BackupLine& line,
+                 Restored& restored) {
   if (const auto* key = std::get_if<BackupKey>(&line)) {
     restored.plain_key = key->pem;
     return {};
@@ -106,7 +107,7 @@ Status take_line(soci::session& sql, const BackupLine& line, Restored& restored)
   if (table == nullptr) return fail(Code::kDataLoss, "the row belongs to an unknown table");
   ++restored.contents.rows[name];
   if (name == "pool") sql << "DELETE FROM pool";
-  return insert_row(sql, *table, row);
+  return inserter.insert(table->name, row);
 }
 
 // Where the authority's key is from now on: under the seal that is given, else as it was.
@@ -157,8 +158,9 @@ Result<Restored> restore_in(Connection& connection, const BackupReader& reader, 
   }
   drop_all(sql);
   MUSTER_TRY_STATUS(migrate(connection, reader.schema()));
-  MUSTER_TRY_STATUS(
-      reader.visit([&](const BackupLine& line) { return take_line(sql, line, restored); }));
+  RowInserter inserter(sql);
+  MUSTER_TRY_STATUS(reader.visit(
+      [&](const BackupLine& line) { return take_line(sql, inserter, line, restored); }));
   MUSTER_TRY_STATUS(migrate(connection, kSchema));
   MUSTER_TRY_STATUS(place_key(sql, options, restored));
   MUSTER_TRY_STATUS(check_folder(folder, restored, options));

@@ -6,6 +6,7 @@
 
 #include "io/collecting_inbox.h"
 #include "io/database/connection/databases_for_test.h"
+#include "io/database/connection/dialect.h"
 #include "io/database/jobs/archive.h"
 #include "io/database/pool_authority.h"
 #include "io/database/server_database.h"
@@ -155,13 +156,20 @@ TEST_P(BackupTest, OfManyRowsEachIsThereOnce) {
 
 TEST_P(BackupTest, PagesReportsAndAnswersAreRestored) {
   make_pool().reset();
-  const std::string data(1 << 20, 'a');
-  run_sql("INSERT INTO pages VALUES ('', 'd1', 4096, 1800000000000, '" + data + "')");
+  const std::string data = std::string(1 << 19, '\0') + "\xff'\\";
+  const auto source = open_connection(address());
+  run_sql("INSERT INTO pages VALUES ('', 'd1', 4096, 1800000000000, " +
+          binary_literal(source->session(), data) + ")");
   run_sql(
       "INSERT INTO pages WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < "
       "450) SELECT 'ada', 'd' || i, 4096, i, '00' FROM n");
   run_sql("INSERT INTO reports VALUES ('ab', 2, 'Ada', 5, '{}')");
-  run_sql("INSERT INTO answers VALUES ('model', 'digest', 'everyone', 'ab', 2, '08', 6)");
+  std::string answers_sql = "INSERT INTO answers VALUES ";
+  for (int i = 0; i < 256; ++i) {
+    const std::string key = binary_literal(source->session(), std::string(1, static_cast<char>(i)));
+    answers_sql += (i == 0 ? "(" : ", (") + key + ", " + key + ", 'everyone', 'ab', 2, 't', 8, 6)";
+  }
+  run_sql(answers_sql);
   ASSERT_TRUE(back_up());
   const Status restored = restore();
   ASSERT_TRUE(restored) << restored.error().message;
@@ -171,11 +179,12 @@ TEST_P(BackupTest, PagesReportsAndAnswersAreRestored) {
     connection->session() << "SELECT COUNT(*) FROM " + rows, soci::into(found);
     return found;
   };
-  EXPECT_EQ(count("pages WHERE owner = '' AND used_ms = 1800000000000 AND data = '" + data + "'"),
+  EXPECT_EQ(count("pages WHERE owner = '' AND used_ms = 1800000000000 AND data = " +
+                  binary_literal(connection->session(), data)),
             1);
   EXPECT_EQ(count("pages WHERE owner = 'ada'"), 450);
   EXPECT_EQ(count("reports WHERE run = 2 AND reporter = 'Ada' AND report = '{}'"), 1);
-  EXPECT_EQ(count("answers WHERE run = 2 AND result = '08' AND at_ms = 6"), 1);
+  EXPECT_EQ(count("answers WHERE run = 2 AND chunk = 8 AND at_ms = 6"), 256);
 }
 
 TEST_P(BackupTest, TheKeyStaysSealedOrIsSealed) {

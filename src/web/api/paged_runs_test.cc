@@ -10,6 +10,7 @@
 #include "eval/tasks/evaluate.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "io/database/connection/dialect.h"
 #include "io/database/jobs/item_rows.h"
 #include "results/item_scores.h"
 #include "web/accounts_stage_for_test.h"
@@ -114,10 +115,12 @@ class PagedRunsTest : public AccountsStage {
                                      : row.mutable_request()->set_manifest(packed.manifest);
     const std::string owner = wire::page_owner(row);
     for (const wire::PackedPage& page : packed.pages) {
-      const std::string digest = to_hex(page.digest), data = to_hex(page.packed);
+      const std::string digest = to_hex(page.digest);
       writer_->session() << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES "
-                            "(:owner, :digest, 1, 1, :data) ON CONFLICT DO NOTHING",
-          soci::use(owner), soci::use(digest), soci::use(data);
+                            "(:owner, :digest, 1, 1, "
+                         << io::binary_literal(writer_->session(), page.packed)
+                         << ") ON CONFLICT DO NOTHING",
+          soci::use(owner), soci::use(digest);
     }
     io::write_row(writer_->session(), row);
   }

@@ -162,7 +162,7 @@ class Routes(ChatPoolTest, PagesTest):
         self.see_api("leaderboard", "/leaderboard?show=all")
         self.see_api("leaderboard of the tasks", f"/leaderboard?show=all&task={','.join(tasks)}")
         with contextlib.closing(sqlite3.connect(self.database)) as database:
-            keys = database.execute("SELECT model_key, request_digest, owner FROM answers")
+            keys = database.execute("SELECT lower(hex(model_key)), lower(hex(request_digest)), owner FROM answers")
             self.seen["reuse keys"] = "\n".join(sorted(map(" ".join, keys)))
         names = {self.folder: "FOLDER", str(ROOT): "ROOT", self.command(MUSTER, "--version").split()[1]: "VERSION"}
         names |= {one["machine"]: "MACHINE" for one in json.loads(self.muster("status", "--json").stdout)["machines"]}

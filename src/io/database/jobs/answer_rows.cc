@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/digest.h"
-#include "io/database/connection/execute_once.h"
+#include "io/database/connection/dialect.h"
+#include "io/database/jobs/chunk_rows.h"
 #include "io/database/jobs/voter_rows.h"
-#include "io/database/schema/message_text.h"
 #include "wire/model/reuse_scope.h"
 #include "wire/results/item_marks.h"
 
@@ -16,105 +18,171 @@ namespace {
 
 constexpr int kAnswersPerQuery = 128;
 constexpr size_t kMostAnswerReplyBytes = 768u << 10;
+constexpr size_t kMaxChunksPerLookup = 128;  // Bounds the time and memory of one call.
 
-// The settled responses with the votes that support them, or nothing if fewer than two do.
+enum class AnswerKind { kNone, kSingleVote, kConfirmed };
+
+bool supports_answer(const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); }
+
+// An item that only repeats an earlier run's vote is no new answer.
+AnswerKind answer_kind(const pb::ItemResult& item) {
+  const auto is_new = [](const pb::ItemVote& vote) {
+    return supports_answer(vote) && !vote.reused();
+  };
+  if (!wire::is_settled(item.marks()) || !Digest::from_bytes(item.request_digest()) ||
+      std::ranges::none_of(item.votes(), is_new))
+    return AnswerKind::kNone;
+  const bool is_confirmed =
+      std::ranges::count_if(item.votes(), supports_answer) >= 2 && item.segment_votes() != 1;
+  return is_confirmed ? AnswerKind::kConfirmed : AnswerKind::kSingleVote;
+}
+
+// A key of their own keeps such answers from other researchers, and from replacing confirmed ones.
+std::string single_vote_owner(const wire::ReuseScope& scope) { return "1:" + scope.submitter; }
+
+std::string model_key_literal(soci::session& sql, const wire::ReuseScope& scope) {
+  return binary_literal(sql, from_hex(scope.model).value_or(scope.model));
+}
+
+// The settled responses with the votes that support them.
 pb::ItemResult reusable_part(const pb::ItemResult& result) {
   pb::ItemResult kept;
   for (const pb::ItemVote& vote : result.votes()) {
-    if (!vote.agrees() || vote.late()) continue;
+    if (!supports_answer(vote)) continue;
     pb::ItemVote& voter = *kept.add_votes();
     voter.set_machine(vote.machine());
     voter.set_owner(vote.owner());
-    if (kept.votes_size() == 1) voter.set_numeric_class(vote.numeric_class());
+    if (kept.votes_size() == 1 || !result.first_votes().empty())
+      voter.set_numeric_class(vote.numeric_class());
   }
-  const bool is_confirmed =
-      wire::is_settled(result.marks()) && kept.votes_size() >= 2 && result.segment_votes() != 1;
-  if (!is_confirmed || !Digest::from_bytes(result.request_digest())) return {};
+  kept.set_request_digest(result.request_digest());
   *kept.mutable_responses() = result.responses();
+  *kept.mutable_first_votes() = result.first_votes();
   kept.set_tolerance(result.tolerance());
   kept.set_segment_votes(result.segment_votes());
   kept.set_segment_owners(result.segment_owners());
   return kept;
 }
 
-struct StoredAnswer {
-  pb::ItemResult result;
-  bool has_revoked_vote = false;
-};
-using AnswersByDigest = std::map<std::string, StoredAnswer>;
+// The stored answers of other runs that are in a run's scope. It reads each chunk once.
+class StoredAnswers {
+ public:
+  struct Answer {
+    const pb::ItemResult* item = nullptr;  // Null if there is none. It lives as long as this class.
+    bool has_revoked_vote = false;
+    long long at_ms = 0;
+    [[nodiscard]] bool is_usable() const { return item != nullptr && !has_revoked_vote; }
+  };
 
-// Where both a public and a private answer exist, the later one is taken.
-AnswersByDigest read_answers(soci::session& sql, const RunId& asker, const wire::ReuseScope& scope,
-                             const std::string& digest_list) {
-  const std::string everyone = wire::ReuseScope::kEveryone;
-  soci::rowset<soci::row> rows =
-      (sql.prepare << "SELECT request_digest, result, job, CAST(run AS TEXT) FROM answers WHERE "
-                      "model_key = :model AND "
-                      "request_digest IN ("
-                   << digest_list
-                   << ") AND owner IN (:everyone, :submitter) AND NOT (job = :job AND run = "
-                   << asker.run << ") ORDER BY at_ms",
-       soci::use(scope.model), soci::use(everyone), soci::use(scope.submitter),
-       soci::use(asker.job));
-  std::map<std::pair<std::string, uint32_t>, std::set<std::string>> revoked_by_run;
-  AnswersByDigest answers;
-  for (const soci::row& stored : rows) {
-    pb::ItemResult result;
-    if (!from_text(stored.get<std::string>(1), result)) continue;
-    const auto job = stored.get<std::string>(2);
-    const auto run = static_cast<uint32_t>(std::stoul(stored.get<std::string>(3)));
-    if (!revoked_by_run.contains({job, run})) {
-      revoked_by_run[{job, run}] = revoked_voters(sql, job, run);
+  StoredAnswers(soci::session& sql, RunId asker, wire::ReuseScope scope)
+      : sql_(sql), asker_(std::move(asker)), scope_(std::move(scope)) {}
+
+  // Prepares find() for these digests, of which there is at least one. Where both a public and a
+  // private answer exist, the later one is taken.
+  void locate(const std::vector<std::string>& digests) {
+    std::string list;
+    for (const std::string& one : digests)
+      list += (list.empty() ? "" : ", ") + binary_literal(sql_, one);
+    const std::string everyone = wire::ReuseScope::kEveryone, single = single_vote_owner(scope_);
+    std::string digest, owner, job, task;
+    long long run = 0, chunk = 0, at_ms = 0;
+    soci::statement rows =
+        (sql_.prepare
+             << "SELECT " << hex_column(sql_, "request_digest")
+             << ", owner, job, run, task, chunk, at_ms FROM answers WHERE model_key = "
+             << model_key_literal(sql_, scope_) << " AND request_digest IN (" << list
+             << ") AND owner IN (:everyone, :submitter, :single) AND NOT (job = :job AND run = "
+             << asker_.run << ") ORDER BY at_ms",
+         soci::use(everyone), soci::use(scope_.submitter), soci::use(single), soci::use(asker_.job),
+         soci::into(digest), soci::into(owner), soci::into(job), soci::into(run), soci::into(task),
+         soci::into(chunk), soci::into(at_ms));
+    rows.execute();
+    while (rows.fetch()) {
+      const AnswerKind kind = owner == single ? AnswerKind::kSingleVote : AnswerKind::kConfirmed;
+      locations_[{digest, kind}] = {
+          {job, static_cast<uint32_t>(run), task, static_cast<uint32_t>(chunk)}, at_ms};
     }
-    const std::set<std::string>& revoked = revoked_by_run[{job, run}];
-    const bool has_revoked_vote =
-        std::any_of(result.votes().begin(), result.votes().end(),
-                    [&](const pb::ItemVote& vote) { return revoked.contains(vote.machine()); });
-    answers[stored.get<std::string>(0)] = {std::move(result), has_revoked_vote};
   }
-  return answers;
+
+  // A single vote stands in for a revoked answer only if it is newer, since it may have been
+  // outvoted.
+  Answer find(const std::string& digest, bool accepts_single_vote) {
+    const Answer confirmed = read(digest, AnswerKind::kConfirmed);
+    if (confirmed.is_usable() || !accepts_single_vote) return confirmed;
+    const Answer single = read(digest, AnswerKind::kSingleVote);
+    return single.item != nullptr && single.at_ms >= confirmed.at_ms ? single : confirmed;
+  }
+
+  [[nodiscard]] size_t chunks_read() const { return chunks_.size(); }
+
+ private:
+  struct Location {
+    ChunkId chunk;
+    long long at_ms = 0;
+  };
+  struct Chunk {
+    pb::ItemChunk items;
+    std::set<std::string> revoked;
+  };
+
+  Answer read(const std::string& digest, AnswerKind kind) {
+    const auto location = locations_.find({to_hex(digest), kind});
+    if (location == locations_.end()) return {};
+    const ChunkId& id = location->second.chunk;
+    if (!chunks_.contains(id))
+      chunks_[id] = {read_chunk(sql_, id), revoked_voters(sql_, id.job, id.run)};
+    const Chunk& chunk = chunks_[id];
+    const auto is_revoked = [&](const pb::ItemVote& vote) {
+      return supports_answer(vote) && chunk.revoked.contains(vote.machine());
+    };
+    for (const pb::ItemResult& item : chunk.items.results()) {
+      if (item.request_digest() != digest || answer_kind(item) < kind) continue;
+      return {&item, std::ranges::any_of(item.votes(), is_revoked), location->second.at_ms};
+    }
+    return {};
+  }
+
+  soci::session& sql_;
+  RunId asker_;
+  wire::ReuseScope scope_;
+  std::map<std::pair<std::string, AnswerKind>, Location> locations_;  // By hexadecimal digest.
+  std::map<ChunkId, Chunk> chunks_;
+};
+
+void write_answers_of_kind(soci::session& sql, const roles::SaveItems& save,
+                           const pb::ItemChunk& before, AnswerKind kind, const std::string& owner) {
+  std::set<std::string> digests;  // Two items can be equal, and a statement changes a row once.
+  std::string values;
+  for (int i = 0; i < save.chunk.results_size(); ++i) {
+    const pb::ItemResult& item = save.chunk.results(i);
+    const bool is_listed = i < before.results_size() && answer_kind(before.results(i)) == kind;
+    if (answer_kind(item) != kind || is_listed || !digests.insert(item.request_digest()).second)
+      continue;
+    values += (values.empty() ? "(" : ", (") + binary_literal(sql, item.request_digest()) + ")";
+  }
+  if (values.empty()) return;
+  sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
+         "SELECT "
+      << model_key_literal(sql, save.reuse) << ", column1, :owner, :job, " << save.run
+      << ", :task, " << save.chunk.chunk() << ", " << save.at_ms << " FROM (VALUES " << values
+      << ") AS settled WHERE TRUE ON CONFLICT (model_key, request_digest, owner) DO UPDATE SET "
+         "job = excluded.job, run = excluded.run, task = excluded.task, chunk = excluded.chunk, "
+         "at_ms = excluded.at_ms",
+      soci::use(owner), soci::use(save.job), soci::use(save.chunk.task());
 }
 
 }  // namespace
 
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before) {
   if (save.reuse.model.empty()) return;
-  // By digest, because one statement may not change a row twice and two items can be equal.
-  std::map<std::string, std::string> texts;
-  for (int i = 0; i < save.chunk.results_size(); ++i) {
-    const pb::ItemResult& result = save.chunk.results(i);
-    const pb::ItemResult kept = reusable_part(result);
-    if (kept.votes().empty()) continue;
-    const std::string text = to_text(kept);
-    if (i < before.results_size() && to_text(reusable_part(before.results(i))) == text) continue;
-    texts[to_hex(result.request_digest())] = text;
-  }
-  if (texts.empty()) return;
-
-  // Digests and results are hexadecimal, so they can stand in the statement itself.
-  std::string values;
-  for (const auto& [digest, text] : texts) {
-    values.append(values.empty() ? "('" : ", ('").append(digest).append("', '");
-    values.append(text).append("')");
-  }
-  soci::statement statement(sql);
-  statement.exchange(soci::use(save.reuse.model));
-  statement.exchange(soci::use(save.reuse.audience));
-  statement.exchange(soci::use(save.job));
-  execute_once(statement,
-               "INSERT INTO answers (model_key, owner, job, run, at_ms, request_digest, result) "
-               "SELECT :model, :audience, :job, " +
-                   std::to_string(save.run) + ", " + std::to_string(save.at_ms) +
-                   ", column1, column2 FROM (VALUES " + values +
-                   ") AS settled WHERE TRUE ON CONFLICT (model_key, request_digest, owner) DO "
-                   "UPDATE SET job = excluded.job, run = excluded.run, at_ms = excluded.at_ms, "
-                   "result = excluded.result");
+  write_answers_of_kind(sql, save, before, AnswerKind::kConfirmed, save.reuse.audience);
+  write_answers_of_kind(sql, save, before, AnswerKind::kSingleVote, single_vote_owner(save.reuse));
 }
 
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {
   if (save.reuse.model.empty()) return;
   std::vector<pb::ItemResult*> unknown;
-  std::string list;
+  std::vector<std::string> digests;
   for (int i = 0; i < save.chunk.results_size(); ++i) {
     pb::ItemResult& item = *save.chunk.mutable_results(i);
     if (!item.has_reused_from()) continue;
@@ -122,42 +190,40 @@ void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::S
     if (i < before.results_size()) voters = before.results(i).reused_from().voters();
     if (!voters.empty()) continue;
     unknown.push_back(&item);
-    list.append(list.empty() ? "'" : ", '").append(to_hex(item.request_digest())) += '\'';
+    digests.push_back(item.request_digest());
   }
   if (unknown.empty()) return;
-  AnswersByDigest answers = read_answers(sql, {save.job, save.run}, save.reuse, list);
+  StoredAnswers answers(sql, {save.job, save.run}, save.reuse);
+  answers.locate(digests);
   for (pb::ItemResult* item : unknown) {
-    for (const pb::ItemVote& vote : answers[to_hex(item->request_digest())].result.votes()) {
-      item->mutable_reused_from()->add_voters(vote.machine());
+    const auto answer = answers.find(item->request_digest(), item->reused_from().votes() < 2);
+    if (answer.item == nullptr) continue;
+    for (const std::string& machine : supporters_of(*answer.item)) {
+      item->mutable_reused_from()->add_voters(machine);
     }
   }
 }
 
 Result<pb::FindAnswersReply> find_answers(soci::session& sql, const pb::JobRow& row,
                                           const pb::FindAnswers& asked) {
-  const wire::ReuseScope scope = wire::reuse_scope(row);
   const auto& digests = asked.request_digests();
+  for (const std::string& digest : digests) MUSTER_TRY_STATUS(Digest::from_bytes(digest));
+  StoredAnswers answers(sql, {row.job(), row.run()}, wire::reuse_scope(row));
   pb::FindAnswersReply reply;
   size_t bytes = 0;
-  for (int begin = 0; begin < digests.size(); begin += kAnswersPerQuery) {
-    const int end = std::min(digests.size(), begin + kAnswersPerQuery);
-    std::string list;
-    for (int i = begin; i < end; ++i) {
-      MUSTER_TRY(const Digest digest, Digest::from_bytes(digests[i]));
-      list.append(i == begin ? "'" : ", '").append(digest.hex()) += '\'';
+  for (int i = 0; i < digests.size() && answers.chunks_read() < kMaxChunksPerLookup; ++i) {
+    if (i % kAnswersPerQuery == 0) {
+      const int end = std::min(digests.size(), i + kAnswersPerQuery);
+      answers.locate({digests.begin() + i, digests.begin() + end});
     }
-    const AnswersByDigest answers = read_answers(sql, {row.job(), row.run()}, scope, list);
-    for (int i = begin; i < end; ++i) {
-      const auto answer = answers.find(to_hex(digests[i]));
-      if (answer != answers.end() && !answer->second.has_revoked_vote) {
-        pb::ItemResult found = answer->second.result;
-        found.set_request_digest(digests[i]);
-        bytes += found.ByteSizeLong();
-        if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;
-        *reply.add_found() = std::move(found);
-      }
-      reply.set_looked_up(static_cast<uint32_t>(i) + 1);
+    if (const auto answer = answers.find(digests[i], asked.accepts_single_votes());
+        answer.is_usable()) {
+      pb::ItemResult found = reusable_part(*answer.item);
+      bytes += found.ByteSizeLong();
+      if (bytes > kMostAnswerReplyBytes && !reply.found().empty()) return reply;
+      *reply.add_found() = std::move(found);
     }
+    reply.set_looked_up(static_cast<uint32_t>(i) + 1);
   }
   return reply;
 }

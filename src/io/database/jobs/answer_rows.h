@@ -9,11 +9,11 @@
 
 namespace muster::io {
 
-// The table `answers`: settled answers that later jobs may reuse (docs/internals/reuse.md). The
-// functions throw what SOCI throws.
+// The table `answers` says which chunk has the answer to a request, so that later jobs can reuse it
+// (docs/internals/reuse.md). The functions throw what SOCI throws.
 
-// Stores the chunk's answers that have at least two agreeing votes, replacing earlier ones.
-// `before` is the chunk as it was stored until now; items whose votes are unchanged are skipped.
+// Lists the answers that the run has computed. They replace earlier ones, but those with a single
+// vote are kept apart. `before` is the chunk as it was stored until now.
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
 
 // Names the original voters in the chunk's reused items, so that revoking a vote reaches this run.

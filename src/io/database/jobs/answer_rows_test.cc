@@ -54,8 +54,9 @@ class AnswerRowsTest : public DatabaseTest {
     }
     write_items(connection_->session(), save);
   }
-  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3) {
+  pb::FindAnswersReply find(const pb::JobRow& row, int questions = 3, bool single_votes = true) {
     pb::FindAnswers asked;
+    asked.set_accepts_single_votes(single_votes);
     for (int i = 0; i < questions; ++i) asked.add_request_digests(digest_of_question(i));
     return *find_answers(connection_->session(), row, asked);
   }
@@ -79,6 +80,62 @@ TEST_P(AnswerRowsTest, PublicAnswersWithTwoVotesServeEveryOtherRun) {
 
   settle(run_of("c3", "third"), {2}, -2);
   EXPECT_EQ(find(run_of("b2", "second")).found(0).responses(0).loglikelihood(), -2);
+}
+
+TEST_P(AnswerRowsTest, ASingleVoteServesOnlyItsResearcherThroughACurrentCoordinator) {
+  settle(run_of("a1", "first"), {1, 0});
+  pb::JobRow later = run_of("b2", "first");
+  EXPECT_EQ(find(later).found_size(), 1);
+  EXPECT_EQ(find(later, 3, false).found_size(), 0);
+  EXPECT_EQ(find(run_of("b2", "second")).found_size(), 0);
+
+  later.mutable_request()->set_is_private(true);
+  settle(later, {0, 1});
+  EXPECT_EQ(find(run_of("c3", "first")).found_size(), 1) << "a public run would reveal it";
+}
+
+TEST_P(AnswerRowsTest, ASingleVoteReplacesOnlyASingleVoteOrAnOlderRevokedAnswer) {
+  const auto value = [&] {
+    const pb::FindAnswersReply reply = find(run_of("ff", "first"));
+    return reply.found().empty() ? 0 : reply.found(0).responses(0).loglikelihood();
+  };
+  const auto revoke = [&](const std::string& job) {
+    run_sql("UPDATE run_voters SET revoked = 1 WHERE job = '" + job + "'");
+  };
+  settle(run_of("a1", "first"), {1}, -1);
+  settle(run_of("a2", "first"), {1}, -2);
+  EXPECT_EQ(value(), -2);
+  settle(run_of("a3", "first"), {2}, -3);
+  revoke("a3");
+  EXPECT_EQ(value(), 0);
+  settle(run_of("a4", "first"), {2}, -4);
+  settle(run_of("a5", "first"), {1}, -5);
+  EXPECT_EQ(value(), -4);
+  revoke("a4");
+  EXPECT_EQ(value(), -5);
+  revoke("a5");
+  EXPECT_EQ(value(), 0);
+}
+
+TEST_P(AnswerRowsTest, RunsShareALongTextAndKeepItWhenAnotherReplacesTheAnswer) {
+  soci::session& sql = connection_->session();
+  const auto text_of = [&](const std::string& job) {
+    const auto chunks = read_chunks(sql, job, 1, "task", 0, 1);
+    return chunks ? chunks->at(0).chunk.results(0).responses(0).text() : "unreadable";
+  };
+  const std::string text(20'000, 'x'), other(20'000, 'y');
+  settle(run_of("a1", "first"), {2}, -1, text);
+  sql << "UPDATE texts SET data = SUBSTR(data, 1, 20)";
+  EXPECT_EQ(text_of("a1"), "unreadable");
+  EXPECT_EQ(find(run_of("a2", "first")).found_size(), 0);
+  settle(run_of("a2", "first"), {2}, -2, text);
+  settle(run_of("a3", "first"), {2}, -3, other);
+  EXPECT_TRUE(text_of("a1") == text && text_of("a2") == text && text_of("a3") == other);
+  long long texts = 0, uses = 0;
+  sql << "SELECT (SELECT COUNT(*) FROM texts), COUNT(*) FROM run_texts", soci::into(texts),
+      soci::into(uses);
+  EXPECT_EQ(texts, 2);
+  EXPECT_EQ(uses, 3);
 }
 
 TEST_P(AnswerRowsTest, AnotherModelOrSettingFindsNothing) {

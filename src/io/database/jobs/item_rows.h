@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "io/database/jobs/chunk_rows.h"
 #include "roles/database.h"
 
 namespace muster::io {
@@ -20,16 +21,5 @@ void write_items(soci::session& sql, const roles::SaveItems& said);
 
 // Of each task of which some items are settled, in order of their names.
 std::vector<pb::TaskMarks> read_marks(soci::session& sql, const std::string& job, uint32_t run);
-
-struct KeptChunk {
-  pb::ItemChunk chunk;
-  // When the server had the first of its items; Unix time. Of items that an earlier release wrote
-  // nothing else is known.
-  int64_t at_ms = 0;
-};
-// Those of a task that have items from `from` up to `to`, without it; in order. kDisk: one cannot
-// be read.
-Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string& job, uint32_t run,
-                                           const std::string& task, uint32_t from, uint32_t to);
 
 }  // namespace muster::io

@@ -69,6 +69,18 @@ TEST_P(ItemRowsTest, MarksOfATaskAreALineInWhateverOrderItsChunksCome) {
   EXPECT_TRUE(archive_->marks("ab", 1)->empty());
 }
 
+TEST_P(ItemRowsTest, AChunkOfALargeTaskWritesOnlyItsOwnPartsOfTheMarks) {
+  save({items_of(9, 2047, 2, 192'000), items_of(10, 2049, 1, 192'000),
+        items_of(99, 191'999, 1, 192'000)});
+  std::string expected(192'000, '0');
+  expected.replace(2047, 3, "PQP").back() = 'P';
+  EXPECT_TRUE(marks() == expected);
+  long long stored = 0;
+  open_connection(address())->session() << "SELECT SUM(LENGTH(marks)) FROM item_marks",
+      soci::into(stored);
+  EXPECT_LT(stored, 3000);
+}
+
 TEST_P(ItemRowsTest, ChunksAreFoundByTheItemsThatTheyHave) {
   save({items_of(0, 0, 3, 6), items_of(1, 3, 2, 6), items_of(2, 5, 1, 6)});
   const auto firsts = [&](uint32_t from, uint32_t to) {

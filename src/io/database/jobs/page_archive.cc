@@ -9,6 +9,7 @@
 #include "base/hex.h"
 #include "base/name_key.h"
 #include "base/printable.h"
+#include "io/database/connection/dialect.h"
 #include "io/database/jobs/answer_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/jobs/reported_scores.h"
@@ -199,7 +200,7 @@ Result<pb::PutPageReply> PageArchive::put(const pb::Holder& caller, const pb::Pu
                                      " bytes; the limit is " + std::to_string(kMaxPackedPageBytes));
   }
   MUSTER_TRY_STATUS(wire::unpack_page(asked.digest(), asked.packed()));
-  const std::string name = digest.hex(), data = to_hex(asked.packed());
+  const std::string name = digest.hex();
   const long long bytes = std::max<int64_t>(kMinPageBytes, std::ssize(asked.packed()));
   const long long now = options_.now_ms();
   return writer_.write([&](soci::session& sql) -> Result<pb::PutPageReply> {
@@ -207,9 +208,11 @@ Result<pb::PutPageReply> PageArchive::put(const pb::Holder& caller, const pb::Pu
       MUSTER_TRY_STATUS(check_page_quota(sql, owner, name, bytes, options_.quota_bytes));
     }
     sql << "INSERT INTO pages (owner, digest, bytes, used_ms, data) VALUES (:owner, :digest, "
-           ":bytes, :used, :data) ON CONFLICT (owner, digest) DO UPDATE SET used_ms = "
+           ":bytes, :used, "
+        << binary_literal(sql, asked.packed())
+        << ") ON CONFLICT (owner, digest) DO UPDATE SET used_ms = "
            "excluded.used_ms",
-        soci::use(owner), soci::use(name), soci::use(bytes), soci::use(now), soci::use(data);
+        soci::use(owner), soci::use(name), soci::use(bytes), soci::use(now);
     return pb::PutPageReply();
   });
 }

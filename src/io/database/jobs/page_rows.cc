@@ -1,6 +1,7 @@
 #include "io/database/jobs/page_rows.h"
 
 #include "base/digest.h"
+#include "io/database/connection/dialect.h"
 
 namespace muster::io {
 
@@ -8,8 +9,9 @@ Result<std::string> read_page(soci::session& sql, const std::string& owner,
                               const std::string& digest) {
   const std::string name = to_hex(digest);
   std::string data;
-  sql << "SELECT data FROM pages WHERE owner = :owner AND digest = :digest", soci::use(owner),
-      soci::use(name), soci::into(data);
+  sql << "SELECT " << hex_column(sql, "data")
+      << " FROM pages WHERE owner = :owner AND digest = :digest",
+      soci::use(owner), soci::use(name), soci::into(data);
   if (sql.got_data()) return from_hex(data);
   return fail(Code::kNotFound, "the server does not have the job's requests (page " + name +
                                    "): they were never uploaded, or were unused for longer than "

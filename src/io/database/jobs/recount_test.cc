@@ -126,6 +126,7 @@ TEST_P(RecountTest, TheMigrationRevokesTheVotesOfQuarantinedMachines) {
   sql() << "DROP TABLE distrusted_machines";
   sql() << "UPDATE schema_version SET version = 11";
   ASSERT_TRUE(migrate(*connection_, 12));
+  sql() << "UPDATE schema_version SET version = " << kSchema;
   EXPECT_EQ(recounted("first").items_revoked(), 1);
 }
 

@@ -17,6 +17,7 @@ std::map<std::string, Share> shares_of(const roles::SaveItems& save) {
   for (const pb::ItemResult& result : save.chunk.results()) {
     const long long at = result.at_ms() == 0 ? save.at_ms : result.at_ms();
     for (const pb::ItemVote& vote : result.votes()) {
+      if (vote.reused()) continue;
       Share& share = shares[vote.machine()];
       share.first_ms = std::min(share.first_ms, at);
       share.at_ms = std::max(share.at_ms, at);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/database/schema/binary_migration.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/rows.h"
@@ -284,9 +285,15 @@ void twelfth(Connection& connection) {
   for (const char* statement : kTwelfth) connection.session() << statement;
 }
 
+void thirteenth(Connection& connection) {
+  migrate_to_binary(connection);
+  connection.session() << "CREATE TABLE abridged_jobs (job TEXT NOT NULL, run BIGINT NOT NULL, "
+                          "row TEXT NOT NULL, PRIMARY KEY (job, run))";
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,   second, third, fourth, fifth,    sixth,
-                                     seventh, eighth, ninth, tenth,  eleventh, twelfth};
+constexpr Migration kMigrations[] = {first,  second, third, fourth,   fifth,   sixth,     seventh,
+                                     eighth, ninth,  tenth, eleventh, twelfth, thirteenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

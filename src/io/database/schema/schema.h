@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <functional>
 
 #include "base/result.h"
@@ -12,14 +13,16 @@ namespace muster::io {
 //   pool                 one row: which server has it, and the storage view
 //   identity, clock      one row each: what the pool is, and the time that it has counted
 //   jobs, results        a run each; what came out of it, a row a task and metric
+//   abridged_jobs        shorter copies of the rows of runs with many tasks
 //   private_jobs         the jobs that only their owner and operators see (private_jobs.h)
 //   machines, reasons    what is held against machines; why something waited or did not count
 //   item_marks, item_blobs
-//                        what became of the items of a run: a character each, in a row a task;
+//                        what became of the items of a run: a character each, in parts of a task;
 //                        their answers and votes in rows of 256, packed (item_rows.h)
+//   texts, run_texts     long generated texts, and the runs that use them (packed_chunk.h)
 //   machine_shares       who answered how many of them, in rows of the same 256
 //   pages, reports       the requests of jobs, and the metrics that clients reported (page_rows.h)
-//   answers              settled answers that later jobs reuse
+//   answers              which chunks have the answers that later jobs reuse (answer_rows.h)
 //   run_voters, distrusted_machines
 //                        whose votes each run relies on, and which are revoked (voter_rows.h)
 //   machine_sightings    which machines were here: since when, until when
@@ -37,7 +40,9 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 12;
+constexpr long long kSchema = 13;
+
+constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
 // Its tables, and by what the rows of each are told apart.
 struct Table {
@@ -49,11 +54,14 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"clock", "id"},
                              {"authority", "id"},
                              {"jobs", "job, run"},
+                             {"abridged_jobs", "job, run"},
                              {"private_jobs", "private_job"},
                              {"results", "job, run, task, metric"},
                              {"machines", "machine"},
                              {"reasons", "job, run, number"},
-                             {"item_marks", "job, run, task"},
+                             {"item_marks", "job, run, task, part"},
+                             {"texts", "digest"},
+                             {"run_texts", "digest, job, run"},
                              {"item_blobs", "job, run, task, chunk"},
                              {"machine_shares", "job, run, task, chunk, machine"},
                              {"pages", "owner, digest"},

@@ -1,14 +1,18 @@
 #include "io/database/schema/table_rows.h"
 
+#include <algorithm>
 #include <deque>
 #include <string_view>
 #include <vector>
+
+#include "base/digest.h"
 
 namespace muster::io {
 namespace {
 
 constexpr size_t kMostColumns = 100;
-constexpr size_t kMostAtOnce = 200;  // Rows in memory: one of item_blobs may have a MiB.
+constexpr size_t kMostAtOnce = 200;         // Rows in memory.
+constexpr size_t kMaxLargeRowsAtOnce = 16;  // With a column `data`, which may have several MiB.
 
 Json value_of(const soci::row& row, size_t column) {
   if (row.get_indicator(column) == soci::i_null) return nullptr;
@@ -36,11 +40,29 @@ bool is_name(const std::string& text) {
          text.find_first_not_of("abcdefghijklmnopqrstuvwxyz_") == std::string::npos;
 }
 
+void add_to_list(const std::string& entry, std::string& list) {
+  list.append(list.empty() ? "" : ", ").append(entry);
+}
+
 // What a statement is given, for as long as it needs it.
 class Values {
  public:
-  // False: no column has such a value.
-  [[nodiscard]] bool add(soci::details::prepare_temp_type& query, const Json& value) {
+  Values(soci::session& sql, const std::vector<TableColumn>& columns)
+      : sql_(sql), columns_(columns) {}
+
+  // Stands for the values in the statement.
+  [[nodiscard]] const std::string& list() const { return list_; }
+  // False: the column cannot have such a value.
+  [[nodiscard]] bool add(soci::details::prepare_temp_type& query, const std::string& name,
+                         const Json& value) {
+    const auto column = std::ranges::find(columns_, name, &TableColumn::name);
+    if (column != columns_.end() && column->is_binary) {
+      if (!value.is_string()) return false;
+      const auto bytes = from_hex(value.get_ref<const std::string&>());
+      if (bytes) add_to_list(binary_literal(sql_, *bytes), list_);
+      return bytes.has_value();
+    }
+    add_to_list(":" + name, list_);
     if (value.is_string()) {
       query, soci::use(texts_.emplace_back(value.get<std::string>()));
     } else if (value.is_number_integer()) {
@@ -56,6 +78,9 @@ class Values {
   }
 
  private:
+  soci::session& sql_;
+  const std::vector<TableColumn>& columns_;
+  std::string list_;
   std::deque<std::string> texts_;
   std::deque<long long> numbers_;
   std::deque<double> doubles_;
@@ -78,19 +103,25 @@ std::vector<std::string> columns_of(std::string_view key) {
 // it takes hours where there are millions.
 Status visit_rows(soci::session& sql, const Table& table,
                   const std::function<Status(const Json&)>& take) {
+  const std::vector<TableColumn> columns = table_columns(sql, table.name);
   const std::vector<std::string> key = columns_of(table.key);
-  std::string places;
-  for (const std::string& column : key) places += (places.empty() ? ":" : ", :") + column;
-  const std::string behind = " WHERE (" + std::string(table.key) + ") > (" + places + ")";
+  std::string selected, order;
+  size_t at_once = kMostAtOnce;
+  for (const auto& [name, is_binary] : columns) {
+    add_to_list(is_binary ? hex_column(sql, name) + " AS " + name : name, selected);
+    if (name == "data") at_once = kMaxLargeRowsAtOnce;
+  }
+  for (const std::string& column : key) add_to_list("t." + column, order);
   Json last;
   while (true) {
-    Values values;
-    auto query = (sql.prepare << "SELECT * FROM " << table.name << (last.is_null() ? "" : behind)
-                              << " ORDER BY " << table.key << " LIMIT " << kMostAtOnce);
+    Values values(sql, columns);
+    auto query = (sql.prepare << "SELECT " << selected << " FROM " << table.name << " AS t");
     for (size_t i = 0; !last.is_null() && i < key.size(); ++i) {
-      if (!values.add(query, last[key[i]]))
+      if (!values.add(query, key[i], last[key[i]]))
         return fail(Code::kDataLoss, "a row has an invalid key");
     }
+    if (!last.is_null()) query << " WHERE (" << order << ") > (" << values.list() << ")";
+    query << " ORDER BY " << order << " LIMIT " << at_once;
     const soci::rowset<soci::row> rows = query;
     size_t count = 0;
     for (const soci::row& row : rows) {
@@ -98,27 +129,22 @@ Status visit_rows(soci::session& sql, const Table& table,
       last = json_of(row);
       MUSTER_TRY_STATUS(take(last));
     }
-    if (count < kMostAtOnce) return {};
+    if (count < at_once) return {};
   }
 }
 
-Status insert_row(soci::session& sql, const Table& table, const Json& row) {
-  const auto no_row = [&] {
-    return fail(Code::kDataLoss, std::string("invalid row for table ") + table.name);
-  };
+Status RowInserter::insert(const std::string& table, const Json& row) {
+  const auto no_row = [&] { return fail(Code::kDataLoss, "invalid row for table " + table); };
   if (!row.is_object() || row.empty() || row.size() > kMostColumns) return no_row();
-  std::string columns, places;
+  if (!columns_.contains(table)) columns_[table] = table_columns(sql_, table);
+  Values values(sql_, columns_[table]);
+  auto query = (sql_.prepare << "INSERT INTO " << table);
+  std::string names;
   for (const auto& [column, value] : row.items()) {
-    if (!is_name(column)) return no_row();
-    columns += (columns.empty() ? "" : ", ") + column;
-    places += (places.empty() ? ":" : ", :") + column;
+    if (!is_name(column) || !values.add(query, column, value)) return no_row();
+    add_to_list(column, names);
   }
-  Values values;
-  auto query = (sql.prepare << "INSERT INTO " << table.name << " (" << columns << ") VALUES ("
-                            << places << ")");
-  for (const auto& [column, value] : row.items()) {
-    if (!values.add(query, value)) return no_row();
-  }
+  query << " (" << names << ") VALUES (" << values.list() << ")";
   soci::statement statement(query);
   statement.execute(true);
   return {};
