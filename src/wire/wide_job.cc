@@ -19,6 +19,7 @@ namespace {
 constexpr int kMaxNarrowTasks = 256, kMaxNarrowGroups = 64;
 constexpr size_t kMaxNarrowNameBytes = 64;
 constexpr int kAbridgedTasks = 8;
+constexpr size_t kMaxListedBytes = 768U << 10;
 
 template <typename Selection>
 bool is_wide_selection(const Selection& selection) {
@@ -68,7 +69,7 @@ pb::JobRow without_tasks(const pb::JobRow& row) {
 }
 
 pb::JobRow abridged(const pb::JobRow& row) {
-  if (!has_many_tasks(row)) return row;
+  if (!has_many_tasks(row) && row.ByteSizeLong() <= kMaxListedBytes) return row;
   pb::JobRow copy = without_tasks(row);
   const int tasks = row.request().tasks_size();
   copy.mutable_abridged()->set_tasks(static_cast<uint32_t>(tasks));
@@ -76,7 +77,8 @@ pb::JobRow abridged(const pb::JobRow& row) {
   pb::JobRequest& request = *copy.mutable_request();
   *request.mutable_groups() = first_few(row.request().groups());
   *request.mutable_tasks() = first_few(row.request().tasks());
-  request.add_tasks("and " + std::to_string(tasks - kAbridgedTasks) + " more");
+  if (tasks > kAbridgedTasks)
+    request.add_tasks("and " + std::to_string(tasks - kAbridgedTasks) + " more");
   if (row.has_result()) *copy.mutable_result() = abridged_scores(row.result());
   if (row.has_partial()) *copy.mutable_partial() = abridged_scores(row.partial());
   return copy;

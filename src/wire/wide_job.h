@@ -16,9 +16,10 @@ bool has_many_tasks(const pb::JobRow& row);
 // not depend on them.
 pb::JobRow without_tasks(const pb::JobRow& row);
 
-// The row itself, unless it has many tasks. Otherwise it has `abridged`, only the first few tasks
-// and their scores, and no scores of groups. The request's last task is then a phrase such as
-// "and 2492 more", so that no client of any release presents the list as complete.
+// The row itself, unless it has many tasks or would nearly fill a list. Otherwise it has
+// `abridged`, only the first few tasks and their scores, and no scores of groups. The request's
+// last task is then a phrase such as "and 2492 more", so that no client of any release presents the
+// list as complete.
 pb::JobRow abridged(const pb::JobRow& row);
 
 }  // namespace muster::wire

@@ -70,6 +70,7 @@ pb::JobRequest request_of(const CommandLine& line) {
   for (const std::string& name : split(line.get("tasks", "tinyMMLU"), ',')) request.add_tasks(name);
   request.set_model(line.get("kind") == "generate" ? std::string("/m") + sim::kGeneratingModel
                                                    : "/m");
+  if (line.get("kind") == "large") request.set_model(std::string("/m") + sim::kLargePromptModel);
   request.set_limit(line.number("items", 2));
   const bool adaptive = line.get("redundancy") == "auto";
   request.set_adaptive(adaptive);
@@ -142,15 +143,18 @@ const std::vector<Command> kCommands = {
     // agreed with others on so many items, and what is over is kept for `retain` seconds. The first
     // `storage` workers do not compute.
     {"pool", "workers=N storage=N coordinators=N agreed=N retain=N loud", pool},
-    {"join", "NAME role=auto|compute|storage|coordinator owner=NAME release=older loud",
+    {"join",
+     "NAME role=auto|compute|storage|coordinator owner=NAME release=older bytes_per_second=N loud",
      [](Stage& stage, const CommandLine& line) {
        stage.join(line.subject, flag_of(line.get("role")), line.get("owner"), line.has("release"));
+       if (line.has("bytes_per_second"))
+         stage.throttle(line.subject, line.count("bytes_per_second", 0));
      }},
 
     // The researcher.
     {"job",
      "tasks=NAME items=N redundancy=N|auto quorum_wait=N force=yes|no key=NAME "
-     "researcher=NAME kind=generate loud",
+     "researcher=NAME kind=generate|large loud",
      [](Stage& stage, const CommandLine& line) {
        stage.submit(request_of(line), line.get("key"), line.get("researcher"));
      }},

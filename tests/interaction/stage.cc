@@ -120,6 +120,11 @@ void Stage::restore(const std::string& unknown) {
   restart("server");
 }
 
+void Stage::throttle(const std::string& name, int bytes_per_second) {
+  world_.lines.have_limits = true;
+  node(name).line.bytes_per_second = static_cast<uint64_t>(bytes_per_second);
+}
+
 void Stage::cut(const std::string& name) {
   node(name).line.cut_up = node(name).line.cut_down = true;
 }

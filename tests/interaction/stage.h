@@ -30,6 +30,7 @@ class Stage final : private sim::Observer {
   // coordinator `unknown`, if any.
   void back_up();
   void restore(const std::string& unknown);
+  void throttle(const std::string& name, int bytes_per_second);
   void cut(const std::string& name);  // Silence, both ways.
   void heal(const std::string& name);
   void set_lying(const std::string& name, bool lying);

@@ -157,7 +157,7 @@ TEST(JobRequest, AnUploadNamesItsTasksFreely) {
       [](auto& r) { r.set_manifest("short"); },
       [](auto& r) { r.add_tasks(""); },
       [](auto& r) { r.add_tasks("a\nb"); },
-      [](auto& r) { r.add_tasks(std::string(65, 'x')); },
+      [](auto& r) { r.add_tasks(std::string(129, 'x')); },
       [](auto& r) { r.add_tasks("tinyMMLU"); },
       [](auto& r) { r.clear_kinds(); },
       [](auto& r) { r.add_kinds(static_cast<pb::RequestKind>(3)); },

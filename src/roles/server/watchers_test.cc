@@ -2,13 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 namespace muster::roles::server {
 namespace {
 
 // Who is told of a change of the job, in order.
-std::string told(const Watchers& watchers, const std::string& job) {
+std::string told(Watchers& watchers, const std::string& job) {
   pb::JobRow row;
   row.set_job(job);
   Effects effects;
@@ -33,6 +34,65 @@ TEST(Watchers, HearOfTheirJobUntilItIsOver) {
   watchers.end("j");
   EXPECT_EQ(told(watchers, "j"), "");
   EXPECT_EQ(watchers.size(), 1u);
+}
+
+pb::JobRow running_row(int tasks) {
+  pb::JobRow row;
+  row.set_job("j");
+  row.set_state(pb::JOB_STATE_RUNNING);
+  for (int i = 0; i < tasks; ++i) row.mutable_request()->add_tasks("task" + std::to_string(i));
+  return row;
+}
+
+TEST(Watchers, SmallChangesAddUpToTheRow) {
+  pb::JobRow row = running_row(300), seen;
+  auto& scores = *row.mutable_partial()->mutable_tasks();
+  for (int i = 1; i < 300; ++i) scores.Add()->set_task(row.request().tasks(i));
+  Watchers watchers;
+  Effects effects;
+  const auto sent_bytes = [&] {
+    const pb::JobUpdate& update = effects.send.back().envelope.job_update();
+    wire::apply_update(update, seen);
+    EXPECT_EQ(seen.DebugString(), row.DebugString());
+    return update.ByteSizeLong();
+  };
+  watchers.add("j", "a", "", {}, true);
+  watchers.send_first(row, "a", effects);
+  EXPECT_GT(sent_bytes(), 3000U);
+  row.set_settled_items(5);
+  watchers.tell_progress(row, effects);
+  EXPECT_LT(sent_bytes(), 100U);
+  scores.Add()->set_task("task0");
+  std::rotate(scores.begin(), scores.end() - 1, scores.end());
+  row.mutable_partial()->add_groups()->set_group("all");
+  watchers.tell(row, "", effects);
+  EXPECT_LT(sent_bytes(), 100U);
+  scores[7].set_items(3);
+  watchers.tell(row, "", effects);
+  EXPECT_LT(sent_bytes(), 100U);
+  scores.RemoveLast();
+  watchers.tell(row, "", effects);
+  EXPECT_GT(sent_bytes(), 3000U);
+}
+
+TEST(Watchers, AnOlderClientGetsAllTasksOnlyAtTheEnd) {
+  pb::JobRow row = running_row(300);
+  Watchers watchers;
+  Effects effects;
+  watchers.add("j", "a");
+  watchers.tell_progress(row, effects);
+  row.set_state(pb::JOB_STATE_DONE);
+  watchers.tell(row, "", effects);
+  EXPECT_EQ(effects.send[0].envelope.job_update().row().request().tasks(8), "and 292 more");
+  EXPECT_EQ(effects.send[1].envelope.job_update().row().request().tasks_size(), 300);
+}
+
+TEST(Watchers, StrangersCannotTakeAllPlacesAtAWideJob) {
+  Watchers watchers;
+  for (size_t i = 0; i < Watchers::kMaxOfWideJob; ++i) watchers.add("j", std::to_string(i));
+  EXPECT_TRUE(watchers.has_room_at(running_row(256), {}));
+  EXPECT_FALSE(watchers.has_room_at(running_row(257), {}));
+  EXPECT_TRUE(watchers.has_room_at(running_row(257), wire::JobViewer::all_seeing()));
 }
 
 TEST(Watchers, HangUpOnWhateverTheyWatch) {

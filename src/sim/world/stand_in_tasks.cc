@@ -11,6 +11,7 @@ constexpr double kLarge = 1000;  // More than any task here has: items of a job 
 constexpr size_t kLargeContext = 2000;  // Bytes, of each of those.
 // The engine takes as long for any item, so a job that generates needs items of similar cost.
 constexpr size_t kGeneratingContext = 400;
+constexpr size_t kLargePromptBytes = 320000;
 
 roles::FrozenTask without_items(const eval::Task& task) {
   return {.task = task.name,
@@ -103,6 +104,7 @@ Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRe
     for (int64_t doc = 0; doc < count; ++doc) {
       std::string text = request.model();
       text.append(name).append(std::to_string(doc)).append(padding);
+      if (request.model().ends_with(kLargePromptModel)) text.append(kLargePromptBytes, 'x');
       tasks->back().items.push_back(item_of(kind, doc, text));
       if (kind != eval::Kind::kGenerate || !request.model().ends_with(kLongTextModel)) continue;
       tasks->back().items.edit().back().requests.front().generation.max_tokens = kLongTextTokens;

@@ -9,7 +9,8 @@ namespace muster::sim {
 
 // A model whose name ends in one of these gets rolling or generate requests in its first task.
 inline constexpr char kRollingModel[] = "-rolling", kGeneratingModel[] = "-generating";
-inline constexpr char kLongTextModel[] = "-long-generating";  // Its texts have several segments.
+inline constexpr char kLongTextModel[] = "-long-generating";   // Its texts have several segments.
+inline constexpr char kLargePromptModel[] = "-large-rolling";  // Its grants travel in fragments.
 
 // The items of a job as the simulator freezes them: those of its tasks by number, with short texts.
 Result<std::shared_ptr<const roles::FrozenTasks>> stand_in_tasks(const pb::JobRequest& request);

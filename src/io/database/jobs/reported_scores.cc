@@ -11,7 +11,6 @@
 #include "wire/bounds.h"
 #include "wire/results/merge_scores.h"
 #include "wire/score_limits.h"
-#include "wire/wide_job.h"
 
 namespace muster::io {
 namespace {
@@ -72,9 +71,7 @@ Status store_result_scores(soci::session& sql, pb::JobRow& row, const TasksByNam
     row.mutable_request()->set_think_end_token(settings.think_end_token());
     row.mutable_request()->set_gen_kwargs(settings.gen_kwargs());
   }
-  // Lists abridge only the rows of jobs with many tasks.
-  MUSTER_TRY_STATUS(check_still_sendable(
-      row, wire::has_many_tasks(row) ? wire::kMaxMessageBytes / 2 : wire::kMaxEnvelopeBytes));
+  MUSTER_TRY_STATUS(check_still_sendable(row, wire::kMaxMessageBytes / 2));
   write_row(sql, row);
   return {};
 }
