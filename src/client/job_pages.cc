@@ -13,10 +13,11 @@ namespace muster::client {
 namespace {
 
 bool has_long_generation(const eval::TaskData& task) {
-  return std::ranges::any_of(task.items, [](const eval::Item& item) {
-    return std::ranges::any_of(item.requests, eval::needs_long_generation,
-                               &eval::Request::generation);
-  });
+  for (size_t i = 0; i < task.items.size(); i += task.items.samples()) {
+    const eval::Item item = task.items.read(i, eval::Detail::kScoring);
+    if (eval::needs_long_generation(item.requests.front().generation)) return true;
+  }
+  return false;
 }
 
 // Packs the tasks and names them in the request.
@@ -33,6 +34,7 @@ Result<wire::PackedJob> attach_tasks(const std::vector<eval::TaskData>& tasks,
   request.clear_features();
   if (std::ranges::any_of(tasks, has_long_generation))
     request.add_features(pb::FEATURE_LONG_GENERATION);
+  if (job.has_sections) request.add_features(pb::FEATURE_MANIFEST_SECTIONS);
   return job;
 }
 

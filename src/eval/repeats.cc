@@ -7,6 +7,8 @@ namespace {
 
 bool item_generates(const Item& item) { return item.requests.front().kind == Kind::kGenerate; }
 
+}  // namespace
+
 Status check_can_repeat(const ItemList& items) {
   std::optional<int64_t> previous;
   bool samples = true;
@@ -24,8 +26,6 @@ Status check_can_repeat(const ItemList& items) {
               "--repeats needs sampling, or all samples would be equal; add --gen_kwargs "
               "do_sample=True,temperature=0.6");
 }
-
-}  // namespace
 
 uint32_t samples_per_document(const TaskData& task, uint32_t repeats) {
   for (size_t i = 0; repeats > 1 && i < task.items.size(); ++i) {

@@ -15,9 +15,11 @@ namespace muster::eval {
 // The samples that each document of the task has in a job with this --repeats; at least 1.
 uint32_t samples_per_document(const TaskData& task, uint32_t repeats);
 
-// Replaces each item of a generating task by its samples. A sample does not depend on `repeats`, so
-// a job with more of them reuses it. kUnsupported: the task is greedy, or has several items per
-// document.
+// kUnsupported: an item is greedy or does not generate, or a document has several items.
+Status check_can_repeat(const ItemList& items);
+
+// Replaces each item of a generating task by its samples, if check_can_repeat() allows it. A sample
+// does not depend on `repeats`, so a job with more of them reuses it.
 Status add_samples(uint32_t repeats, TaskData& task);
 
 // The unbiased estimate that at least one of k samples is right (Chen et al. 2021, arXiv

@@ -142,6 +142,7 @@ struct RequestsFrozen {
   Result<std::shared_ptr<const FrozenTasks>> tasks;
   std::string manifest;  // As in pb::JobRow.
   ReusableAnswers reusable;
+  bool has_sections = false;  // As in pb::CommitFrozen.
 };
 // Has the metrics and the note of each task, and the groups.
 struct Evaluated {

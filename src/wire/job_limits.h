@@ -12,5 +12,10 @@ constexpr size_t kMaxJobItems = 1'000'000;      // Each sample of --repeats is a
 constexpr size_t kMaxItemTextBytes = 8U << 20;  // Of one item's requests.
 // An item with more text needs FEATURE_LARGE_PROMPTS.
 constexpr size_t kMaxOrdinaryItemBytes = 256U << 10;
+constexpr size_t kMaxStoredItemBytes = 32U << 20;  // With its document, target and messages.
+constexpr size_t kMaxJobBytes = size_t{16} << 30;  // Of all stored items. Samples count once.
+// A small item can expand greatly: each request gets a copy of its context, and its JSON is parsed.
+constexpr size_t kMaxUnpackedItemBytes = 128U << 20, kMaxUnpackedJobBytes = size_t{64} << 30;
+constexpr size_t kMaxManifestBytes = 32U << 20;
 
 }  // namespace muster::wire

@@ -1,10 +1,12 @@
 // A page and a manifest that a client uploaded (wire/pages/pages.h). The input is tried as a page
-// under the scoring that its first byte chooses, as a manifest, and as compressed bytes. Tasks that
-// are accepted can be judged, and packing and unpacking them again changes nothing.
+// under the scoring that its first byte chooses, as the last part of a large page, as a manifest,
+// as a section, and as compressed bytes. Tasks that are accepted can be judged, and packing and
+// unpacking them again changes nothing.
 #include "wire/pages/pages.h"
 
 #include <google/protobuf/stubs/logging.h>
 
+#include <algorithm>
 #include <map>
 
 #include "base/check.h"
@@ -59,8 +61,10 @@ std::string page_of(size_t scoring) {
   item.messages = Json::array({Json{{"role", "user"}, {"content", "Q"}}});
   if (scoring == 3) item.requests = {{"", "text", eval::Kind::kRolling}};
   if (scoring == 4) {
-    item.requests = {
-        {"Q:", "", eval::Kind::kGenerate, {.until = {"\n"}, .max_tokens = 8, .top_p = 0.5}}};
+    item.requests = {{"Q:",
+                      "",
+                      eval::Kind::kGenerate,
+                      {.until = {"\n"}, .max_tokens = 8, .do_sample = true, .top_p = 0.5}}};
     item.requests[0].generation.think_end = "</think>";
     item.requests[0].generation.suppressed_tokens = {7};
   }
@@ -83,6 +87,43 @@ std::string manifest_of(std::string_view page_bytes, const eval::Scoring& scorin
   return manifest.SerializeAsString();
 }
 
+// A manifest whose only section has these bytes, and the task "task".
+std::string root_of(std::string_view section) {
+  constexpr uint64_t kHashOfTask = 0x0ebb429fa86d481c;
+  pb::Manifest root;
+  root.add_name_hashes(kHashOfTask);
+  pb::PageRef& ref = *root.add_sections();
+  ref.set_digest(std::string(sha256(section).view()));
+  ref.set_items(1);
+  return root.SerializeAsString();
+}
+
+std::string with_samples(const std::string& manifest) {
+  pb::Manifest section;
+  MUSTER_CHECK(section.ParseFromString(manifest));
+  section.mutable_tasks(0)->set_samples(2);
+  return section.SerializeAsString();
+}
+
+void check_as_last_part(std::string_view bytes) {
+  static const Pages kFirstPart = [] {
+    pb::Page page;
+    page.add_items()->set_target(std::string(wire::kMostPageBytes - 8, 'x'));
+    MUSTER_CHECK(page.ByteSizeLong() == wire::kMostPageBytes);
+    Pages first;
+    store(first, page.SerializeAsString());
+    return first;
+  }();
+  Pages pages = kFirstPart;
+  pb::PageRef ref;
+  ref.set_digest(kFirstPart.begin()->first);
+  ref.add_more_parts(store(pages, bytes));
+  ref.set_items(2);
+  const auto page =
+      wire::read_listed_page(ref, [&](const std::string& digest) { return pages.at(digest); });
+  MUSTER_CHECK(page || page.error().code == Code::kDataLoss);
+}
+
 void check_job(const Pages& pages, const std::string& manifest) {
   const auto tasks = read(pages, manifest);
   if (!tasks) {
@@ -90,12 +131,15 @@ void check_job(const Pages& pages, const std::string& manifest) {
     return;
   }
   for (const eval::TaskData& task : *tasks) {
-    for (const eval::Item& item : task.items) {
+    for (const eval::Item& item : task.items.unrepeated()) {
       const std::vector<eval::Response> responses(item.requests.size());
       MUSTER_CHECK(eval::judge(task.scoring, item, responses).values.size() ==
                    task.scoring.metrics.size());
     }
   }
+  // Writing out every sample would take too long.
+  if (std::ranges::any_of(*tasks, [](const auto& task) { return task.items.samples() > 4; }))
+    return;
   const auto packed = wire::pack_pages(*tasks);
   if (!packed) return;  // Written out, a number in a document can exceed the limit of an item.
   Pages written;
@@ -116,7 +160,10 @@ void run(std::string_view bytes) {
   store(pages, rest);
   check_job(pages, store(pages, manifest_of(rest, kScorings[choice])));
   store(pages, page_of(choice));
+  store(pages, manifest_of(page_of(choice), kScorings[choice]));
   check_job(pages, store(pages, rest));
+  check_job(pages, store(pages, root_of(rest)));
+  if (choice == 0) check_as_last_part(rest);
   const auto inflated = wire::decompress(rest, 4096);
   MUSTER_CHECK(!inflated || inflated->size() <= 4096);
 }
@@ -130,7 +177,11 @@ std::vector<std::string> seeds() {
     store(pages, page);
     MUSTER_CHECK(read(pages, store(pages, manifest_of(page, known[i]))));
     all.push_back(choice + page);
-    all.push_back(choice + manifest_of(page, known[i]));
+    const std::string manifest = manifest_of(page, known[i]);
+    MUSTER_CHECK(read(pages, store(pages, root_of(manifest))));
+    all.push_back(choice + manifest);
+    all.push_back(choice + root_of(manifest));
+    all.push_back(choice + with_samples(manifest));
   }
   all.push_back("0" + wire::compress(std::string(5000, 'x'), 1));
   return all;

@@ -1,37 +1,11 @@
 #include "cli/jobs/ask_input.h"
 
-#include <algorithm>
-
-#include "wire/pages/pages.h"
+#include "wire/job_limits.h"
 
 namespace muster::cli {
-namespace {
-
-// A lower bound on the bytes that a line's item takes in a page. Short strings may be keys or the
-// task's name, and a context may be that of the previous request; pages store none of these.
-size_t min_stored_bytes(std::string_view line) {
-  size_t total = 0, longest_context = 0;
-  std::string_view previous;
-  for (size_t at = line.find('"'); at < line.size(); at = line.find('"', at + 1)) {
-    const size_t start = ++at;
-    size_t bytes = 0;
-    for (; at < line.size() && line[at] != '"'; ++bytes) {
-      at += line[at] != '\\' ? 1 : line.substr(at).starts_with("\\u") ? 6 : 2;
-    }
-    if (previous == "context") {
-      longest_context = std::max(longest_context, bytes);
-    } else if (bytes > wire::kMaxTaskNameBytes) {
-      total += bytes;
-    }
-    previous = line.substr(start, at - start);
-  }
-  return total + longest_context;
-}
-
-}  // namespace
 
 Status AskInput::add(std::string_view piece) {
-  constexpr size_t kParsedAtOnceBytes = 1u << 20, kMaxHeldBytes = 512u << 20;
+  constexpr size_t kParsedAtOnceBytes = 1u << 20, kMaxHeldBytes = 256U << 20;
   const bool is_start = input_bytes_ < kParsedAtOnceBytes;
   input_bytes_ += piece.size();
   held_bytes_ += held_.emplace_back(piece).size();
@@ -54,16 +28,12 @@ Result<wire::AskedItems> AskInput::finish() {
 Status AskInput::count_line() {
   ++lines_;
   items_ += line_.find('{') != std::string::npos ? 1 : 0;
-  text_bytes_ += min_stored_bytes(line_);
   line_.clear();
-  const auto refuse = [&](const std::string& amount, size_t limit) {
-    return fail(Code::kDataLoss, "line " + std::to_string(lines_) + ": up to here, the job has " +
-                                     amount + "; the limit is " + std::to_string(limit));
-  };
-  if (items_ > wire::kMaxJobItems)
-    return refuse(std::to_string(items_) + " items", wire::kMaxJobItems);
-  if (text_bytes_ <= wire::kMostJobPageBytes) return {};
-  return refuse("at least " + std::to_string(text_bytes_) + " bytes", wire::kMostJobPageBytes);
+  if (items_ <= wire::kMaxJobItems) return {};
+  return fail(Code::kDataLoss, "line " + std::to_string(lines_) + ": up to here, the job has " +
+                                   std::to_string(items_) + " items; the limit is " +
+                                   std::to_string(wire::kMaxJobItems) +
+                                   "; split it into several jobs");
 }
 
 Status AskInput::parse_until_held(size_t max_bytes) {

@@ -10,8 +10,8 @@
 
 namespace muster::cli {
 
-// A wire::AskedItemsReader that refuses an oversized job quickly. It counts items and their text
-// ahead of the parser, which is far slower, and holds up to 512 MiB of input back meanwhile. The
+// A wire::AskedItemsReader that refuses a job with too many items quickly. It counts them
+// ahead of the parser, which is far slower, and holds up to 256 MiB of input back meanwhile. The
 // first MiB is parsed at once, so that input in a wrong format fails at once.
 class AskInput {
  public:
@@ -25,7 +25,7 @@ class AskInput {
   wire::AskedItemsReader reader_;
   std::deque<std::string> held_;
   std::string line_;
-  size_t input_bytes_ = 0, held_bytes_ = 0, lines_ = 0, items_ = 0, text_bytes_ = 0;
+  size_t input_bytes_ = 0, held_bytes_ = 0, lines_ = 0, items_ = 0;
 };
 
 }  // namespace muster::cli

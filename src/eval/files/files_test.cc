@@ -396,7 +396,7 @@ TEST(BenchmarkFile, BadInputNamesThePlaceAndTheRemedy) {
       {"{\"text\": \"a\"}\n[1]", "line 2: a row must be a JSON object"},
       {"[{\"text\": \"a\"},\n{\"text\": \"b\"}", "this array is not closed"},
       {R"({"context": "a", "target": [["b"]]})", "column 'target': expected one value"},
-      {"text\n" + repeated("a", kMaxItemBytes + 1), "262145 bytes, but at most 262144"},
+      {"text\n" + repeated("a", kMaxItemBytes + 1), "8388609 bytes, but at most 8388608"},
       {"text" + repeated(",x", kMaxColumns), "more than 1,000 columns"},
       {lists + "q," + repeated("a|", kMaxChoices) + "a,0", "at most 256 choices"}};
   for (const auto& [bytes, message] : cases) {

@@ -3,17 +3,17 @@
 #include <cstddef>
 #include <cstdint>
 
-// The limits on a user's benchmark file. docs/own-benchmark.md lists them.
+// The limits on a user's benchmark file. docs/limits.md lists them.
 namespace muster::eval::files {
 
-constexpr size_t kMaxFileBytes = size_t{64} << 20;
+constexpr size_t kMaxFileBytes = size_t{256} << 20;
 constexpr size_t kMaxTaskFileBytes = size_t{256} << 10;
 constexpr size_t kMaxRows = 1'000'000;
 constexpr size_t kMaxColumns = 1'000;
 constexpr size_t kMaxValues = 4'000'000;  // Cells and the elements of their lists.
 constexpr size_t kMaxTitleLines = 100;    // Above the header.
 constexpr size_t kMaxChoices = 256;
-constexpr size_t kMaxItemBytes = size_t{256} << 10;   // The context once, and every choice.
+constexpr size_t kMaxItemBytes = size_t{8} << 20;     // The context once, and every choice.
 constexpr size_t kMaxTextBytes = size_t{256} << 20;   // Of all items.
 constexpr size_t kMaxRequestBytes = size_t{1} << 30;  // With the context once per choice.
 constexpr int64_t kMaxExamples = 100;

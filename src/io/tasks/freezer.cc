@@ -23,8 +23,8 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
   WorkPool& builds = wire::route_of(freeze.row).needs_lm_eval() ? lm_eval_builds_ : with_data_sets_;
   WorkPool& pool = needs_data_sets(freeze.row) ? builds : without_data_sets_;
   const bool is_queued = pool.put([this, owner, freeze, post_failure] {
-    auto frozen =
-        wire::in_words(guarded([&] { return freeze_run(freeze, server_, data_, lm_eval_); }));
+    auto frozen = wire::in_words(
+        guarded([&] { return freeze_run(freeze, server_, data_, shared_, lm_eval_); }));
     if (!frozen) return post_failure(frozen.error());
     inbox_.post(owner, *std::move(frozen));
   });

@@ -4,6 +4,7 @@
 #include "host/lm_eval/task_process.h"
 #include "host/ports.h"
 #include "io/tasks/page_server.h"
+#include "io/tasks/shared_tasks.h"
 #include "io/work_pool.h"
 
 namespace muster::io {
@@ -31,6 +32,7 @@ class Freezer final : public host::Compute {
   PageServer& server_;
   eval::DataSource& data_;
   const host::LmEvalSettings lm_eval_;
+  SharedTasks shared_;
   WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
   WorkPool evaluations_{2, kMostWaiting}, spills_{1, kMostWaiting};
   WorkPool lm_eval_builds_{2, kMostWaiting}, lm_eval_scores_{2, kMostWaiting};

@@ -93,7 +93,11 @@ class FreezerTest : public testing::Test {
     return command;
   }
   Result<roles::RequestsFrozen> freeze(const roles::FreezeRequests& command) {
-    return freeze_run(command, server, data);
+    SharedTasks of_new_coordinator;
+    return freeze_run(command, server, data, of_new_coordinator);
+  }
+  Result<roles::RequestsFrozen> freeze_shared(const roles::FreezeRequests& command) {
+    return freeze_run(command, server, data, shared);
   }
   static eval::Item item_of(const roles::RequestsFrozen& frozen, size_t index) {
     return frozen.tasks.value()->at(0).items.at(index);
@@ -101,7 +105,51 @@ class FreezerTest : public testing::Test {
 
   MemoryPages server;
   TwoRows data;
+  SharedTasks shared;
 };
+
+TEST_F(FreezerTest, CheckpointsShareABuildThatBeganAfterTheirSubmission) {
+  roles::FreezeRequests command = built_in("piqa");
+  const auto first = freeze_shared(command).value();
+  data.state = fail(Code::kTryLater, "the data was read again");
+  server.pages.clear();
+  command.row.mutable_request()->set_model("ORG/model@step2");
+  const auto second = freeze_shared(command).value();
+  EXPECT_EQ(second.tasks.value()->at(0).items.facts(), first.tasks.value()->at(0).items.facts());
+  EXPECT_TRUE(server.pages.contains(second.manifest));
+  roles::FreezeRequests shorter = command, later = command;
+  shorter.row.mutable_request()->set_limit(1);
+  EXPECT_FALSE(freeze_shared(shorter));
+  later.row.set_accepted_at_ms(INT64_MAX);
+  EXPECT_FALSE(freeze_shared(later));
+}
+
+TEST_F(FreezerTest, AnUploadIsSharedOnlyByItsOwnerAndWithoutModelDefaults) {
+  roles::FreezeRequests command = upload({{"a", "", eval::Kind::kGenerate, {.max_tokens = 3}}});
+  const auto first = freeze_shared(command).value();
+  server.pages.clear();
+  command.row.mutable_model()->mutable_generation()->set_repetition_penalty(1.5);
+  const auto second = freeze_shared(command).value();
+  EXPECT_EQ(item_of(first, 0).requests[0].generation.repetition_penalty, 1);
+  EXPECT_EQ(item_of(second, 0).requests[0].generation.repetition_penalty, 1.5);
+  command.row.set_researcher("other");
+  EXPECT_FALSE(freeze_shared(command));
+}
+
+TEST_F(FreezerTest, TasksAreFreedUnlessHeldOrRecent) {
+  const roles::FreezeRequests running = upload({{"", "running"}}), ended = upload({{"", "ended"}});
+  const auto held = freeze_shared(running);
+  ASSERT_TRUE(held && freeze_shared(ended));
+  roles::FreezeRequests recent;
+  for (size_t i = 0; i < SharedTasks::kMaxRecent; ++i) {
+    recent = upload({{"", std::to_string(i)}});
+    ASSERT_TRUE(freeze_shared(recent));
+  }
+  server.pages.clear();
+  EXPECT_FALSE(freeze_shared(ended));
+  EXPECT_TRUE(freeze_shared(recent));
+  EXPECT_TRUE(freeze_shared(running));
+}
 
 TEST_F(FreezerTest, ASuccessorReadsThePagesInsteadOfTheData) {
   roles::FreezeRequests command = built_in("piqa");

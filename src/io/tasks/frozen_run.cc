@@ -8,6 +8,8 @@
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
 #include "io/tasks/find_reusable.h"
+#include "io/unix_time.h"
+#include "wire/pages/item_spool.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
 #include "wire/route.h"
@@ -49,11 +51,7 @@ Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& 
     MUSTER_TRY(pb::GetPageReply reply, retried_unless_final(server.get(asked)));
     return std::move(*reply.mutable_packed());
   };
-  MUSTER_TRY(roles::FrozenTasks tasks, wire::unpack_pages(wire::manifest_of(row), read));
-  if (wire::route_of(row).is_upload()) {
-    MUSTER_TRY_STATUS(check_upload_matches(row.request(), tasks));
-  }
-  return tasks;
+  return wire::unpack_pages(wire::manifest_of(row), read);
 }
 
 Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& data,
@@ -72,15 +70,64 @@ Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& dat
   return fail(Code::kFailed, "lm-eval built other tasks than it had named; add --score_locally");
 }
 
-// Returns the manifest's digest.
-Result<std::string> store_built_tasks(const roles::FrozenTasks& tasks, PageServer& server) {
-  MUSTER_TRY(wire::PackedJob job, wire::pack_pages(tasks));
-  MUSTER_TRY_STATUS(wire::upload_pages(
-      job,
-      [&](const pb::MissingPages& asked) { return retried_unless_final(server.missing(asked)); },
-      [&](const pb::PutPage& asked) { return retried_unless_final(server.put(asked)); }));
-  return std::move(job.manifest);
+Result<LoadedTasks> load_tasks(const pb::JobRow& row, PageServer& server, eval::DataSource& data,
+                               const host::LmEvalSettings& lm_eval) {
+  LoadedTasks loaded{.began_at_ms = unix_ms_now()};
+  MUSTER_TRY(loaded.tasks, wire::manifest_of(row).empty() ? build_run_tasks(row, data, lm_eval)
+                                                          : read_stored_tasks(row, server));
+  if (needs_data_sets(row)) {
+    MUSTER_TRY(loaded.pages, wire::pack_pages(loaded.tasks));
+    if (wire::route_of(row).is_built_in()) MUSTER_TRY_STATUS(wire::spool_items(loaded.tasks));
+  }
+  for (eval::TaskData& task : loaded.tasks) {
+    // The digests of generations depend on the model.
+    const eval::Output output = task.scoring.external.value_or(task.scoring.output);
+    if (output != eval::Output::kGenerate) task.items.keep_facts();
+  }
+  return loaded;
 }
+
+// Equal keys mean equal tasks, while the data stays the same. Every field of the request counts
+// unless it is known not to. The owner counts because a digest must not give access to an upload.
+std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_eval) {
+  pb::JobRow key;
+  key.set_manifest(wire::manifest_of(row));
+  key.set_researcher(wire::page_owner(row));
+  if (!wire::manifest_of(row).empty()) return key.SerializeAsString();
+  pb::JobRequest& request = *key.mutable_request() = row.request();
+  request.clear_model();
+  request.clear_typed_name();
+  request.clear_directory_pin();
+  request.mutable_options()->clear_adapter();
+  const bool reads_tokenizer = request.lm_eval().apply_chat_template() ||
+                               (wire::route_of(row).needs_lm_eval() && !lm_eval.stock_only);
+  if (reads_tokenizer) *key.mutable_model() = row.model();
+  return key.SerializeAsString();
+}
+
+Status store_pages(const wire::PackedJob& pages, PageServer& server) {
+  return wire::upload_pages(
+      pages,
+      [&](const pb::MissingPages& asked) { return retried_unless_final(server.missing(asked)); },
+      [&](const pb::PutPage& asked) { return retried_unless_final(server.put(asked)); });
+}
+
+// Digesting can take seconds, so it is done here and not on the role's thread.
+std::vector<Digest> digest_items(roles::FrozenTasks& tasks) {
+  std::vector<Digest> digests;
+  for (eval::TaskData& task : tasks) {
+    task.items.keep_facts();
+    const auto facts = task.items.facts();
+    for (const eval::ItemFacts& item : *facts) digests.push_back(item.digest);
+  }
+  return digests;
+}
+
+// The tasks of one run. They keep their source available to other runs.
+struct TasksOfRun {
+  std::shared_ptr<const LoadedTasks> source;
+  roles::FrozenTasks tasks;
+};
 
 }  // namespace
 
@@ -90,26 +137,29 @@ bool needs_data_sets(const pb::JobRow& row) {
 }
 
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,
-                                         eval::DataSource& data,
+                                         eval::DataSource& data, SharedTasks& shared,
                                          const host::LmEvalSettings& lm_eval) {
   const pb::JobRow& row = command.row;
   const bool has_pages = !wire::manifest_of(row).empty();
   if (!has_pages) MUSTER_TRY_STATUS(host::check_bundle_for(row.request()));
-  MUSTER_TRY(roles::FrozenTasks tasks,
-             has_pages ? read_stored_tasks(row, server) : build_run_tasks(row, data, lm_eval));
-  roles::RequestsFrozen frozen{.run = command.run, .manifest = row.manifest()};
-  if (needs_data_sets(row)) {
-    MUSTER_TRY(frozen.manifest, store_built_tasks(tasks, server));
+  // Data sets can change, so a run shares only a build that began after it was submitted.
+  MUSTER_TRY(const auto loaded,
+             shared.get(sharing_key(row, lm_eval), needs_data_sets(row) ? row.accepted_at_ms() : 0,
+                        [&] { return load_tasks(row, server, data, lm_eval); }));
+  if (wire::route_of(row).is_upload()) {
+    MUSTER_TRY_STATUS(check_upload_matches(row.request(), loaded->tasks));
   }
-  host::attach_irt(tasks, data);
-  MUSTER_TRY_STATUS(host::apply_generation_defaults(row.model(), tasks));
-  std::vector<const eval::Item*> items;
-  for (const eval::TaskData& task : tasks) {
-    for (const eval::Item& item : task.items) items.push_back(&item);
-  }
-  const auto digest_of = [&](size_t item) { return eval::request_digest(items[item]->requests); };
-  MUSTER_TRY(frozen.reusable, find_reusable(row, items.size(), digest_of, server));
-  frozen.tasks = std::make_shared<const roles::FrozenTasks>(std::move(tasks));
+  MUSTER_TRY_STATUS(store_pages(loaded->pages, server));
+  const auto own = std::make_shared<TasksOfRun>(TasksOfRun{loaded, loaded->tasks});
+  host::attach_irt(own->tasks, data);
+  MUSTER_TRY_STATUS(host::apply_generation_defaults(row.model(), own->tasks));
+  const std::vector<Digest> digests = digest_items(own->tasks);
+  roles::RequestsFrozen frozen{.run = command.run,
+                               .tasks = std::shared_ptr<const roles::FrozenTasks>(own, &own->tasks),
+                               .manifest = has_pages ? row.manifest() : loaded->pages.manifest,
+                               .has_sections = loaded->pages.has_sections};
+  const auto digest_of = [&](size_t item) { return digests[item]; };
+  MUSTER_TRY(frozen.reusable, find_reusable(row, digests.size(), digest_of, server));
   return frozen;
 }
 

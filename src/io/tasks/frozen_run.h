@@ -4,6 +4,7 @@
 #include "eval/data_source.h"
 #include "host/lm_eval/task_process.h"
 #include "io/tasks/page_server.h"
+#include "io/tasks/shared_tasks.h"
 #include "roles/role.h"
 
 namespace muster::io {
@@ -13,9 +14,10 @@ bool needs_data_sets(const pb::JobRow& row);
 
 // Carries out a FreezeRequests command (docs/internals/pages.md). It reads the run's pages if it
 // has some. Otherwise it builds the tasks, and stores their pages unless they come from the bundle
-// alone. kTryLater: the server or the Hub is unavailable. Any other error fails the job.
+// alone. Either is skipped if `shared` has the tasks.
+// kTryLater: the server or the Hub is unavailable. Any other error fails the job.
 Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, PageServer& server,
-                                         eval::DataSource& data,
+                                         eval::DataSource& data, SharedTasks& shared,
                                          const host::LmEvalSettings& lm_eval = {});
 
 }  // namespace muster::io

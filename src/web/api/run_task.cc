@@ -64,7 +64,7 @@ std::optional<std::pair<std::string, int64_t>> place_of(const std::vector<TaskOu
 
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,
                                              const std::string& task, Viewer viewer) {
-  MUSTER_TRY(auto outlines, read_outlines(archive, run));
+  MUSTER_TRY(auto outlines, read_outlines(archive, run, task));
   const auto outline = std::find_if(outlines.begin(), outlines.end(),
                                     [&](const TaskOutline& one) { return one.task == task; });
   if (outline == outlines.end()) return std::optional<RunTask>();
@@ -195,10 +195,12 @@ Result<PickedItems> pick_items(const ItemRange& range,
                                TaskText& text, const std::string& words) {
   PickedItems picked;
   std::set<size_t> pages;
+  size_t extra_parts = 0;
   for (auto number = static_cast<size_t>(range.from); number < range.end; ++number) {
     if (!is_candidate(number)) continue;
     pages.insert(text.page_of(number));
-    const bool may_read = pages.size() <= kMaxPagesPerList;
+    const bool may_read = pages.size() + extra_parts <= kMaxPagesPerList;
+    extra_parts += text.extra_parts_at(number);
     if (may_read && !words.empty()) {
       MUSTER_TRY(const auto question, text.at(number));
       if (!question || !question->has(words)) continue;

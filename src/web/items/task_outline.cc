@@ -1,11 +1,15 @@
 #include "web/items/task_outline.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
+#include "wire/pages/manifest.h"
 #include "wire/pages/pages.h"
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/partial_result.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
@@ -65,8 +69,19 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   out.is_restricted = route.read_by == wire::ReadBy::kOwner || listed.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
-  out.items = 0;
-  for (const pb::PageRef& page : out.pages) out.items += page.items();
+  out.stored_samples = wire::samples_of(listed);
+  out.items = static_cast<int64_t>(wire::item_count(listed));
+}
+
+TaskOutline outline_from_request(const pb::JobRow& run, const std::string& task) {
+  TaskOutline outline{.task = task};
+  // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
+  outline.is_restricted =
+      wire::route_of(run).read_by != wire::ReadBy::kEveryone && !wire::manifest_of(run).empty();
+  if (const eval::Task* known = built_in_task(run.request(), task)) {
+    take_from_catalog(*known, run.request(), outline);
+  }
+  return outline;
 }
 
 }  // namespace
@@ -84,34 +99,44 @@ int64_t items_asked(const pb::JobRequest& request, const std::string& task) {
 }
 
 TaskOutline outline_of(const pb::JobRow& run, const std::string& task) {
-  TaskOutline outline{.task = task};
-  // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
-  outline.is_restricted =
-      wire::route_of(run).read_by != wire::ReadBy::kEveryone && !wire::manifest_of(run).empty();
-  if (const eval::Task* known = built_in_task(run.request(), task)) {
-    take_from_catalog(*known, run.request(), outline);
-  }
-  for (const pb::TaskResult& result : run.result().tasks()) {
+  TaskOutline outline = outline_from_request(run, task);
+  for (const pb::TaskResult& result : wire::scores_of(run).tasks()) {
     if (result.task() == task) take_from_result(run.request(), result, outline);
   }
   return outline;
 }
 
-Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run) {
+wire::PageReader stored_pages(io::Archive& archive, std::string owner) {
+  return [&archive, key = std::move(owner)](const std::string& digest) -> Result<std::string> {
+    MUSTER_TRY(auto packed, archive.page(key, digest));
+    if (!packed) return fail(Code::kDataLoss, "a page of the job is no longer stored");
+    return *std::move(packed);
+  };
+}
+
+Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run,
+                                               const std::string& only) {
   std::vector<TaskOutline> outlines;
-  for (const std::string& task : run.request().tasks()) outlines.push_back(outline_of(run, task));
+  std::map<std::string_view, size_t> indices;
+  for (const std::string& task : run.request().tasks()) {
+    if (!only.empty() && task != only) continue;
+    indices.emplace(task, outlines.size());
+    outlines.push_back(outline_from_request(run, task));
+  }
+  for (const pb::TaskResult& result : wire::scores_of(run).tasks()) {
+    const auto found = indices.find(result.task());
+    if (found != indices.end()) take_from_result(run.request(), result, outlines[found->second]);
+  }
   const std::string& digest = wire::manifest_of(run);
   if (digest.empty()) return outlines;
-  MUSTER_TRY(const auto packed, archive.page(wire::page_owner(run), digest));
-  if (!packed) return outlines;
+  const auto manifest =
+      wire::read_manifest(digest, stored_pages(archive, wire::page_owner(run)), only);
+  if (!manifest && manifest.error().code != Code::kDataLoss) return fail(manifest.error());
   // A malformed manifest fails its job, whose page must still show why.
-  const auto bytes = wire::unpack_page(digest, *packed);
-  pb::Manifest manifest;
-  if (!bytes || !manifest.ParseFromString(*bytes)) return outlines;
-  for (const pb::ManifestTask& listed : manifest.tasks()) {
-    const auto outline = std::find_if(outlines.begin(), outlines.end(),
-                                      [&](const auto& one) { return one.task == listed.task(); });
-    if (outline != outlines.end()) take_from_manifest(run.request(), listed, *outline);
+  if (!manifest) return outlines;
+  for (const pb::ManifestTask& listed : manifest->tasks()) {
+    const auto found = indices.find(listed.task());
+    if (found != indices.end()) take_from_manifest(run.request(), listed, outlines[found->second]);
   }
   return outlines;
 }

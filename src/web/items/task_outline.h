@@ -8,6 +8,7 @@
 #include "eval/tasks/task.h"
 #include "io/database/jobs/archive.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/pages/page_parts.h"
 #include "wire/pb.h"
 
 namespace muster::web {
@@ -20,9 +21,10 @@ struct TaskOutline {
   eval::Scoring scoring;             // Has no metrics if they are not known.
   std::string config;                // JSON, from the manifest; may be empty.
   std::vector<pb::PageRef> pages;    // Empty if the run has none, or they were dropped.
-  pb::TaskResult result;             // Empty until the run is done.
+  pb::TaskResult result;             // Empty until the task is scored.
   int64_t samples = 1;               // Items per document; at least 1.
   bool is_restricted = false;        // Only the run's owner and operators may read its text.
+  uint32_t stored_samples = 1;       // Items for each one in `pages`.
 };
 
 // The built-in task that the request means by this name. Null for every task of an upload, whose
@@ -36,8 +38,12 @@ int64_t items_asked(const pb::JobRequest& request, const std::string& task);
 TaskOutline outline_of(const pb::JobRow& run, const std::string& task);
 
 // The outlines of all tasks, in order, from the run's manifest if that is stored and readable.
-// Errors are those of Archive.
-Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run);
+// With `only`, just that task's, if the run has it. Errors are those of Archive.
+Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::JobRow& run,
+                                               const std::string& only = "");
+
+// Reads the pages of an owner (wire::page_owner()). kDataLoss: the page is no longer stored.
+wire::PageReader stored_pages(io::Archive& archive, std::string owner);
 
 // Whether items count as right or wrong. Those of a perplexity or an unscored task do not.
 // For a task that lm-eval scores, only the result tells.

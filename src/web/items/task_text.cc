@@ -54,7 +54,8 @@ TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outl
       owner_(wire::page_owner(run)),
       outline_(std::move(outline)) {
   size_t end = 0;
-  for (const pb::PageRef& page : outline_.pages) page_ends_.push_back(end += page.items());
+  for (const pb::PageRef& page : outline_.pages)
+    page_ends_.push_back(end += size_t{page.items()} * outline_.stored_samples);
   if (!page_ends_.empty() || rebuilt_ != nullptr) return;
   const bool is_built = kept != nullptr || !run.frozen_digest().empty();
   status_ = !wire::manifest_of(run).empty() ? TextStatus::kDropped
@@ -72,13 +73,17 @@ size_t TaskText::page_of(size_t number) const {
   return static_cast<size_t>(end - page_ends_.begin());
 }
 
+size_t TaskText::extra_parts_at(size_t number) const {
+  const size_t page = page_of(number);
+  return page < page_ends_.size() ? static_cast<size_t>(outline_.pages[page].more_parts_size()) : 0;
+}
+
 Status TaskText::load(size_t page) {
-  const pb::PageRef& listed = outline_.pages[page];
   loaded_.reset();
-  MUSTER_TRY(const auto packed, archive_->page(owner_, listed.digest()));
-  const auto bytes = wire::unpack_page(listed.digest(), packed.value_or(""));
-  if (bytes && page_.ParseFromString(*bytes) &&
-      static_cast<uint32_t>(page_.items_size()) == listed.items()) {
+  auto read = wire::read_listed_page(outline_.pages[page], stored_pages(*archive_, owner_));
+  if (!read && read.error().code != Code::kDataLoss) return fail(read.error());
+  if (read) {
+    page_ = *std::move(read);
     loaded_ = page;
   } else {
     status_ = TextStatus::kDropped;
@@ -101,8 +106,8 @@ Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
   if (loaded_ != page) MUSTER_TRY_STATUS(load(page));
   if (loaded_ != page) return none;
   const size_t first = page == 0 ? 0 : page_ends_[page - 1];
-  return std::make_shared<const Question>(
-      question_of(page_.items(static_cast<int>(number - first)), outline_.shots));
+  return std::make_shared<const Question>(question_of(
+      page_.items(static_cast<int>((number - first) / outline_.stored_samples)), outline_.shots));
 }
 
 }  // namespace muster::web

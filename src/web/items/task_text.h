@@ -42,6 +42,8 @@ class TaskText {
   Result<std::shared_ptr<const Question>> at(size_t number);
   // The index of the page that holds an item; 0 if there are no pages.
   [[nodiscard]] size_t page_of(size_t number) const;
+  // The further pages that a large item takes.
+  [[nodiscard]] size_t extra_parts_at(size_t number) const;
   // The subject of an item, if that is known without reading a page. Otherwise empty.
   [[nodiscard]] std::string subject_at(size_t number) const;
 

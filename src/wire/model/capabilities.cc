@@ -28,6 +28,9 @@ void require_options(const pb::ModelOptions& options, const std::string& dtype, 
 void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_WIDE_JOBS, is_wide(request), needs);
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
+  for (const int feature : request.features()) {
+    require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);
+  }
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
   require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);

@@ -163,7 +163,8 @@ Status AskedItemsReader::add(std::string_view piece) {
     const size_t end = piece.find('\n');
     line_ += piece.substr(0, end);
     if (line_.size() > kMaxLineBytes) {
-      return fail(at_line("the line is longer than " + std::to_string(kMaxLineBytes) + " bytes"));
+      return fail(at_line("the line is longer than " + std::to_string(kMaxLineBytes) +
+                          " bytes; shorten the item"));
     }
     if (end == std::string_view::npos) return {};
     MUSTER_TRY_STATUS(end_line());
@@ -175,6 +176,7 @@ Result<AskedItems> AskedItemsReader::finish() {
   MUSTER_TRY_STATUS(end_line());
   if (items_ == 0)
     return fail(Code::kDataLoss, "there are no items; write one JSON object per line");
+  MUSTER_TRY_STATUS(spool_.finish(asked_.tasks));
   for (eval::TaskData& task : asked_.tasks) task.documents = std::ssize(task.items);
   return std::move(asked_);
 }
@@ -187,6 +189,7 @@ Status AskedItemsReader::end_line() {
   }
   const bool is_blank = line.find_first_not_of(" \t\r") == std::string_view::npos;
   if (const Status added = is_blank ? Status() : add_item(line); !added) {
+    if (added.error().code == Code::kDisk) return fail(added.error());
     return fail(at_line(is_utf8(line) ? added.error().message : "the line is not valid UTF-8"));
   }
   line_.clear();
@@ -200,19 +203,19 @@ Status AskedItemsReader::add_item(std::string_view line) {
       json, {"task", "doc_id", "requests", "doc", "target", "gold", "lengths", "messages"}));
   MUSTER_TRY(const std::string name, get_string(json, "task"));
   MUSTER_TRY_STATUS(check_task_name(name));
-  MUSTER_TRY(const pb::PageItem packed, read_asked_item(json));
+  MUSTER_TRY(pb::PageItem packed, read_asked_item(json));
   MUSTER_TRY_STATUS(size_.add(packed));
-  MUSTER_TRY(eval::Item item, from_page_item(packed));
   const auto [entry, is_new] = task_indices_.try_emplace(name, asked_.tasks.size());
   if (task_indices_.size() > kMaxJobTasks) {
     return fail(Code::kDataLoss, "this is task number " + std::to_string(task_indices_.size()) +
-                                     "; the limit is " + std::to_string(kMaxJobTasks));
+                                     "; the limit is " + std::to_string(kMaxJobTasks) +
+                                     "; split the job");
   }
   if (is_new) {
     asked_.tasks.emplace_back().task = name;
     asked_.positions.emplace_back();
   }
-  asked_.tasks[entry->second].items.push_back(std::move(item));
+  MUSTER_TRY_STATUS(spool_.add(entry->second, std::move(packed)));
   asked_.positions[entry->second].push_back(items_++);
   return {};
 }

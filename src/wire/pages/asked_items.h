@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "wire/pages/item_spool.h"
 #include "wire/pages/page_item.h"
 
 namespace muster::wire {
@@ -20,7 +21,7 @@ struct AskedItems {
 };
 
 // Reads that input piece by piece, and stops at the first line that is invalid or exceeds a limit.
-// Errors name the line and have the code kDataLoss.
+// Errors name the line and have the code kDataLoss, apart from those of ItemSpool.
 class AskedItemsReader {
  public:
   static constexpr size_t kMaxLineBytes = 64u << 20;
@@ -38,6 +39,7 @@ class AskedItemsReader {
   size_t line_number_ = 1, items_ = 0;
   std::map<std::string, size_t> task_indices_;
   JobSize size_;
+  ItemSpool spool_;
   AskedItems asked_;
 };
 

@@ -8,23 +8,24 @@
 #include "eval/generation_settings.h"
 #include "wire/generation_limits.h"
 #include "wire/pages/item_requests.h"
-#include "wire/pages/pages.h"
+#include "wire/pages/page_parts.h"
 
 namespace muster::wire {
 namespace {
 
 constexpr int kMaxRequestsOfItem = 256;
-constexpr size_t kMaxTextOfItem = 256u << 10;
 constexpr size_t kMaxPageItemBytes = kMostPageBytes - 4;  // A page adds a tag and a length.
 // Estimates of what an unpacked request, and a value of a parsed document, take beside their text.
 constexpr size_t kMemoryPerRequest = 256, kMemoryPerValue = 64;
+constexpr char kShortenItem[] = "; shorten it or use fewer few-shot examples";
 
 Status refuse_item(std::string why) { return fail(Code::kUnsupported, std::move(why)); }
 
-Status check_at_most(size_t value, size_t limit, const char* subject, const char* unit) {
+Status check_at_most(size_t value, size_t limit, const char* subject, const char* unit,
+                     const char* remedy = "") {
   if (value <= limit) return {};
   return refuse_item(std::string(subject) + " has " + std::to_string(value) + " " + unit +
-                     "; the limit is " + std::to_string(limit));
+                     "; the limit is " + std::to_string(limit) + remedy);
 }
 
 Status check_stops(const pb::Generation& generation) {
@@ -84,20 +85,27 @@ Status check_page_request(const pb::Request& request) {
   }
 }
 
+size_t text_bytes_of(const PackedRequests& requests) {
+  size_t bytes = 0;
+  for (const pb::Request& request : requests) {
+    bytes += request.context().size() + request.continuation().size();
+    for (const std::string& stop : request.generation().until()) bytes += stop.size();
+  }
+  return bytes;
+}
+
 Status check_page_requests(const PackedRequests& requests) {
   if (requests.empty()) return refuse_item("the item has no requests");
   MUSTER_TRY_STATUS(check_at_most(static_cast<size_t>(requests.size()), kMaxRequestsOfItem,
                                   "the item", "requests"));
-  size_t text_bytes = 0;
   for (const pb::Request& request : requests) {
     MUSTER_TRY_STATUS(check_page_request(request));
     if (requests.size() > 1 && request.kind() != pb::REQUEST_KIND_LOGLIKELIHOOD) {
       return refuse_item("an item with a rolling or generating request can have no other request");
     }
-    text_bytes += request.context().size() + request.continuation().size();
-    for (const std::string& stop : request.generation().until()) text_bytes += stop.size();
   }
-  return check_at_most(text_bytes, kMaxTextOfItem, "the item", "bytes of requests");
+  return check_at_most(text_bytes_of(requests), kMaxItemTextBytes, "the item", "bytes of requests",
+                       kShortenItem);
 }
 
 size_t unpacked_memory(const pb::PageItem& item) {
@@ -149,8 +157,10 @@ Status check_page_item(const pb::PageItem& item) {
   }
   if (!is_utf8(item.target())) return refuse_item("the target is not valid UTF-8");
   MUSTER_TRY_STATUS(check_page_requests(item.requests()));
-  return check_at_most(item.ByteSizeLong(), kMaxPageItemBytes, "the item",
-                       "bytes with its document and target");
+  MUSTER_TRY_STATUS(check_at_most(item.ByteSizeLong(), kMaxStoredItemBytes, "the item",
+                                  "bytes with its document and target", kShortenItem));
+  return check_at_most(unpacked_memory(item), kMaxUnpackedItemBytes, "the item",
+                       "bytes once it is unpacked", "; shorten it or use fewer choices");
 }
 
 Result<eval::Item> from_page_item(const pb::PageItem& item) {
@@ -164,10 +174,10 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
                  .bytes = item.bytes(),
                  .examples_bytes = item.examples_bytes()};
   if (!item.messages().empty()) {
-    MUSTER_TRY(out.messages, parse_json(item.messages(), kMostPageBytes));
+    MUSTER_TRY(out.messages, parse_json(item.messages(), kMaxStoredItemBytes));
   }
   if (item.doc().empty()) return out;
-  MUSTER_TRY(out.doc, parse_json(item.doc(), kMostPageBytes));
+  MUSTER_TRY(out.doc, parse_json(item.doc(), kMaxStoredItemBytes));
   return out;
 }
 
@@ -178,14 +188,27 @@ Status check_item_count(size_t items) {
                      "; use --limit, fewer tasks or fewer --repeats");
 }
 
-Status JobSize::add(const pb::PageItem& item) {
-  ++items_;
-  page_bytes_ += item.ByteSizeLong();
-  memory_bytes_ += unpacked_memory(item);
+Status JobSize::add(const pb::PageItem& item, size_t samples) {
+  const Bytes own{item.ByteSizeLong(), unpacked_memory(item)};
+  items_ += samples;
+  once_.stored += own.stored;
+  once_.unpacked += own.unpacked;
+  of_samples_.stored += samples * own.stored;
+  of_samples_.unpacked += samples * own.unpacked;
+  has_large_item_ |=
+      own.stored > kMaxPageItemBytes || text_bytes_of(item.requests()) > kMaxOrdinaryItemBytes;
   const char* const subject = "up to here, the job";
-  MUSTER_TRY_STATUS(check_at_most(items_, kMaxJobItems, subject, "items"));
-  MUSTER_TRY_STATUS(check_at_most(page_bytes_, kMostJobPageBytes, subject, "bytes"));
-  return check_at_most(memory_bytes_, kMaxMemoryBytes, subject, "bytes once it is unpacked");
+  const char* const remedy = "; split it into several jobs";
+  MUSTER_TRY_STATUS(check_at_most(items_, kMaxJobItems, subject, "items", remedy));
+  MUSTER_TRY_STATUS(check_at_most(once_.stored, kMaxJobBytes, subject, "bytes", remedy));
+  return check_at_most(once_.unpacked, kMaxUnpackedJobBytes, subject, "bytes once it is unpacked",
+                       remedy);
+}
+
+bool JobSize::fits_release_3() const {
+  constexpr Bytes kLimit{.stored = 256U << 20, .unpacked = 1U << 30};
+  return !has_large_item_ && of_samples_.stored <= kLimit.stored &&
+         of_samples_.unpacked <= kLimit.unpacked;
 }
 
 }  // namespace muster::wire

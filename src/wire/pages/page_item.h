@@ -27,17 +27,23 @@ Result<eval::Item> from_page_item(const pb::PageItem& item);
 // kUnsupported, with the limit and a remedy, if a job cannot have this many items.
 Status check_item_count(size_t items);
 
-// Adds up the items of a job and enforces its limits. The limit on memory exists because a small
-// page can expand greatly: a shared context is copied into every request, and a document is parsed.
+// Adds up the items of a job and enforces its limits.
 class JobSize {
  public:
-  static constexpr size_t kMaxMemoryBytes = 1u << 30;
-
-  // kUnsupported, with both numbers, once the job exceeds a limit.
-  Status add(const pb::PageItem& item);
+  // `item` is stored once for its `samples`. kUnsupported, with both numbers and a remedy, once the
+  // job exceeds a limit.
+  Status add(const pb::PageItem& item, size_t samples = 1);
+  // Whether release 3, which stores every sample and holds all in memory, accepts these items.
+  [[nodiscard]] bool fits_release_3() const;
 
  private:
-  size_t items_ = 0, page_bytes_ = 0, memory_bytes_ = 0;
+  struct Bytes {
+    size_t stored = 0, unpacked = 0;
+  };
+
+  size_t items_ = 0;
+  Bytes once_, of_samples_;
+  bool has_large_item_ = false;
 };
 
 }  // namespace muster::wire

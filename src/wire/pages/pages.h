@@ -1,36 +1,20 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "wire/pages/page_parts.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
 
-constexpr size_t kMostPageItems = 256;
-constexpr size_t kMostPageBytes = 512u << 10;  // Unpacked.
-constexpr size_t kMostJobPageBytes = 256u << 20;
-
-struct PackedPage {
-  std::string digest;  // The SHA-256 of the unpacked bytes.
-  std::string packed;
-};
-
-struct PackedJob {
-  std::string manifest;  // The digest of the last page, which is the manifest.
-  std::vector<PackedPage> pages;
-};
-
 // The same tasks always give the same digests. kUnsupported, with both numbers, if an item or the
-// job exceeds its limit.
+// job exceeds its limit. Large results of these functions are kept in a Spool, and may fail with
+// kDisk.
 Result<PackedJob> pack_pages(const std::vector<eval::TaskData>& tasks);
-
-// Returns the packed bytes of the page with this digest.
-using PageReader = std::function<Result<std::string>(const std::string& digest)>;
 
 // The tasks of a manifest, with every item checked. With `only`, the other tasks have no items.
 // kDataLoss if a page is malformed, too large or not the one that its digest names.
@@ -45,9 +29,6 @@ Result<eval::TaskData> unpack_items(const std::string& manifest, const PageReade
 
 // The digests of the pages that a manifest lists, without its own.
 Result<std::vector<std::string>> list_pages(const std::string& manifest, const PageReader& read);
-
-// The unpacked bytes of one page. It never inflates more than kMostPageBytes. kDataLoss as above.
-Result<std::string> unpack_page(const std::string& digest, const std::string& packed);
 
 // The kinds of request that the tasks contain, in ascending order.
 std::vector<pb::RequestKind> kinds_in(const std::vector<eval::TaskData>& tasks);

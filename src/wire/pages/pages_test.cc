@@ -9,6 +9,7 @@
 #include "base/digest.h"
 #include "wire/pages/asked_items.h"
 #include "wire/pages/compression.h"
+#include "wire/pages/manifest.h"
 #include "wire/pages/page_upload.h"
 #include "wire/results/report.h"
 
@@ -138,10 +139,11 @@ TEST(Pages, APartOfAJobReadsOnlyItsPages) {
 
 TEST(Pages, PackingNamesWhatExceedsALimit) {
   EXPECT_THAT(
-      message_of(pack_pages({choices_task("a", 1, 300'000)}), Code::kUnsupported),
-      HasSubstr("a: document 0: the item has 300009 bytes of requests; the limit is 262144"));
+      message_of(pack_pages({choices_task("a", 1, kMaxItemTextBytes)}), Code::kUnsupported),
+      HasSubstr(
+          "a: document 0: the item has 8388617 bytes of requests; the limit is 8388608; shorten"));
   eval::TaskData large = choices_task("a", 1);
-  large.items.edit()[0].doc = std::string(kMostPageBytes, 'd');
+  large.items.edit()[0].target = std::string(kMaxStoredItemBytes, 'd');
   eval::TaskData binary = choices_task("a", 1);
   binary.items.edit()[0].requests[1].continuation = "\xff";
   const std::pair<std::vector<eval::TaskData>, const char*> cases[] = {
@@ -151,11 +153,11 @@ TEST(Pages, PackingNamesWhatExceedsALimit) {
       {{choices_task("a", 0)}, "no items"},
       {{choices_task("a", 1), choices_task("a", 1)}, "two tasks"},
       {{choices_task("a\x1b", 1)}, "control characters"},
-      {{choices_task(std::string(65, 'a'), 1)}, "1 to 64 bytes"}};
+      {{choices_task(std::string(129, 'a'), 1)}, "1 to 128 bytes"}};
   for (const auto& [tasks, words] : cases) {
     EXPECT_THAT(message_of(pack_pages(tasks), Code::kUnsupported), HasSubstr(words));
   }
-  EXPECT_TRUE(pack_pages({choices_task(std::string(64, 'a'), 1)}));
+  EXPECT_TRUE(pack_pages({choices_task(std::string(128, 'a'), 1)}));
 }
 
 TEST(Pages, BytesThatAreNotThePageAreRefused) {
@@ -199,9 +201,93 @@ TEST(Pages, AJobCountsASharedContextForEveryRequest) {
   item.add_requests()->set_context(std::string(200'000, 'x'));
   while (item.requests_size() < 256) item.add_requests();
   JobSize size;
-  for (int i = 0; i < 20; ++i) ASSERT_TRUE(size.add(item));
+  for (int i = 0; i < 1340; ++i) {
+    EXPECT_EQ(size.fits_release_3(), i <= 20);
+    ASSERT_TRUE(size.add(item));
+  }
   EXPECT_THAT(message_of(size.add(item), Code::kUnsupported),
-              HasSubstr("once it is unpacked; the limit is 1073741824"));
+              HasSubstr("once it is unpacked; the limit is 68719476736"));
+}
+
+eval::TaskData sampled_task(uint32_t samples, size_t prompt_bytes) {
+  eval::TaskData task{.task = "sampled"};
+  for (uint32_t doc = 0; doc < 3; ++doc) {
+    const eval::Generation settings{.max_tokens = 8, .do_sample = true, .repeat = doc};
+    task.items.push_back(
+        {.doc_id = doc,
+         .requests = {{std::string(prompt_bytes, 'x'), "", eval::Kind::kGenerate, settings}}});
+  }
+  task.items = task.items.repeated(samples);
+  return task;
+}
+
+TEST(Pages, AJobWithinTheLimitsOfRelease3StoresEverySample) {
+  eval::TaskData task = sampled_task(4, 10);
+  const PackedJob job = pack_pages({task}).value();
+  EXPECT_FALSE(job.has_sections);
+  ASSERT_EQ(task.items.edit().size(), 12U);
+  EXPECT_EQ(pack_pages({task})->manifest, job.manifest);
+}
+
+TEST(Pages, ALargerJobStoresACountOfSamples) {
+  Shelf shelf;
+  const eval::TaskData task = sampled_task(1000, 100'000);
+  const std::string manifest = shelf.put_tasks({task});
+  EXPECT_EQ(shelf.pages.size(), 3U);
+  EXPECT_EQ(unpack_pages(manifest, shelf.reader()).value().at(0).items.size(), 3000U);
+  const auto part = unpack_items(manifest, shelf.reader(), task.task, 1999, 2002).value();
+  ASSERT_EQ(part.items.size(), 3U);
+  for (size_t i = 0; i < 3; ++i)
+    EXPECT_TRUE(part.items[i].requests == task.items[1999 + i].requests);
+  pb::Manifest root;
+  ASSERT_TRUE(root.ParseFromString(unpack_page(manifest, shelf.pages[manifest]).value()));
+  EXPECT_TRUE(root.tasks().empty()) << "an older release would ignore the count";
+  pb::Manifest flat = read_manifest(manifest, shelf.reader()).value();
+  flat.clear_sections();
+  EXPECT_THAT(message_of(unpack_pages(shelf.put(flat.SerializeAsString()), shelf.reader()),
+                         Code::kDataLoss),
+              HasSubstr("needs sections"));
+}
+
+TEST(Pages, ALargeItemIsStoredInParts) {
+  Shelf shelf;
+  eval::TaskData task = choices_task("a", 2, 5 * kMostPageBytes);
+  task.items.edit()[1].doc = std::string(kMostPageBytes, 'd');
+  const std::string manifest = shelf.put_tasks({task});
+  const eval::ItemList items = unpack_pages(manifest, shelf.reader()).value().at(0).items;
+  EXPECT_TRUE(items[1].requests == task.items[1].requests && items[1].doc == task.items[1].doc);
+  EXPECT_TRUE(items.read(1, eval::Detail::kRequests).doc.is_null());
+  EXPECT_TRUE((items.read(1, eval::Detail::kScoring).requests[0] == eval::Request{"", " yes"}));
+  const std::vector<std::string> listed = list_pages(manifest, shelf.reader()).value();
+  for (const std::string& digest : listed) shelf.pages.erase(digest);
+  EXPECT_EQ(shelf.pages.size(), 1U) << "the server would delete a part that is not listed";
+}
+
+TEST(Pages, PartsHoldNoMoreValuesThanOnePage) {
+  Shelf shelf;
+  std::string empty_items;
+  while (empty_items.size() < kMostPageBytes) empty_items.append("\x0a\x00", 2);
+  pb::PageRef ref;
+  ref.set_digest(shelf.put(empty_items));
+  for (int i = 0; i < 2; ++i) ref.add_more_parts(ref.digest());
+  pb::Page page;
+  EXPECT_FALSE(read_parts(ref, shelf.reader(), page));
+  EXPECT_TRUE(page.items().empty());
+}
+
+TEST(Pages, OneOfManyTasksIsReadFromItsOwnSection) {
+  std::vector<eval::TaskData> tasks;
+  for (int i = 0; i < 300; ++i) tasks.push_back(choices_task("t" + std::to_string(i), 1));
+  tasks[0].config = tasks[1].config = std::string(300'000, 'c');
+  Shelf shelf;
+  const std::string manifest = shelf.put_tasks(tasks);
+  EXPECT_EQ(unpack_items(manifest, shelf.reader(), "t299", 0, 1).value().items.size(), 1U);
+  EXPECT_EQ(shelf.reads, 3);
+  EXPECT_THAT(message_of(unpack_items(manifest, shelf.reader(), "t300", 0, 1), Code::kNotFound),
+              HasSubstr("no task"));
+  const auto all = unpack_pages(manifest, shelf.reader()).value();
+  ASSERT_EQ(all.size(), tasks.size());
+  EXPECT_TRUE(all[1].config == tasks[1].config);
 }
 
 TEST(Pages, AnUploadSendsOnlyWhatIsMissing) {
@@ -297,10 +383,10 @@ TEST(AskedItems, AnErrorNamesTheLineAndTheCause) {
   }
   EXPECT_THAT(message_of(read_asked("\n"), Code::kDataLoss), HasSubstr("no items"));
   std::string many;
-  for (int task = 0; task < 257; ++task)
+  for (int task = 0; task < 4097; ++task)
     many.append(line_with(kPair, std::to_string(task))) += '\n';
   EXPECT_THAT(message_of(read_asked(many, many.size()), Code::kDataLoss),
-              HasSubstr("line 257: this is task number 257; the limit is 256"));
+              HasSubstr("line 4097: this is task number 4097; the limit is 4096"));
 }
 
 TEST(Report, OptionalFieldsHaveDefaults) {

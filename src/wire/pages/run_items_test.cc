@@ -24,7 +24,7 @@ TEST(RunItems, PagesComeFirstAndAnUploadIsNeverRebuilt) {
   task.note = "stored";
   const PackedJob job = pack_pages({task}).value();
   const auto read = [&](const std::string& digest) -> Result<std::string> {
-    return digest == job.manifest ? job.pages.back().packed : job.pages.front().packed;
+    return std::string((digest == job.manifest ? job.pages.back() : job.pages.front()).packed);
   };
   pb::JobRow run;
   run.set_manifest(job.manifest);

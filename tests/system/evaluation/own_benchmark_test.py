@@ -158,7 +158,7 @@ class OwnBenchmark(PoolTest):
         self.assert_fails(run(path), 78, "quiz.task.json", "did you mean 'gold_format'")
         large = self.write("large.csv", "")
         os.truncate(large, 1 << 30)
-        self.assert_fails(run(large), 78, "1073741824", "67108864")
+        self.assert_fails(run(large), 78, "1073741824", "268435456")
 
 
 if __name__ == "__main__":

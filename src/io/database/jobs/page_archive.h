@@ -23,9 +23,9 @@ class PageArchive final : public PageStore {
   static constexpr int64_t kMinPageBytes = 4096;
 
   struct Options {
-    std::chrono::milliseconds retain{};      // --retain
-    bool reuse = true;                       // False: find() returns nothing.
-    int64_t quota_bytes = int64_t{2} << 30;  // Of one researcher's compressed pages.
+    std::chrono::milliseconds retain{};       // --retain
+    bool reuse = true;                        // False: find() returns nothing.
+    int64_t quota_bytes = int64_t{16} << 30;  // Of one researcher's compressed pages.
     std::function<int64_t()> now_ms = unix_ms_now;
   };
   PageArchive(const DatabaseAddress& address, Options options);

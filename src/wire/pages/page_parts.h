@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/disk/spool.h"
+#include "base/result.h"
+#include "muster/v1/pages.pb.h"
+#include "wire/pb.h"
+
+// How the messages of pages.proto are stored: cut into parts, each compressed and named by its
+// digest. Most messages have one part. The server stores and serves every part as a page.
+namespace muster::wire {
+
+constexpr size_t kMostPageItems = 256;
+constexpr size_t kMostPageBytes = 512U << 10;  // Of one part, unpacked.
+constexpr size_t kMaxPageParts = 65;           // Enough for an item of kMaxStoredItemBytes.
+
+struct PackedPage {
+  std::string digest;       // The SHA-256 of the unpacked bytes.
+  std::string_view packed;  // Points into PackedJob::bytes.
+};
+
+struct PackedJob {
+  std::string manifest;  // The digest of the last page, which is the manifest.
+  std::vector<PackedPage> pages;
+  bool has_sections = false;  // Its readers need FEATURE_MANIFEST_SECTIONS.
+  SharedBytes bytes;
+};
+
+// Collects a job's pages. Errors are those of Spool.
+class PageWriter {
+ public:
+  // `message` is serialized and not empty. `items` becomes PageRef.items.
+  Result<pb::PageRef> add(std::string_view message, int items);
+  // Adds the manifest, which fits into one part. Call it once.
+  Result<PackedJob> finish(const pb::Manifest& manifest);
+
+ private:
+  Spool spool_;
+  std::vector<PackedPage> pages_;
+  std::vector<size_t> ends_;  // Of each page in the spool.
+};
+
+// Returns the packed bytes of the page with this digest.
+using PageReader = std::function<Result<std::string>(const std::string& digest)>;
+
+// The digests of a message's parts, in order.
+std::vector<std::string> parts_of(const pb::PageRef& ref);
+
+// The unpacked bytes of one part. It never inflates more than kMostPageBytes. kDataLoss if the part
+// is too large or not the one that its digest names.
+Result<std::string> unpack_page(const std::string& digest, const std::string& packed);
+
+// Joins and parses the parts. kDataLoss if they are malformed. Errors of the reader keep their
+// code, so that a caller can retry.
+Status read_parts(const pb::PageRef& ref, const PageReader& read, google::protobuf::Message& out);
+
+// The same for a page of items, which must hold as many as `ref` lists. They are not yet checked.
+Result<pb::Page> read_listed_page(const pb::PageRef& ref, const PageReader& read);
+
+}  // namespace muster::wire
