@@ -146,9 +146,8 @@ const std::vector<Command> kCommands = {
     {"join",
      "NAME role=auto|compute|storage|coordinator owner=NAME release=older bytes_per_second=N loud",
      [](Stage& stage, const CommandLine& line) {
-       stage.join(line.subject, flag_of(line.get("role")), line.get("owner"), line.has("release"));
-       if (line.has("bytes_per_second"))
-         stage.throttle(line.subject, line.count("bytes_per_second", 0));
+       stage.join(line.subject, flag_of(line.get("role")), line.get("owner"), line.has("release"),
+                  line.count("bytes_per_second", 0));
      }},
 
     // The researcher.

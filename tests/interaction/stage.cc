@@ -56,10 +56,12 @@ sim::Node& Stage::node(const std::string& name) { return pool_.node(name); }
 void Stage::start_server() { pool_.start(node("server")); }
 
 void Stage::join(const std::string& name, pb::RoleFlag flag, const std::string& owner,
-                 bool is_older) {
+                 bool is_older, int bytes_per_second) {
   pool_.add(name, flag).engine.model_class.exact = true;
   node(name).owner = owner;
   if (is_older) node(name).version = "older";
+  node(name).line.bytes_per_second = static_cast<uint64_t>(bytes_per_second);
+  if (bytes_per_second > 0) pool_.lines.have_limits = true;
   pool_.start_and_connect_now(node(name));
   advance({});
 }
@@ -118,11 +120,6 @@ void Stage::restore(const std::string& unknown) {
   node("server").database = backup_;
   if (!unknown.empty()) std::erase(pool_.server_options.coordinators, node(unknown).machine);
   restart("server");
-}
-
-void Stage::throttle(const std::string& name, int bytes_per_second) {
-  world_.lines.have_limits = true;
-  node(name).line.bytes_per_second = static_cast<uint64_t>(bytes_per_second);
 }
 
 void Stage::cut(const std::string& name) {

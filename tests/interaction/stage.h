@@ -16,7 +16,7 @@ class Stage final : private sim::Observer {
 
   void start_server();
   void join(const std::string& name, pb::RoleFlag flag, const std::string& owner = "",
-            bool is_older = false);
+            bool is_older = false, int bytes_per_second = 0);
   [[nodiscard]] bool has(const std::string& name) const;  // A node, running or not.
   [[nodiscard]] bool has_job() const { return !job_.empty(); }
   [[nodiscard]] bool is_running(const std::string& name) const;
@@ -30,7 +30,6 @@ class Stage final : private sim::Observer {
   // coordinator `unknown`, if any.
   void back_up();
   void restore(const std::string& unknown);
-  void throttle(const std::string& name, int bytes_per_second);
   void cut(const std::string& name);  // Silence, both ways.
   void heal(const std::string& name);
   void set_lying(const std::string& name, bool lying);

@@ -14,6 +14,7 @@
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
 #include "io/records/machine_keys.h"
+#include "wire/wide_job.h"
 
 namespace muster::io {
 namespace {
@@ -71,12 +72,12 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
   MUSTER_TRY(state.view, view());
   const std::string goes_on = "state NOT IN " + list_of_what_is_over();
   MUSTER_TRY(state.live, read<pb::JobRow>({goes_on + " AND " + kLatest, "job", {}}));
-  MUSTER_TRY_STATUS(visit<pb::JobRow>({"ended_ms > 0 AND " + kLatest, "ended_ms DESC, job", {}},
-                                      [&](const pb::JobRow& row) {
-                                        if (auto run = roles::server::kept_run(row))
-                                          state.kept.add(*run);
-                                        return !state.kept.has_overflowed();
-                                      }));
+  MUSTER_TRY_STATUS(
+      visit<pb::JobRow>({"ended_ms > 0 AND " + kLatest, "ended_ms DESC, job", {}, SIZE_MAX, true},
+                        [&](const pb::JobRow& row) {
+                          if (auto run = roles::server::kept_run(row)) state.kept.add(*run);
+                          return !state.kept.has_overflowed();
+                        }));
   MUSTER_TRY(state.machines, read<pb::MachineRow>({"", "machine", {}}));
   MUSTER_TRY(state.sightings, read<pb::Sighting>({"", "machine", {}}));
   MUSTER_TRY(state.reasons,
@@ -86,7 +87,8 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
                                {}}));
   MUSTER_TRY(state.tokens, read<pb::TokenRow>({"", "token", {}}));
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
-      {"accepted_ms > " + std::to_string(today_ms), "job, run", {}}, [&](const pb::JobRow& row) {
+      {"accepted_ms > " + std::to_string(today_ms), "job, run", {}, SIZE_MAX, true},
+      [&](const pb::JobRow& row) {
         const auto items = static_cast<uint64_t>(row.total_items());
         state.counted.push_back(roles::server::counted_run(row, items));
         return true;
@@ -153,7 +155,8 @@ Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& fin
              read<pb::JobRow>({"job >= :first AND job < :last AND " + which + " AND " + visible,
                                "job",
                                {prefix, prefix + "g"},
-                               roles::kMostNamed}));
+                               roles::kMostNamed,
+                               !find.task.empty()}));
   if (found.rows.size() != 1) return found;
   const pb::JobRow& row = found.rows.front();
   if (find.task.empty()) {
@@ -174,8 +177,10 @@ Result<roles::FoundJobs> ServerTables::all_jobs(const std::string& visible) {
   found.in_all = static_cast<uint64_t>(in_all);
   size_t bytes = 0;
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
-      {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}}, [&](pb::JobRow row) {
+      {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}, SIZE_MAX, true},
+      [&](pb::JobRow row) {
         if (row.has_result()) row.mutable_result()->clear_timeline();
+        row = wire::abridged(row);
         bytes += row.ByteSizeLong();
         if (bytes > roles::kMostFound) return false;
         found.rows.push_back(std::move(row));
@@ -243,9 +248,10 @@ void ServerTables::drop_token(const std::string& id) {
 template <typename Message>
 Status ServerTables::visit(const Pick& pick, const std::function<bool(Message)>& take) {
   const Place place = place_of(Message());
-  const std::string picked = std::string("SELECT ") + place.key + ", row FROM " + place.table +
-                             " AS t" + (pick.where.empty() ? "" : " WHERE " + pick.where) +
-                             " ORDER BY " + pick.order;
+  const std::string picked =
+      std::string("SELECT ") + place.key + ", " +
+      (pick.is_abridged ? abridged_row_of("t") : "row") + " FROM " + place.table + " AS t" +
+      (pick.where.empty() ? "" : " WHERE " + pick.where) + " ORDER BY " + pick.order;
   for (size_t from = 0; from < pick.most; from += kPage) {
     const size_t page = std::min(kPage, pick.most - from);
     const Page rows = read_page(connection_.session(), picked, pick.values, from, page);

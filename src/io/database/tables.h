@@ -49,6 +49,7 @@ class ServerTables {
     std::string where, order;
     std::vector<std::string> values;  // Of the placeholders in `where`.
     size_t most = SIZE_MAX;
+    bool is_abridged = false;  // Of jobs: see abridged_row_of().
   };
   // Messages of their table (as `t`). `take` returns whether it wants more.
   template <typename Message>

@@ -179,8 +179,8 @@ void PoolWatch::tell_marks(const pb::JobRow& row) {
 
 // A short run can start and end between two polls, so that only the database lists it.
 void PoolWatch::add_unlisted_runs(std::vector<std::string>& over) {
-  const auto rows =
-      sources_.archive.runs({.viewer = wire::JobViewer::all_seeing()}, {}, kMostNewRunsRead);
+  const auto rows = sources_.archive.runs(
+      {.viewer = wire::JobViewer::all_seeing(), .is_abridged = true}, {}, kMostNewRunsRead);
   if (!rows) return;  // read_database() reports the error.
   Runs latest;
   for (const pb::JobRow& row : *rows) {

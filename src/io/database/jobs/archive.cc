@@ -7,6 +7,7 @@
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/private_jobs.h"
+#include "io/database/schema/rows.h"
 
 namespace muster::io {
 namespace {
@@ -112,8 +113,9 @@ Result<pb::PoolRow> Archive::pool() {
 Result<std::vector<pb::JobRow>> Archive::runs(const Filter& filter,
                                               const std::optional<Place>& before, size_t most) {
   const Where where = where_of(filter, before);
-  return read<pb::JobRow>(
-             {"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC", where.values(), most})
+  return read<pb::JobRow>({"jobs", where.text(), "accepted_ms DESC, job DESC, run DESC",
+                           where.values(), most,
+                           filter.is_abridged ? abridged_row_of("jobs") : "row"})
       .map(without_timelines);
 }
 
@@ -270,9 +272,9 @@ Result<std::vector<Message>> Archive::read(const Question& question) {
   MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
     messages.clear();
     const std::string where = question.where.empty() ? "" : " WHERE " + question.where;
-    auto query = (connection.session().prepare << "SELECT row FROM " << question.table << where
-                                               << " ORDER BY " << question.order << " LIMIT "
-                                               << question.most);
+    auto query = (connection.session().prepare << "SELECT " << question.column << " FROM "
+                                               << question.table << where << " ORDER BY "
+                                               << question.order << " LIMIT " << question.most);
     for (const std::string& value : question.values) query, soci::use(value);
     soci::rowset<std::string> rows = query;
     for (const std::string& text : rows) {

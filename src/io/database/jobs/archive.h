@@ -46,7 +46,8 @@ class Archive {
     std::string machine;              // That answered some item of it.
     std::optional<Place> shares;      // Another run than this, that was asked some of the same.
     wire::JobViewer viewer;
-    bool hub_only = false;  // Excludes directories, whose names anyone can choose.
+    bool hub_only = false;     // Excludes directories, whose names anyone can choose.
+    bool is_abridged = false;  // Jobs with many tasks come as wire::abridged() rows.
   };
 
   Result<pb::PoolRow> pool();
@@ -103,6 +104,7 @@ class Archive {
     std::string table, where, order;
     std::vector<std::string> values;  // Of the placeholders in `where`.
     size_t most = 0;
+    std::string column = "row";
   };
   template <typename Message>
   Result<std::vector<Message>> read(const Question& question);

@@ -58,7 +58,7 @@ std::string sql_list_of(Digests digests) {
   return list + ")";
 }
 
-// `job` may be the beginning of an id. Run 0 is the latest.
+// `job` may be the beginning of an id. Run 0 is the latest. The row is abridged.
 Result<pb::JobRow> read_named_run(soci::session& sql, const std::string& job, uint32_t run,
                                   const wire::JobViewer& viewer) {
   const std::string shown = "'" + printable(job, 100) + "'";
@@ -74,7 +74,7 @@ Result<pb::JobRow> read_named_run(soci::session& sql, const std::string& job, ui
   if (!sql.got_data()) return fail(unknown);
   if (ids.size() > 1) return fail(Code::kInvalidArgument, "several job ids begin with " + shown);
   std::string text;
-  sql << "SELECT row FROM jobs WHERE job = :job" +
+  sql << "SELECT " + abridged_row_of("jobs") + " FROM jobs WHERE job = :job" +
              (run > 0 ? " AND run = " + std::to_string(run) : "") + " ORDER BY run DESC LIMIT 1",
       soci::use(ids.front()), soci::into(text);
   if (!sql.got_data()) return fail(unknown);
@@ -157,7 +157,8 @@ Status check_page_is_listed(soci::session& sql, const pb::JobRow& row, const std
 Result<std::vector<pb::JobRow>> recent_runs_after(soci::session& sql, const pb::JobRow& last,
                                                   int64_t cutoff_ms) {
   const soci::rowset<std::string> texts =
-      (sql.prepare << "SELECT row FROM jobs WHERE (job, run) > (:job, " << last.run()
+      (sql.prepare << "SELECT " << abridged_row_of("jobs")
+                   << " FROM jobs WHERE (job, run) > (:job, " << last.run()
                    << ") AND (ended_ms >= " << cutoff_ms << " OR state NOT IN "
                    << list_of_what_is_over() << ") ORDER BY job, run LIMIT " << kRunsPerSweepQuery,
        soci::use(last.job()));

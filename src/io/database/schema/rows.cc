@@ -15,6 +15,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/route.h"
+#include "wire/wide_job.h"
 
 namespace muster::io {
 namespace {
@@ -26,8 +27,16 @@ std::string shown(const std::string& text) { return printable(text, kMostShown);
 
 std::string tasks_of(const pb::JobRequest& request) {
   std::string tasks;
-  for (const std::string& task : request.tasks()) tasks += (tasks.empty() ? "" : ",") + task;
-  return shown(tasks);
+  for (const std::string& task : request.tasks()) tasks += (tasks.empty() ? "" : ",") + shown(task);
+  return tasks;
+}
+
+void write_abridged(soci::session& sql, const pb::JobRow& row) {
+  const std::string text = to_text(wire::abridged(row));
+  const long long run = row.run();
+  sql << "INSERT INTO abridged_jobs (job, run, row) VALUES (:job, :run, :row) "
+         "ON CONFLICT (job, run) DO UPDATE SET row = excluded.row",
+      soci::use(row.job()), soci::use(run), soci::use(text);
 }
 
 void write_result(soci::session& sql, const pb::JobRow& row, const pb::TaskResult& task,
@@ -53,6 +62,11 @@ void write_result(soci::session& sql, const pb::JobRow& row, const pb::TaskResul
 
 }  // namespace
 
+std::string abridged_row_of(const std::string& jobs_table) {
+  return "COALESCE((SELECT a.row FROM abridged_jobs AS a WHERE a.job = " + jobs_table +
+         ".job AND a.run = " + jobs_table + ".run), " + jobs_table + ".row)";
+}
+
 std::string list_of_what_is_over() {
   std::string list;
   for (const std::string& word : wire::words_of_what_is_over()) {
@@ -63,6 +77,7 @@ std::string list_of_what_is_over() {
 
 void JobRows::add(const pb::JobRow& row) {
   note_if_private(sql_, row);
+  if (wire::has_many_tasks(row)) write_abridged(sql_, row);
   Columns& columns = waiting_[{row.job(), row.run()}];
   columns = {.state = std::string(wire::to_word(row.state())),
              .researcher = key_of(shown(row.researcher())),

@@ -44,6 +44,10 @@ class JobRows {
   size_t bytes_ = 0;  // Added since.
 };
 
+// An SQL expression for the column `row` of the table jobs, which the query calls `jobs_table`. For
+// a job with many tasks, it yields the stored wire::abridged() row instead.
+std::string abridged_row_of(const std::string& jobs_table);
+
 // "('done', 'failed', 'cancelled')": nothing comes after them but another run.
 std::string list_of_what_is_over();
 

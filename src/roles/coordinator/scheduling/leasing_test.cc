@@ -87,6 +87,20 @@ TEST_F(LeasingTest, OnlyIdleMachinesThatAreReadyGetWork) {
   EXPECT_EQ(effects.wake_at, now + Lease::kWithoutProgress);
 }
 
+struct LargeLeasingTest : LeasingTest {
+  LargeLeasingTest() : LeasingTest({.redundancy = 1, .items = 20, .bytes = 300000}) {}
+};
+
+TEST_F(LargeLeasingTest, FewGrantsAreInTransitAndSlowOnesHoldUpNoOthers) {
+  for (int i = 0; i < 20; ++i) ready({"a" + std::to_string(i)});
+  EXPECT_EQ(grant().size(), 16u);
+  leases.note_delivered(leases.all().begin()->first);
+  EXPECT_EQ(grant().size(), 1u);
+  EXPECT_TRUE(grant().empty());
+  now += seconds(10);
+  EXPECT_EQ(grant().size(), 3u);
+}
+
 TEST_F(LeasingTest, NothingIsGivenOutWhileNoClassGivesValues) {
   ready({"a1"});
   set_classes({});
