@@ -43,13 +43,18 @@ using SettledResponses = std::vector<std::vector<Responses>>;
 // The items of each task of a job, in document order.
 using FrozenTask = eval::TaskData;
 using FrozenTasks = std::vector<FrozenTask>;
-// Compute the metrics of a job whose items are all settled. A bootstrap can take seconds.
+using ScoredTasks = std::vector<std::shared_ptr<const pb::TaskResult>>;
+// Compute the metrics of the tasks whose list of responses is not empty. An item without responses
+// has failed. The command may interrupt an earlier one of the same job.
 struct Evaluate {
   pb::JobKey run;  // With its epoch: another assignment may settle other values.
   std::shared_ptr<const FrozenTasks> tasks;
   std::shared_ptr<const SettledResponses> responses;
   std::vector<std::string> groups;  // As in pb::JobRequest.
   pb::JobRow row;
+  std::vector<std::string> causes;  // By task, as in pb::IncompleteScore. May be empty.
+  ScoredTasks earlier;              // Other tasks of the job, which may complete a group.
+  bool is_early = false;            // Other items of the job are still open.
 };
 // Move these bytes of a TextStore to disk, if possible. It has no answer.
 struct SpillTexts {
@@ -149,6 +154,7 @@ struct Evaluated {
   pb::JobKey run;
   Result<pb::JobResult> metrics;
   std::vector<pb::ItemScores> items;  // Of the tasks whose items cannot be judged one by one.
+  bool is_early = false;              // As in Evaluate.
 };
 // Something to tell about a LoadModel that is under way.
 struct ModelLoading {

@@ -173,11 +173,11 @@ TEST(EvaluateJob, ListsEachGroupOnceAndAfterItsParent) {
 TEST(EvaluateJob, RefusesMissingAnswersAndUnknownGroups) {
   roles::Evaluate command = job().command;
   auto responses = std::make_shared<roles::SettledResponses>(*command.responses);
-  responses->front().front().pop_back();
+  responses->front().front().emplace_back();
   command.responses = responses;
   EXPECT_EQ(score(command).error().code, Code::kDataLoss);
-  command.tasks = std::make_shared<roles::FrozenTasks>();
-  command.responses = std::make_shared<roles::SettledResponses>();
+  command.tasks = std::make_shared<roles::FrozenTasks>(1);
+  command.responses = std::make_shared<roles::SettledResponses>(1);
   for (const char* group : {"unknown", "mmlu"}) {
     command.groups = {group};
     EXPECT_EQ(score(command).error().code, Code::kUnsupported);

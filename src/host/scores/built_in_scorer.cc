@@ -84,7 +84,7 @@ Result<TaskScores> score_built_in_task(const AnsweredTask& answered) {
 }
 
 // Appends the group and its subgroups. An earlier entry moves behind its parent.
-Status add_built_in_group(const eval::Group& group, JobScores& scores) {
+void add_built_in_group(const eval::Group& group, JobScores& scores) {
   std::erase_if(scores.groups, [&](const auto& one) { return one.result.group() == group.name; });
   pb::GroupResult& result = scores.groups.emplace_back(GroupScores{.has_values = false}).result;
   result.set_group(group.name);
@@ -97,14 +97,9 @@ Status add_built_in_group(const eval::Group& group, JobScores& scores) {
     metric.mutable_traits()->set_is_main(name == group.metrics.front());
   }
   for (const std::string& child : group.children) {
-    const auto is_child = [&](const TaskScores& task) { return task.result.task() == child; };
-    if (const eval::Group* subgroup = eval::find_group(child)) {
-      MUSTER_TRY_STATUS(add_built_in_group(*subgroup, scores));
-    } else if (std::ranges::none_of(scores.tasks, is_child)) {
-      return fail(Error{Code::kUnsupported, "the job lacks its task " + child}.in(group.name));
-    }
+    if (const eval::Group* subgroup = eval::find_group(child))
+      add_built_in_group(*subgroup, scores);
   }
-  return {};
 }
 
 }  // namespace
@@ -118,7 +113,7 @@ Scorer built_in_scorer(std::vector<std::string> groups) {
     for (const std::string& name : names) {
       const eval::Group* group = eval::find_group(name);
       if (group == nullptr) return fail(Code::kUnsupported, "unknown group " + printable(name));
-      MUSTER_TRY_STATUS(add_built_in_group(*group, scores));
+      add_built_in_group(*group, scores);
     }
     return scores;
   };

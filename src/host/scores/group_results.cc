@@ -1,6 +1,9 @@
 #include "host/scores/group_results.h"
 
+#include <algorithm>
 #include <cmath>
+#include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,17 +17,18 @@ namespace {
 
 using GroupMembers = std::vector<const pb::TaskResult*>;
 
-void add_group_members(const pb::GroupResult& group, const std::vector<GroupScores>& groups,
-                       const pb::JobResult& result, GroupMembers& members) {
-  for (const std::string& child : group.children()) {
-    for (const pb::TaskResult& task : result.tasks()) {
-      if (task.task() == child) members.push_back(&task);
-    }
-    for (const GroupScores& other : groups) {
-      if (other.result.group() == child) add_group_members(other.result, groups, result, members);
+struct GroupTree {
+  void add_members(const pb::GroupResult& group, GroupMembers& members) const {
+    for (const std::string& child : group.children()) {
+      if (const auto task = tasks.find(child); task != tasks.end()) members.push_back(task->second);
+      if (const auto inner = groups.find(child); inner != groups.end())
+        add_members(*inner->second, members);
     }
   }
-}
+
+  std::map<std::string, const pb::TaskResult*> tasks;
+  std::map<std::string, const pb::GroupResult*> groups;
+};
 
 std::optional<pb::Metric> pooled_metric(const std::string& name, const GroupMembers& leaves,
                                         bool weight_by_size) {
@@ -73,13 +77,96 @@ void add_group_metric(const GroupScores& given, const pb::Metric& base, const Gr
   }
 }
 
+// None unless the metric is an accuracy that every scored member has.
+std::optional<pb::MetricRange> pooled_range(const pb::Metric& metric, const GroupMembers& members,
+                                            bool weight_by_size) {
+  bool is_accuracy = metric.traits().is_proportion() && !metric.traits().lower_is_better();
+  double low = 0, high = 0, weights = 0;
+  for (const pb::TaskResult* task : members) {
+    const double weight = weight_by_size ? static_cast<double>(wire::document_count(*task)) : 1;
+    weights += weight;
+    const auto& ranges = task->incomplete().ranges();
+    const auto range = std::find_if(ranges.begin(), ranges.end(),
+                                    [&](const auto& one) { return one.name() == metric.name(); });
+    if (const pb::Metric* whole = wire::find_metric(task->metrics(), metric.name())) {
+      low += weight * whole->value();
+      high += weight * whole->value();
+    } else if (range != ranges.end()) {
+      is_accuracy = true;
+      low += weight * range->low();
+      high += weight * range->high();
+    } else if (task->has_incomplete() && task->incomplete().metrics().empty()) {
+      high += weight;
+    } else {
+      return std::nullopt;
+    }
+  }
+  if (!is_accuracy) return std::nullopt;
+  pb::MetricRange range;
+  range.set_name(metric.name());
+  range.set_low(low / weights);
+  range.set_high(high / weights);
+  return range;
+}
+
+pb::IncompleteScore incomplete_group(const GroupScores& given, const GroupMembers& members,
+                                     uint32_t repeats) {
+  pb::IncompleteScore score;
+  std::deque<pb::TaskResult> parts;  // The scored documents of each incomplete task.
+  GroupMembers scored;
+  for (const pb::TaskResult* task : members) {
+    const pb::IncompleteScore& own = task->incomplete();
+    score.set_failed_items(score.failed_items() + own.failed_items());
+    if (score.cause().empty()) score.set_cause(own.cause());
+    if (!task->has_incomplete()) scored.push_back(task);
+    if (own.metrics().empty()) continue;
+    pb::TaskResult& part = parts.emplace_back();
+    *part.mutable_metrics() = own.metrics();
+    part.set_evaluated_documents(own.documents());
+    part.set_repeats(task->repeats());
+    scored.push_back(&part);
+  }
+  if (scored.empty()) return score;
+  for (const pb::TaskResult* task : scored)
+    score.set_documents(score.documents() + wire::document_count(*task));
+  const GroupScores pooling{.weight_by_size = given.weight_by_size, .has_values = false};
+  pb::GroupResult pooled;
+  for (const pb::Metric& base : given.result.metrics())
+    add_group_metric(pooling, base, scored, repeats, pooled);
+  for (const pb::Metric& metric : pooled.metrics()) {
+    *score.add_metrics() = metric;
+    if (const auto range = pooled_range(metric, members, given.weight_by_size))
+      *score.add_ranges() = *range;
+  }
+  return score;
+}
+
 }  // namespace
 
+std::set<std::string> with_their_groups(std::set<std::string> names,
+                                        const std::vector<GroupScores>& groups) {
+  for (auto group = groups.rbegin(); group != groups.rend(); ++group) {
+    for (const std::string& child : group->result.children()) {
+      if (names.contains(child)) names.insert(group->result.group());
+    }
+  }
+  return names;
+}
+
 void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
-                       pb::JobResult& result) {
+                       pb::JobResult& result, const roles::ScoredTasks& earlier) {
+  GroupTree tree;
+  std::set<std::string> added;
+  for (const pb::TaskResult& task : result.tasks()) {
+    tree.tasks.emplace(task.task(), &task);
+    added.insert(task.task());
+  }
+  for (const auto& task : earlier) tree.tasks.emplace(task->task(), task.get());
+  for (const GroupScores& given : groups) tree.groups.emplace(given.result.group(), &given.result);
+  added = with_their_groups(std::move(added), groups);
   for (const GroupScores& given : groups) {
     GroupMembers members;
-    add_group_members(given.result, groups, result, members);
+    if (added.contains(given.result.group())) tree.add_members(given.result, members);
     if (members.empty()) continue;
     pb::GroupResult& group = *result.add_groups() = given.result;
     for (const pb::TaskResult* task : members) {
@@ -87,6 +174,10 @@ void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
       group.set_documents(group.documents() + task->documents());
     }
     group.clear_metrics();
+    if (std::ranges::any_of(members, &pb::TaskResult::has_incomplete)) {
+      *group.mutable_incomplete() = incomplete_group(given, members, repeats);
+      continue;
+    }
     for (const pb::Metric& base : given.result.metrics())
       add_group_metric(given, base, members, repeats, group);
   }

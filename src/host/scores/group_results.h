@@ -1,9 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "host/scores/scorer.h"
+#include "roles/role.h"
 #include "wire/pb.h"
 
 namespace muster::host {
@@ -11,7 +14,12 @@ namespace muster::host {
 // Adds each group that has a task in `result`. As in lm-eval, a pooled metric is the mean over the
 // group's tasks with the pooled standard error; it is omitted if a task lacks it. Metrics over
 // --repeats are always pooled, because a scorer's standard error is that of one round.
+// A group with an incomplete task is incomplete. `earlier` has further tasks of the groups.
 void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
-                       pb::JobResult& result);
+                       pb::JobResult& result, const roles::ScoredTasks& earlier = {});
+
+// The names of these tasks, and of every group that contains one of them.
+std::set<std::string> with_their_groups(std::set<std::string> names,
+                                        const std::vector<GroupScores>& groups);
 
 }  // namespace muster::host

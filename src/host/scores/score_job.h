@@ -20,8 +20,9 @@ struct JobEvaluation {
   std::vector<pb::ItemScores> items;  // Of the tasks whose items do not have their scores yet.
 };
 
-// Takes the whole path. The result has every task, in order.
-// kDataLoss if the responses do not match the items; other errors are the scorer's.
+// Takes the whole path. The result has the command's tasks in order, and the groups that they
+// complete. A task is incomplete if it has failed items or the scorer fails on it.
+// kDataLoss if the responses do not match the items; the scorer's error if it fails on every task.
 Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& scorer);
 
 // The path from the verdicts on, where a ScoreReport joins it. Tasks without scores are skipped.

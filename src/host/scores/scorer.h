@@ -38,10 +38,11 @@ struct GroupScores {
 
 struct JobScores {
   std::vector<TaskScores> tasks;
-  std::vector<GroupScores> groups;  // Parents first, without a cycle.
+  std::vector<GroupScores> groups;  // All of the job, parents first, without a cycle.
 };
 
-// Gives a verdict on every sample of the tasks. It may take minutes, so no role calls it.
+// Gives a verdict on every sample of the tasks, which may be only some of the job's. It may take
+// minutes, so no role calls it.
 using Scorer = std::function<Result<JobScores>(const std::vector<AnsweredTask>&)>;
 
 }  // namespace muster::host

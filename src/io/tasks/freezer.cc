@@ -33,19 +33,27 @@ void Freezer::freeze(pb::Role owner, const roles::FreezeRequests& freeze) {
 
 void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
   const bool by_lm_eval = wire::route_of(evaluate.row).scored_by == wire::ScoredBy::kLmEval;
-  WorkPool& pool = by_lm_eval ? lm_eval_scores_ : evaluations_;
-  const bool is_queued = pool.put([this, owner, evaluate, by_lm_eval] {
+  WorkPool& children = evaluate.is_early ? early_lm_eval_scores_ : lm_eval_scores_;
+  WorkPool& pool = by_lm_eval ? children : evaluations_;
+  std::erase_if(superseded_, [](const auto& entry) { return entry.second.expired(); });
+  const auto is_superseded = std::make_shared<std::atomic<bool>>(false);
+  if (const auto earlier = std::exchange(superseded_[evaluate.run.job()], is_superseded).lock())
+    *earlier = true;
+  const bool is_queued = pool.put([this, owner, evaluate, by_lm_eval, is_superseded] {
+    host::LmEvalSettings settings = lm_eval_;
+    settings.is_stopped = [&] {
+      return *is_superseded || (lm_eval_.is_stopped && lm_eval_.is_stopped());
+    };
     auto scores = wire::in_words(guarded([&] {
-      return host::score_job(evaluate, by_lm_eval ? host::lm_eval_scorer(lm_eval_, evaluate.row)
+      return host::score_job(evaluate, by_lm_eval ? host::lm_eval_scorer(settings, evaluate.row)
                                                   : host::built_in_scorer(evaluate.groups));
     }));
     if (!scores && scores.error().code == Code::kInterrupted) scores.error().code = Code::kTryLater;
     inbox_.post(owner, host::to_event(evaluate, std::move(scores)));
   });
   if (is_queued) return;
-  inbox_.post(owner,
-              roles::Evaluated{evaluate.run, fail(Code::kTryLater,
-                                                  "too many jobs are waiting for their metrics")});
+  inbox_.post(owner, host::to_event(evaluate, fail(Code::kTryLater,
+                                                   "too many jobs are waiting for their metrics")));
 }
 
 void Freezer::spill(const roles::SpillTexts& texts) {

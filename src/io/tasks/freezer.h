@@ -1,5 +1,10 @@
 #pragma once
 
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string>
+
 #include "eval/data_source.h"
 #include "host/lm_eval/task_process.h"
 #include "host/ports.h"
@@ -32,10 +37,13 @@ class Freezer final : public host::Compute {
   PageServer& server_;
   eval::DataSource& data_;
   const host::LmEvalSettings lm_eval_;
+  // By job: the flag that stops its latest evaluation. Only evaluate() uses the map.
+  std::map<std::string, std::weak_ptr<std::atomic<bool>>> superseded_;
   SharedTasks shared_;
   WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
   WorkPool evaluations_{2, kMostWaiting}, spills_{1, kMostWaiting};
   WorkPool lm_eval_builds_{2, kMostWaiting}, lm_eval_scores_{2, kMostWaiting};
+  WorkPool early_lm_eval_scores_{1, kMostWaiting};  // They never delay another job's result.
 };
 
 }  // namespace muster::io

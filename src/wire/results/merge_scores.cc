@@ -76,6 +76,11 @@ Status check_scores(const pb::ItemScores& scores) {
 
 void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   *task.mutable_metrics() = scores.metrics();
+  if (scores.has_incomplete()) {
+    const std::string known_cause = task.incomplete().cause();
+    *task.mutable_incomplete() = scores.incomplete();
+    if (!known_cause.empty()) task.mutable_incomplete()->set_cause(known_cause);
+  }
   *task.mutable_filters() = scores.filters();
   task.set_documents_digest(scores.documents_digest());
   task.set_definition_digest(scores.definition_digest());
@@ -94,9 +99,10 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
 }
 
 void merge_scores(const pb::ItemScore& score, pb::ItemResult& item) {
+  item.set_continues_document(score.continues_document());
+  if (score.values().empty() && score.answers().empty()) return;  // Its document has no score.
   *item.mutable_values() = score.values();
   *item.mutable_answers() = score.answers();
-  item.set_continues_document(score.continues_document());
   item.set_marks((item.marks() & ~item_mark::kRight) | (score.is_right() ? item_mark::kRight : 0));
 }
 
