@@ -115,7 +115,7 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
     ("request_", "error"),
     [
         ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
-        ({"tasks": ["global_mmlu_full_??", "afri*_prompt_?"]}, ("invalid argument", "more than 4096")),
+        ({"tasks": ["global_mmlu_full_*", "mmmlu_*", "afri*_prompt_?", "include_base_44_*"]}, ("invalid argument", "more than 4096")),
         ({"tasks": ["sciq"], "task_fewshot": {"copa": 1}}, ("invalid argument", "names 'copa', which --tasks")),
         ({"tasks": ["sciq"], "metadata": {"a": 1}}, ("unsupported", "--metadata", True)),
         ({"tasks": "ifeval"}, ("invalid argument", "tasks must be")),
@@ -157,7 +157,7 @@ def test_a_coordinator_checks_the_size_of_data_before_it_downloads(child):
 import datasets, shutil, types
 from muster.tasks import downloads
 load = datasets.load_dataset
-datasets.load_dataset = lambda *_: load("json", data_files={{"test": "{child.hub.url}/rows.jsonl"}})
+datasets.load_dataset = lambda *_, **__: load("json", data_files={{"test": "{child.hub.url}/rows.jsonl"}})
 """
     request = {"tasks": ["aime25"], "data_dir": "", "stock_only": True}
     small_limit = "downloads.MAX_DOWNLOAD_BYTES = 1000"

@@ -8,8 +8,10 @@ import subprocess
 import sys
 import zlib
 from pathlib import Path
+from unittest import mock
 
 import lm_eval.tasks
+import pyarrow.parquet
 import pytest
 import stock_tasks
 import tiny
@@ -155,7 +157,9 @@ def test_each_task_has_the_prompts_of_lm_eval_with_its_own_shots(child, llama, t
         assert built[name] == alone["samples"][name][0]["arguments"][0][0]
 
 
-def test_ruler_takes_its_lengths_from_the_metadata(child, llama, tmp_path):
+def test_ruler_takes_its_lengths_from_the_metadata(child, llama, tmp_path, monkeypatch):
+    monkeypatch.setitem(sys.modules, "wonderwords", mock.MagicMock())  # This task imports it, but does not use it.
+    monkeypatch.setattr("nltk.download", lambda *_, **__: False)
     metadata = {"max_seq_lengths": [900]}
     manager = lm_eval.tasks.TaskManager(
         include_path=Path(lm_eval.tasks.__file__).with_name("ruler"),
@@ -165,7 +169,8 @@ def test_ruler_takes_its_lengths_from_the_metadata(child, llama, tmp_path):
     model = ScriptedLM(str(llama), device="cpu")
     expected = stock_tasks.reference(model, ["ruler_fwe"], child.data, tmp_path, manager, limit=2)
     request = {"tasks": ["ruler_fwe"], "metadata": metadata, "tokenizer": {"name": str(llama)}, "limit": 2}
-    request["before"] = "from muster.tasks import process; process.allow_torch = lambda: None"
+    request["before"] = "from muster.tasks import process; process.allow_torch = lambda: None\n"
+    request["before"] += "import sys, unittest.mock; sys.modules['wonderwords'] = unittest.mock.MagicMock()"
     _, items = child.build(**request)
     assert [prompts(item)[0][0] for item in items] == [
         record["arguments"][0][0] for record in expected["samples"]["ruler_fwe"]
@@ -180,7 +185,7 @@ def test_a_prompt_of_4_mib_passes_the_template_and_keeps_its_choices_in_one_item
     row = dict.fromkeys(("question", "correct_answer", "distractor1", "distractor2", "distractor3"), "a")
     (folder := tmp_path / "allenai/sciq").mkdir(parents=True)
     for split in ("train", "test"):
-        (folder / f"{split}.jsonl").write_text(json.dumps(row | {"support": text}))
+        pyarrow.parquet.write_table(pyarrow.Table.from_pylist([row | {"support": text}]), folder / f"{split}.parquet")
     request = {"apply_chat_template": True, "tokenizer": {"name": str(llama)}, "data_dir": str(tmp_path)}
     _, (item,) = child.build(tasks=["sciq"], **request)
     assert [text in context for context, _ in prompts(item)] == [True] * 4

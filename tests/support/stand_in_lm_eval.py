@@ -29,6 +29,7 @@ def build(request, folder):
                 requests = [request_of(task, doc, request["gen_kwargs"])]
                 print(json.dumps({"task": task, "doc_id": doc, "doc": {"n": doc}, "requests": requests}), file=items)
     config = {"variables": sorted(os.environ), "request": request} if request["stock_only"] else {}
+    config |= request.get("metadata", {})
     return [
         {"task": task, "output_type": KINDS.get(task, "generate_until"), "documents": 2, "config": config}
         for task in request["tasks"]
@@ -50,6 +51,10 @@ def reply_to(step, request, folder):
         signal.pause()
     if f"{step}_dawdles" in tasks:
         time.sleep(3)
+    if f"{step}_toils" in tasks:  # For longer than the timeout, but with progress.
+        for size in range(30):
+            (folder / "progress").write_text("." * size)
+            time.sleep(0.2)
     if "unsafe" in tasks and request["stock_only"]:
         return {"error": {"code": "unsupported", "message": "it runs code", "needs_client": True}}
     if step == "list":
@@ -59,7 +64,7 @@ def reply_to(step, request, folder):
     if step == "render":
         return {"prompts": [json.dumps(messages) for messages in request["conversations"]]}
     if step == "build":
-        return {"tasks": build(request, folder)}
+        return {"tasks": build(request, folder), "keys": list(request)}
     return {"source": "lm-eval 0", "tasks": [score(task, folder) for task in tasks]}
 
 

@@ -16,6 +16,7 @@ _REQUIREMENTS = {
     "bs4": "beautifulsoup4",
     "comet": "unbabel-comet",
     "sklearn": "scikit-learn",
+    "wonderwords": "lm_eval[ruler]",
 }
 
 

@@ -2466,6 +2466,10 @@ export interface components {
             command_is_redacted?: boolean;
             /** @description Absent until the run is done, and for runs of earlier releases. */
             timeline?: components["schemas"]["Timeline"];
+            /** @description Replaces num_fewshot for some tasks. A key is a task, group, tag or pattern; of several that select a task, the one with the fewest tasks wins. */
+            task_fewshot?: {
+                [key: string]: number;
+            };
             /**
              * Format: int64
              * @description The num_fewshot with which a request that has default_fewshot builds the same prompts, or null if it needs none.
@@ -3818,6 +3822,10 @@ export interface components {
             force: boolean;
             /** @description Show the run only to you and the operators. The server may make every run private. */
             private?: boolean;
+            /** @description Replaces num_fewshot for some tasks. A key is a task, group, tag or pattern; of several that select a task, the one with the fewest tasks wins. */
+            task_fewshot?: {
+                [key: string]: number;
+            };
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
             /** @description Apply the model's chat template. This needs a coordinator with lm-eval. */
@@ -3861,6 +3869,10 @@ export interface components {
             redundancy?: number | "auto";
             /** @description Show the run only to you and the operators. The server may make every run private. */
             private?: boolean;
+            /** @description Replaces num_fewshot for some tasks. A key is a task, group, tag or pattern; of several that select a task, the one with the fewest tasks wins. */
+            task_fewshot?: {
+                [key: string]: number;
+            };
             /** @description Without num_fewshot, run tinyHellaswag with lm-eval's 10 examples, as `muster run` does. Otherwise it runs 0-shot. Other tasks always have lm-eval's default. */
             default_fewshot?: boolean;
             /** @description Apply the model's chat template. This needs a coordinator with lm-eval. */
@@ -4239,6 +4251,10 @@ export interface components {
             system_instruction?: string;
             /** @description Few-shot examples are turns of the conversation. */
             fewshot_as_multiturn?: boolean;
+            /** @description The --metadata with which lm-eval built the tasks. Only the owner and operators see its contents. */
+            metadata?: {
+                [key: string]: unknown;
+            };
             /** @description Arguments of the template, such as enable_thinking. */
             chat_template_args?: {
                 [key: string]: unknown;

@@ -67,6 +67,6 @@ export function settings_of_run(run: Schemas['RunSettings']): Settings | null {
   for (const { name, key } of kPromptTexts) settings[name] = run[key] ?? '';
   const repeated = generation_arguments(settings);
   const generates_alike = Object.keys({ ...repeated, ...generation }).every((name) => repeated[name] === generation[name]);
-  const has_more = typeof run.apply_chat_template === 'string' || Object.keys(other_arguments).length > 0 || (run.fewshot_seed ?? run.sampling_seed) !== undefined;
+  const has_more = typeof run.apply_chat_template === 'string' || Object.keys(other_arguments).length > 0 || (run.fewshot_seed ?? run.sampling_seed ?? run.metadata) !== undefined;
   return generates_alike && !has_more && Object.values(settings).every(fits_url) ? settings : null;
 }

@@ -28,6 +28,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { add_to_query, settings_of_run } from '../lib/run_settings.ts';
+  import { shots_text } from '../lib/shots.ts';
   import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, capital, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';
@@ -102,7 +103,8 @@
   function again_path(data: Schemas['JobDetail']): string {
     const query = new URLSearchParams({ model: `${data.model.name}@${data.model.commit}`, tasks: (data.selection ?? data.tasks).join(',') });
     if (data.limit !== null) query.set('limit', String(data.limit));
-    if (typeof data.shots_to_repeat === 'number') query.set('shots', String(data.shots_to_repeat));
+    const shots = shots_text(data.shots_to_repeat, data.task_fewshot);
+    if (shots !== '') query.set('shots', shots);
     query.set('votes', data.adaptive ? 'auto' : String(data.votes_wanted));
     if (data.private) query.set('private', '1');
     if (form_settings) add_to_query(form_settings, query);

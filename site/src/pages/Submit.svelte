@@ -13,6 +13,7 @@
   import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { add_to_query, kPromptTexts, request_fields, setting_problems, settings_from } from '../lib/run_settings.ts';
+  import { shot_fields } from '../lib/shots.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
   import { sign_in_path } from '../lib/way_back.ts';
@@ -33,9 +34,9 @@
   const known = resource((signal) => GET('/tasks', { signal }));
 
   const limit_wrong = $derived(limit.trim() === '' || Number(limit) > 0 ? '' : 'Enter a number of items, or a fraction between 0 and 1.');
-  const shots_wrong = $derived(/^\d*$/.test(shots.trim()) ? '' : 'Enter a whole number.');
+  const shots_wrong = $derived(shot_fields(shots) ? '' : 'Enter a whole number. For several tasks, you can enter hellaswag=10,mmlu=5.');
   const request = $derived({
-    model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), num_fewshot: shots.trim() === '' || shots_wrong !== '' ? null : Number(shots),
+    model: model.trim(), tasks, limit: limit.trim() === '' || limit_wrong !== '' ? null : Number(limit), ...(shot_fields(shots) ?? { num_fewshot: null }),
     default_fewshot: true, redundancy: votes === 'auto' ? ('auto' as const) : Number(votes) || undefined, private: is_private, ...request_fields(settings),
   });
   // The key is of what is asked: pressing twice, or again after a lost answer, asks for one run.
@@ -62,7 +63,7 @@
   // Said where it is, and once more where it is sent.
   const wrong = $derived({
     Model: form.wrong('model') || found('/model'), Tasks: form.wrong('tasks') || found('/tasks'),
-    Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot'),
+    Limit: limit_wrong || form.wrong('limit'), Shots: shots_wrong || form.wrong('num_fewshot') || found('/num_fewshot') || form.wrong('task_fewshot') || found('/task_fewshot'),
     ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, refused(key)])),
     Generation: Object.values(setting_problems(settings))[0] ?? (refused('gen_kwargs') || refused('repeats') || refused('think_end_token')),
   });
@@ -120,7 +121,7 @@
         </fieldset>
         <div class="numbers">
           <Field label="Limit (items per task)" bind:value={limit} placeholder="all" inputmode="decimal" problem={wrong.Limit} />
-          <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" inputmode="numeric" problem={wrong.Shots} />
+          <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
         {#if known.data}<SettingFields bind:settings has_lm_eval={known.data.has_lm_eval ?? false} {refused} />{/if}

@@ -80,6 +80,11 @@ TEST_P(AccountActsTest, AnEstimateOrdersNothing) {
   ASSERT_EQ(wrong.size(), 2u) << "a submit would refuse both";
   EXPECT_EQ(wrong[0]["pointer"], "/model");
   EXPECT_EQ(wrong[1]["pointer"], "/num_fewshot");
+  const Json own_shots = Json::parse(
+      R"({"model": "org/model", "tasks": ["mmlu"], "num_fewshot": 6, "task_fewshot": {"mmlu": 5}})");
+  const Json named = ask(ada, "POST", "/estimates", own_shots).json();
+  EXPECT_EQ(named["problems"], Json::array());
+  EXPECT_NE(named["command"].dump().find("mmlu=5,6"), std::string::npos);
   pb::JobRow row;
   row.set_job("0123456789abcdef");
   row.set_run(1);

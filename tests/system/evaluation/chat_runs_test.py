@@ -29,15 +29,37 @@ class ChatRuns(PoolTest):
         return self.muster("run", "--llm_name", self.model, *flags, env=env)
 
     def test_a_coordinator_scores_stock_tasks_without_secrets_or_the_researchers_paths(self):
-        self.begin(**CHILD, DATABASE_PASSWORD="secret", MUSTER_DATA_DIR=DATASETS)
+        self.begin(**CHILD, DATABASE_PASSWORD="secret", NLTK_ALLOW_PROXIED_URLOPEN="0", MUSTER_DATA_DIR=DATASETS)
         results = self.done("--tasks", "quiz,arc_easy", "--limit", "2")["results"]
         self.assertEqual(list(results["results"]), ["arc_easy", "quiz"])
         self.assertEqual(results["results"]["quiz"]["acc,none"], 0.5)
         self.assertFalse(results["muster"]["uploaded"])
         seen = json.dumps(results["configs"]["quiz"])
         self.assertIn("PATH", seen)
+        self.assertIn("NLTK_ALLOW_PROXIED_URLOPEN", seen)
         for hidden in ("MUSTER_", "DATABASE_PASSWORD", self.model):
             self.assertNotIn(hidden, seen)
+
+    def test_each_task_gets_its_own_shots_and_reuses_a_run_of_it_alone(self):
+        self.begin(**CHILD, MUSTER_DATA_DIR=DATASETS)
+        Path(file := self.path("sums.csv")).write_text("question,A,B,answer\n1+1=,2,3,A\n1+2=,2,3,B\n0+2=,2,3,A\n")
+        alone = self.done("--tasks", "piqa", "-L", "1", "-f", "1")["results"]["muster"]["job"]
+        self.assertEqual(self.done("--tasks", "piqa", "-L", "1", "-f", "piqa=1")["results"]["muster"]["job"], alone)
+        done = self.done("--tasks", f"piqa,tinyHellaswag,quiz,{file}", "-L", "1", "-f", f"piqa=1,quiz=3,{file}=2,0")
+        self.assertEqual([done["results"]["n-shot"][task] for task in ("piqa", "tinyHellaswag", "sums")], [1, 0, 2])
+        self.assertEqual(done["results"]["configs"]["quiz"]["request"]["task_fewshot"], {"quiz": 3})
+        self.assertIn("num_fewshot: piqa=1,quiz=3,0", done["table"])
+        self.assertIn("reused", done["table"])
+        self.assert_fails(self.attempt("--tasks", "hellaswag,mmlu", "-f", "10"), 78, "hellaswag=10,mmlu=5")
+        self.assertIn("names 'mmlu', which", self.attempt("--tasks", "piqa", "-f", "mmlu=1").stderr)
+
+    def test_the_client_builds_tasks_with_metadata(self):
+        self.begin(**CHILD)
+        flags = ("--limit", "1", "--metadata", "max_seq_lengths=[1,2]")
+        results = self.done("--tasks", "quiz", *flags, env=CHILD)["results"]
+        self.assertTrue(results["muster"]["uploaded"])
+        self.assertEqual(results["configs"]["quiz"]["max_seq_lengths"], [1, 2])
+        self.assertIn("--metadata has no effect", self.attempt("--tasks", "tinyMMLU", *flags, "--detach").stderr)
 
     def test_lm_eval_gets_all_four_seeds(self):
         self.begin(**CHILD)
@@ -72,10 +94,10 @@ class ChatRuns(PoolTest):
         self.begin(**CHILD, MUSTER_LM_EVAL_TIMEOUT="5")
         for step in ("resolve", "build", "score"):
             self.assert_fails(self.attempt("--tasks", f"{step}_crashes"), 1, f"step '{step}' failed", "MemoryError")
-        self.assert_fails(self.attempt("--tasks", "score_hangs"), 1, "did not finish within 5 s")
+        self.assert_fails(self.attempt("--tasks", "score_hangs"), 1, "made no progress for 5 s")
         local = self.attempt("--tasks", "score_crashes", "--score_locally", env=CHILD)
         self.assert_fails(local, 1, "keeps its answers")
-        self.assertEqual(self.done("--tasks", "quiz")["state"], "done")
+        self.assertEqual(self.done("--tasks", "resolve_toils")["state"], "done")
 
     def test_more_repeats_compute_only_the_new_samples(self):
         self.begin(MUSTER_DATA_DIR=DATASETS)

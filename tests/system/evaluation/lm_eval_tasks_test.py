@@ -167,7 +167,7 @@ class BuiltInTasks(PoolTest):
     def test_what_muster_run_lacks_gets_the_plugin_command(self):
         command = "lm_eval --model muster --model_args pretrained=lab/tiny --tasks "
         run = ["run", "--llm_name", "lab/tiny", "--tasks"]
-        for flags in ("piqa --samples x --apply_chat_template", "piqa,drop --limit 5 --metadata a=1"):
+        for flags in ("piqa --samples x --apply_chat_template", "piqa,drop --limit 5 --metadata a=1 --samples x"):
             self.assert_fails(self.muster(*run, *flags.split()), 78, f"{command}{flags}\n")
         self.assert_fails(self.muster(*run, "gsm8k", "--gen_kwargs", "num_beams=4"), 78, "'num_beams' is not supported")
 
