@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "wire/envelope.h"
+#include "wire/short_id.h"
 
 namespace muster::roles::server {
 namespace {
@@ -54,8 +55,20 @@ bool ItemWrites::settle(Instant now, const Stored& stored, Effects& effects) {
   if (!settled->row) return true;  // Written again until it is known.
   const auto of_job = of_job_.find(settled->row->save.job);
   if (--of_job->second == 0) of_job_.erase(of_job);
-  if (settled->outcome == Outcome::kDone) effects.send.push_back({settled->row->reply});
+  const std::string& job = settled->row->save.job;
+  if (settled->outcome == Outcome::kDone) {
+    effects.send.push_back({settled->row->reply});
+    forget_failure(job);
+  } else if (failures_.insert_or_assign(job, stored.why).second) {
+    effects.warn("the answers of job " + short_id(job) + " cannot be stored: " + stored.why,
+                 {.job = job});
+  }
   return true;
+}
+
+std::string ItemWrites::failure(const std::string& job) const {
+  const auto found = failures_.find(job);
+  return found == failures_.end() ? "" : found->second;
 }
 
 void ItemWrites::check() const {

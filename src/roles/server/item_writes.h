@@ -36,6 +36,9 @@ class ItemWrites {
   bool settle(Instant now, const Stored& stored, Effects& effects);
   void keep(Instant now, Effects& effects) { pending_.keep(now, effects); }
   [[nodiscard]] size_t writing() const { return pending_.size(); }
+  // Why the job's latest chunk could not be written; empty if it could.
+  [[nodiscard]] std::string failure(const std::string& job) const;
+  void forget_failure(const std::string& job) { failures_.erase(job); }
 
   void check() const;
 
@@ -45,7 +48,8 @@ class ItemWrites {
   [[nodiscard]] bool has_room(const SaveItems& save) const;
 
   Pending<ItemsChange> pending_;
-  std::map<std::string, size_t> of_job_;  // How many are on their way; none is 0.
+  std::map<std::string, size_t> of_job_;         // How many are on their way; none is 0.
+  std::map<std::string, std::string> failures_;  // By job.
 };
 
 }  // namespace muster::roles::server
