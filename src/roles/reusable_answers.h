@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,10 @@ class ReusableAnswers {
 
   [[nodiscard]] bool empty() const { return rest_.view().empty(); }
   std::optional<ReusableAnswer> take();
+  // Splits off the next answers, until they have at least `bytes`.
+  ReusableAnswers take_batch(size_t bytes);
+  // Each answer that has ItemResult.first_votes, by item. None is parsed.
+  [[nodiscard]] std::map<uint32_t, ReusableAnswers> with_first_votes() const;
 
  private:
   SharedBytes rest_;

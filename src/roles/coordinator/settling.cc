@@ -169,6 +169,18 @@ void Settling::take_settled(const OpenedRecord& opened) {
   best.responses = take_responses(*best.settled.mutable_responses(), parts_.items.text_store());
 }
 
+void Settling::take_reusable(const ReusableAnswers& answers) {
+  if (redundancy_ > 1) first_votes_ = FirstVotes(answers);
+}
+
+// It follows the answers that were read, so it cannot displace one of this run.
+void Settling::add_first_vote(const Item& item) {
+  auto vote = first_votes_.find(item, parts_.items.size());
+  if (!vote || parts_.standings.is_quarantined(vote->machine)) return;
+  (void)parts_.items.vote(item.index(), std::move(*vote));
+  recount(item);
+}
+
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
   const auto found = adopted_.extract({item.index(), settled_digest(item)});
   if (!found.empty()) adopt(now, found.mapped(), effects);
@@ -196,6 +208,7 @@ void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
   }
   early_answers_.erase(item.index());
   running_ = was_running;
+  add_first_vote(item);
   adopt_if_settled(now, item, effects);
   settle_if_agreed(now, item, redundancy_, effects);
 }
@@ -260,6 +273,7 @@ const std::string* Settling::unknown_class() const {
 void Settling::begin(Instant now, Effects& effects) {
   running_ = true;
   parts_.owners.on_vote(now);
+  for (const Item& item : parts_.items) add_first_vote(item);
   for (const Item& item : parts_.items) adopt_if_settled(now, item, effects);
   watch_owners(now, effects);
   for (const Item& item : parts_.items) settle_if_agreed(now, item, redundancy_, effects);
@@ -315,6 +329,7 @@ void Settling::watch_owners(Instant now, Effects& effects) {
 // A vote on an item that is settled, whenever it came: it agrees with the value, or its machine was
 // outvoted. Where one vote was enough there is nobody to be outvoted by.
 void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& effects) {
+  if (vote.is_reused) return;
   if (item.votes_at_settling < 2 || parts_.standings.has_judged(item.index(), vote.machine)) return;
   const bool was_trusted = parts_.standings.is_trusted(vote.machine);
   const Judgement judgement = judgement_of(item, vote);

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "roles/coordinator/scheduling/leasing.h"
+#include "roles/coordinator/state/first_votes.h"
 #include "roles/coordinator/state/journal.h"
 #include "roles/coordinator/state/situation.h"
 
@@ -48,6 +49,8 @@ class Settling {
   void take_settled(const OpenedRecord& opened);
   // The class of such a value that may give none, as far as the rules know; null: there is none.
   [[nodiscard]] const std::string* unknown_class() const;
+  // Before begin(): the answers of earlier runs, of which those with one vote become first votes.
+  void take_reusable(const ReusableAnswers& answers);
   // All is read.
   void begin(Instant now, Effects& effects);
   // Opens the segments that follow settled ones, with what was already read about them.
@@ -103,6 +106,7 @@ class Settling {
   void withdraw_repaired(Instant now, const Item& item, const std::vector<std::string>& machines,
                          Effects& effects);
   bool ask_voters_again(const Item& item, Effects& effects);
+  void add_first_vote(const Item& item);
   void open_segment(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);
@@ -122,6 +126,7 @@ class Settling {
   bool adaptive_;
   Parts parts_;
   bool running_ = false;
+  FirstVotes first_votes_;
   ItemIndices disputes_to_recount_;  // Their last possible voter may have left.
   // By Settled.item and Settled.request_digest, until begin() or until the segment opens.
   std::map<std::pair<uint32_t, std::string>, Adopted> adopted_;

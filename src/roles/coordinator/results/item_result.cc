@@ -4,6 +4,7 @@
 
 #include "eval/metric.h"
 #include "eval/tasks/evaluate.h"
+#include "roles/coordinator/state/first_votes.h"
 #include "roles/coordinator/state/judging.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/item_marks.h"
@@ -44,6 +45,7 @@ pb::ItemVote vote_of(const Item& item, const Vote& vote) {
   out.set_gave_value(vote.digest == item.value.digest);
   out.set_agrees(judgement.agrees);
   out.set_late(vote.is_late);
+  out.set_reused(vote.is_reused);
   out.set_charged(judgement.is_outvoted);
   out.set_same_bits(from_value.same_bits);
   out.set_difference(from_value.largest);
@@ -68,6 +70,7 @@ void merge_vote(pb::ItemVote vote, pb::ItemResult& out) {
     if (earlier.machine() != vote.machine()) continue;
     if (!is_support(earlier)) earlier.Swap(&vote);
     earlier.set_gave_value(earlier.gave_value() || vote.gave_value());
+    earlier.set_reused(earlier.reused() && vote.reused());
     earlier.set_charged(earlier.charged() || vote.charged());
     earlier.set_same_bits(earlier.same_bits() && vote.same_bits());
     return;
@@ -139,6 +142,7 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
   }
   for (const Vote& vote : item.votes.all()) *out.add_votes() = vote_of(item, vote);
   if (!item.segments.empty()) add_votes_of_segments(item, out);
+  describe_first_votes(item, out);
   std::stable_partition(out.mutable_votes()->begin(), out.mutable_votes()->end(),
                         [](const pb::ItemVote& vote) { return vote.gave_value(); });
   return out;

@@ -60,7 +60,9 @@ std::map<std::string, uint32_t> answers_by_machine(const Items& items) {
   std::map<std::string, uint32_t> answers;
   for (const Item& item : items) {
     for (const Item* part : item.parts()) {
-      for (const Vote& vote : part->votes.all()) ++answers[vote.machine];
+      for (const Vote& vote : part->votes.all()) {
+        if (!vote.is_reused) ++answers[vote.machine];
+      }
     }
   }
   return answers;

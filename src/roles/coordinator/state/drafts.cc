@@ -60,7 +60,7 @@ std::vector<std::string> repaired_voters(const Item& item, const Vote& vote) {
   if (item.repairs >= TextCheck::kMaxRepairs) return {};
   std::vector<std::string> machines;
   for (const Vote& earlier : item.votes.all()) {
-    if (vote.rejected(earlier.text) && !vote.refuted(earlier.text) &&
+    if (!earlier.is_reused && vote.rejected(earlier.text) && !vote.refuted(earlier.text) &&
         is_same_model(vote, earlier)) {
       machines.push_back(earlier.machine);
     }

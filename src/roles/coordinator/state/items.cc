@@ -52,11 +52,17 @@ void Items::refresh_votes_of(const std::string& machine) {
 ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   Item& item = at(index);
   const std::string numeric_class = vote.numeric_class;
+  const bool is_reused = vote.is_reused;
   if (item.is_first(vote.machine)) item.first = vote.machine;
   text_store_.store(vote.responses);
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
-  if (classes_.size() < kMostClasses) classes_.insert(numeric_class);
+  if (item.votes.disputed() && !item.is_settled()) {
+    const auto reused = std::ranges::find_if(item.votes.all(), &Vote::is_reused);
+    if (reused != item.votes.all().end())
+      item.votes.withdraw(std::string(reused->machine), rules_of(item));
+  }
+  if (!is_reused && classes_.size() < kMostClasses) classes_.insert(numeric_class);
   const Item& result = items_[place_of(index)];
   if (result.acknowledged && !result.is_settled_segment()) changed_results_.insert(place_of(index));
   demand_.refresh(item);

@@ -37,6 +37,8 @@ class Items {
   // What is enough may have changed for the items that the machine has voted on.
   void refresh_votes_of(const std::string& machine);
 
+  // On an open item, a reused vote that another contradicts is withdrawn. Otherwise one stored
+  // mistake could deadlock the item in every later run.
   ItemVotes::Added vote(uint32_t index, Vote vote);
   // The machine's vote does not count any more; whether it had one.
   bool distrust(uint32_t index, const std::string& machine);

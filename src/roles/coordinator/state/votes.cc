@@ -37,8 +37,8 @@ double logprob_distance(const pb::Response& a, const pb::Response& b) {
 bool has_close_logprobs(const pb::Response& a, const pb::Response& b, double tolerance) {
   const double per_token =
       std::max(TextCheck::kDifferencePerToken * tolerance, TextCheck::kMinNatsPerToken);
-  return logprob_distance(a, b) <=
-         TextCheck::kBaseDifference * tolerance + per_token * a.logprobs_size();
+  return logprob_distance(a, b) <= TextCheck::kBaseDifference * tolerance +
+                                       per_token * std::min(a.logprobs_size(), b.logprobs_size());
 }
 
 bool agree_nearly(const pb::Response& a, const pb::Response& b, double tolerance) {

@@ -24,6 +24,7 @@ struct Vote {
   double tolerance = 0;  // As its engine measured it; 0: not measured.
   uint64_t choices = 0;  // Identifies the choices that the metrics take from its responses.
   uint32_t arrival = 0;  // Its position among the item's votes, in the order they came.
+  bool is_reused = false;  // It is from an earlier run, has no record, and is not judged.
 
   // The members below describe a generation. Texts are named by tokens_hash() (drafts.h).
   uint64_t text = 0;
