@@ -47,7 +47,7 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       journal_(key_, keys, run_secret),
       grants_(keys),
       leases_(key_.epoch()),
-      machines_(key_.epoch()),
+      machines_(key_.epoch(), row_.model().bytes(), redundancy()),
       leasing_(key_, keys, items_, leases_, machines_, rng_, run_secret),
       standings_(key_),
       settling_(key_, redundancy(), row_.request().adaptive(),
@@ -495,6 +495,9 @@ void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& 
   *want.mutable_key() = key_;
   names.resize(std::min(names.size(), kMostWanted));
   want.mutable_released()->Add(names.begin(), names.end());
+  for (const std::string& name : machines_.late(now)) {
+    if (static_cast<size_t>(want.late_size()) < kMostWanted) want.add_late(name);
+  }
   const size_t wanted = machines_wanted(situation(), now);
   want.set_count(static_cast<uint32_t>(std::min(wanted, kMostWanted)));
   effects.send.push_back({std::move(envelope)});

@@ -186,7 +186,8 @@ void ReferenceClasses::keep(Instant now, const Situation& s, bool changed, Durat
   std::optional<Instant>& since = none ? first_ready_ : lost_since_;
   if (next.empty()) return since.reset();
   if (!since) since = now;
-  const bool all_ready = none && !others_may_come && are_all_ready(s);
+  // A group has no majority to wait for: any member can prevent one by naming another class.
+  const bool all_ready = none && (!others_may_come || s.machines.is_grouped()) && are_all_ready(s);
   const bool qualifies = none && may_begin_with(s, next);
   const Instant due = *since + (qualifies ? kClassWait : quorum_wait);
   if (!all_ready && !(qualifies && has_majority(s, next)) && now < due) return effects.wake_by(due);

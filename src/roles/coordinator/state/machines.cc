@@ -18,7 +18,8 @@ constexpr Duration kAskAgainAfter = seconds(10);  // Whoever could not have the 
 constexpr Duration kFruitlessWait = seconds(30);
 constexpr int kMostFruitless = 3;  // Leases in a row that came to nothing.
 constexpr size_t kMostBarren = 3;  // Machines in a row; then it is not the machines.
-constexpr Duration kLongestPreparing = seconds(1800), kLongestStep = seconds(120);
+constexpr Duration kBaseLoadTime = seconds(1800), kLongestStep = seconds(120);
+constexpr uint64_t kUsualLoadBytesPerSecond = 20'000'000, kMinLoadBytesPerSecond = 1'000'000;
 // Away for so long, a machine is asked to have the model ready as for the first time.
 constexpr Duration kAnew = seconds(10);
 constexpr Duration kLoadsLong = seconds(60);
@@ -35,6 +36,7 @@ bool Machines::hear(const pb::Lend& lend) {
   revision_ = lend.revision();
   heard_ = true;
   elsewhere_ = lend.elsewhere();
+  is_grouped_ = lend.is_grouped();
   nobody_can_ = lend.nobody_can();
   retiring_ = {lend.retiring().begin(), lend.retiring().end()};
   return true;
@@ -130,14 +132,39 @@ bool Machines::hear_note(const std::string& name, const std::string& note) {
   return is_news;
 }
 
+bool Machines::is_slower_than(uint64_t bytes_per_second, Instant now, const Known& known) const {
+  if (!known.patience) return false;
+  const double elapsed = to_seconds(now - known.patience->since - kBaseLoadTime);
+  return elapsed * static_cast<double>(bytes_per_second) >= static_cast<double>(model_bytes_);
+}
+
+// A machine that has given all its votes is no longer lent, so earlier ones count.
+bool Machines::has_enough_voters() const {
+  const auto voters = std::ranges::count_if(known_, [this](const auto& entry) {
+    const Known& known = entry.second;
+    return !known.numeric_class.empty() && !known.patience && !backoffs_.has(entry.first);
+  });
+  return static_cast<size_t>(voters) >= votes_;
+}
+
+std::vector<std::string> Machines::late(Instant now) const {
+  std::vector<std::string> names;
+  for (const auto& [name, machine] : lent_) {
+    if (is_slower_than(kUsualLoadBytesPerSecond, now, known_.at(name))) names.push_back(name);
+  }
+  return names;
+}
+
 // Whether it has had all the time that there is; then it begins anew.
 bool Machines::watch(Instant now, Known& known) {
   if (!known.patience || now - known.patience->watched >= kAnew) {
     known.patience = {.since = now, .step_since = now, .watched = now};
   }
   known.patience->watched = now;
-  const bool has_time = now < known.patience->since + kLongestPreparing &&
-                        now < known.patience->step_since + kLongestStep;
+  const bool is_too_slow =
+      is_slower_than(kMinLoadBytesPerSecond, now, known) ||
+      (is_slower_than(kUsualLoadBytesPerSecond, now, known) && has_enough_voters());
+  const bool has_time = !is_too_slow && now < known.patience->step_since + kLongestStep;
   if (!has_time) known.patience.reset();
   return !has_time;
 }

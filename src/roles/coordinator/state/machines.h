@@ -64,7 +64,8 @@ class Machines {
     double last_speed = 0;            // Unlike Lent::bytes_per_second, it outlasts a loan.
   };
 
-  explicit Machines(uint64_t epoch) : epoch_(epoch) {}
+  explicit Machines(uint64_t epoch, uint64_t model_bytes = 0, size_t votes = 2)
+      : epoch_(epoch), model_bytes_(model_bytes), votes_(votes) {}
 
   // What the server says; false when it said something newer before.
   bool hear(const pb::Lend& lend);
@@ -91,7 +92,10 @@ class Machines {
   // that.
   bool hear_note(const std::string& machine, const std::string& note);
 
-  // Those that do not get the model ready, whatever they say.
+  // Lent machines that have been loading for 30 minutes plus the model's size at 20 MB/s.
+  [[nodiscard]] std::vector<std::string> late(Instant now) const;
+  // Machines whose status has not changed for two minutes. Progress cannot be verified, so late
+  // ones are included if the job has enough ready machines, or else once they fall below 1 MB/s.
   std::vector<std::string> overdue(Instant now);
   // Appends what is due: the question to each that is not ready.
   void send_due(Instant now, const pb::JobKey& key, Effects& effects);
@@ -164,6 +168,7 @@ class Machines {
   }
   // Why no connected machine can run the job, as the server reports it; empty if one can.
   [[nodiscard]] const std::string& nobody_can() const { return nobody_can_; }
+  [[nodiscard]] bool is_grouped() const { return is_grouped_; }  // As in pb::Lend.
   // A Lend was heard: it says whose votes count.
   [[nodiscard]] bool has_heard() const { return heard_; }
   [[nodiscard]] bool is_line_up() const { return line_up_; }
@@ -178,10 +183,15 @@ class Machines {
   void check() const;
 
  private:
+  [[nodiscard]] bool is_slower_than(uint64_t bytes_per_second, Instant now,
+                                    const Known& known) const;
+  [[nodiscard]] bool has_enough_voters() const;
   bool watch(Instant now, Known& known);
   void hold_back(const std::string& machine, Effects& effects);
 
-  uint64_t epoch_;
+  uint64_t epoch_, model_bytes_;
+  size_t votes_;
+  bool is_grouped_ = false;
   uint64_t changes_ = 0;
   bool heard_ = false, line_up_ = true;
   std::string nobody_can_;

@@ -106,6 +106,20 @@ TEST_F(MachinesTest, HalfAnHourInAllIsTooLongWhateverItSays) {
   EXPECT_GE(now - Instant(), seconds(1800));
 }
 
+TEST_F(MachinesTest, ALargeModelMayLoadForHoursUnlessOthersCanDoTheWork) {
+  machines = Machines(3, 140'000'000'000, 2);
+  arrive({"a", "b"});
+  ready("b");
+  for (int minute = 1; minute <= 180; ++minute) {
+    machines.on_preparing(now, "a", "fetching " + std::to_string(minute));
+    ASSERT_EQ(wait(60), Names{}) << minute;
+    ASSERT_EQ(machines.late(now), minute < 147 ? Names{} : Names{"a"}) << minute;
+  }
+  arrive({"a", "b", "c"});
+  ready("c");
+  EXPECT_EQ(wait(1), Names{"a"});
+}
+
 TEST_F(MachinesTest, AShortAbsenceIsNoExcuseALongOneIs) {
   arrive({"a"});
   EXPECT_EQ(wait(100), Names{});
