@@ -27,7 +27,8 @@ std::string explain_running(const Situation& pool, const JobTable::Job& job) {
   const pb::JobRow& row = job.row;
   if (row.run() == 0) return "waits for the database: the job is accepted once it is stored";
   if (!job.cannot_write.empty()) return "waits: " + job.cannot_write;
-  if (row.coordinator().empty()) return "waits for a coordinator: none is connected";
+  if (row.coordinator().empty() && !job.is_queued())
+    return "waits for a coordinator: none is connected";
   if (!row.reason().empty()) return "waits: " + row.reason();
   return "running: " + items_of(row) + ", " + std::to_string(pool.loans.lent(row.job()).size()) +
          " machines lent" + limited_by(row.activity().limit());
@@ -77,7 +78,9 @@ pb::WhyReply nothing_named(const std::string& what, const Result<FoundJobs>& fou
 
 WhyIdle::WhyIdle(const Situation& pool, const wire::JobViewer& viewer) : pool_(pool) {
   if (pool.jobs.live().empty()) return;
-  hides_job_ = find_visible(pool.jobs, *pool.jobs.live().begin(), viewer) == nullptr;
+  example_job_ = *std::ranges::min_element(
+      pool.jobs.live(), {}, [&](const std::string& id) { return pool.jobs.at(id).is_queued(); });
+  hides_job_ = find_visible(pool.jobs, example_job_, viewer) == nullptr;
   least_bytes_ = UINT64_MAX;
   for (const std::string& id : pool.jobs.live()) {
     const pb::ModelPin& model = pool.jobs.at(id).row.model();
@@ -106,7 +109,7 @@ std::string WhyIdle::why_not_lent(const std::string& machine, const Nodes::Node&
   const auto& live = pool_.jobs.live();
   if (live.empty()) return "no job is running";
   if (hides_job_) return "no job needs it";
-  const std::string& id = *live.begin();
+  const std::string& id = example_job_;
   const std::string job = "job " + short_id(id);
   if (pool_.jobs.at(id).row.coordinator().empty()) return job + " has no coordinator";
   if (const Status can = can_serve(node, pool_.jobs.at(id).row.model()); !can) {

@@ -31,6 +31,7 @@ class WhyIdle {
   [[nodiscard]] bool is_too_small(const Nodes::Node& node) const;
 
   const Situation& pool_;
+  std::string example_job_;   // The first that is not queued.
   bool hides_job_ = false;    // The viewer may not see the job that the reasons refer to.
   uint64_t least_bytes_ = 0;  // That any of the jobs that go on takes; 0: not known of all.
 };

@@ -42,7 +42,7 @@ void Runs::assign(Instant now, Effects& effects) {
                 [this](const std::string& id) { return !parts_.jobs.live().contains(id); });
   for (const std::string& id : parts_.jobs.live()) {
     const JobTable::Job& job = parts_.jobs.at(id);
-    if (job.is_writing) continue;
+    if (job.is_writing || job.is_queued()) continue;
     if (to_reread_.erase(id) > 0 && !job.row.coordinator().empty()) {
       MUSTER_PROBE("a run is read again because its records have returned");
       note_event(now, job.row, "", "a storage node has returned with earlier answers", effects);

@@ -1,6 +1,9 @@
 #include "roles/server/server.h"
 
+#include <algorithm>
+
 #include "base/overloaded.h"
+#include "roles/server/lending/job_queue.h"
 #include "roles/server/lending/lending.h"
 #include "roles/server/listings.h"
 #include "roles/server/state/leaving.h"
@@ -11,6 +14,7 @@ namespace muster::roles::server {
 namespace {
 
 constexpr size_t kMostTold = 256;  // PoolStates in one step.
+constexpr Duration kQueueInterval = milliseconds(200);
 
 const char* word_for(Outcome outcome) {
   return outcome == Outcome::kDone ? "done" : outcome == Outcome::kFailed ? "failed" : "unknown";
@@ -52,7 +56,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
             {nodes_, loans_, standings_, kept_, jobs_, start_}, write_ids_),
       jobs_(write_ids_),
       kept_(options_.retain, std::move(state.kept)),
-      lender_(start_, situation(), nodes_, loans_, jobs_),
+      lender_(start_, situation(), nodes_, loans_, jobs_, options_.pool_secret),
       runs_(start_,
             {nodes_, loans_, standings_, view_, jobs_, kept_, sightings_, limits_, watchers_,
              reasons_, notices_},
@@ -110,6 +114,7 @@ Effects Server::step(Instant now, const Event& event) {
   if (kept_.expire(now, start_.unix_ms(now), effects)) {
     for (const std::string& machine : view_.machines()) nodes_.mark_stale(machine);
   }
+  advance_queue(now, effects);
   runs_.assign(now, effects);
   lender_.lend(now, effects);
   end_drains(now, effects);
@@ -245,6 +250,24 @@ void Server::on_clock_set(Instant now, int64_t now_ms) {
   const int64_t ahead_ms = now_ms - start_.unix_ms(now);
   start_.at_ms += ahead_ms;
   if (ahead_ms > 0) kept_.keep_longer(ahead_ms);
+}
+
+// It sets no timer, because a coordinator reports on each of its jobs twice a second.
+void Server::advance_queue(Instant now, Effects& effects) {
+  const bool is_due = std::ranges::any_of(jobs_.all(), [&](const auto& entry) {
+    const JobTable::Job& job = entry.second;
+    return job.is_queued() ? now >= queue_due_ : job.row.run() > 0 && !job.is_admitted();
+  });
+  if (!is_due) return;
+  queue_due_ = now + kQueueInterval;
+  auto reasons = queued_jobs(situation());
+  for (const std::string& id : jobs_.live()) {
+    const JobTable::Job& job = jobs_.at(id);
+    if (job.is_admitted() || !jobs_.set_queued(id, reasons[id])) continue;
+    watchers_.tell(job.row, "", effects);
+    const bool needs_mail = reasons[id].cause != Cause::kQueued;
+    notices_.note_reason(now, start_.unix_ms(now), job.row, needs_mail ? job.row.reason() : "");
+  }
 }
 
 // Last, when it is known what is written.

@@ -59,6 +59,7 @@ class Server final : public Role {
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_machine_stored(Instant now, const Standings::Settled& settled, Effects& effects);
   void on_clock_set(Instant now, int64_t now_ms);
+  void advance_queue(Instant now, Effects& effects);
   void tell_by_mail(Instant now, Effects& effects);
 
   // ---- Who is there, and goes.
@@ -99,6 +100,7 @@ class Server final : public Role {
   ServerOptions options_;
   Start start_;
   bool in_grace_ = true;  // At the last step.
+  Instant queue_due_{};
   WriteIds write_ids_;
 
   Tokens tokens_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "roles/server/lending/lending.h"
+
 namespace muster::roles::server {
 
 pb::Demand worker_demand(const Situation& pool) {
@@ -11,13 +13,15 @@ pb::Demand worker_demand(const Situation& pool) {
   pb::Demand demand;
   for (const std::string& id : pool.jobs.live()) {
     const pb::JobRow& row = pool.jobs.at(id).row;
-    if (row.coordinator().empty()) continue;
-    uint64_t wanted = pool.loans.wants(id);
+    // The items of a queued job are not known yet, but it can use one machine per vote.
+    const bool is_queued = pool.jobs.at(id).is_queued() && !pool.nodes.coordinators().empty();
+    if (row.coordinator().empty() && !is_queued) continue;
+    uint64_t wanted = is_queued ? votes_per_item(row) : pool.loans.wants(id);
     // A coordinator asks for workers only after it has read the storage nodes, and a pool that has
     // scaled to zero has none.
     if (wanted == 0 && !has_storage && row.total_items() > 0) {
       const int64_t open = std::max<int64_t>(row.total_items() - row.settled_items(), 1);
-      wanted = static_cast<uint64_t>(open) * std::max(row.request().redundancy(), 1u);
+      wanted = static_cast<uint64_t>(open) * votes_per_item(row);
     }
     const uint64_t lent = pool.loans.lent(id).size();
     demand.set_wanted(demand.wanted() + wanted);

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "base/digest.h"
 #include "base/probe.h"
 #include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/lending.h"
@@ -14,6 +15,15 @@
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
+
+Lender::Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans,
+               JobTable& jobs, const std::string& secret)
+    : start_(start),
+      pool_(pool),
+      nodes_(nodes),
+      loans_(loans),
+      jobs_(jobs),
+      rng_(Rng(0).fork(sha256("voting groups " + secret).hex())) {}
 
 void Lender::on_holding(Instant now, const std::string& machine, const pb::Holding& holding,
                         Effects& effects) {
@@ -72,7 +82,7 @@ void Lender::report_losses(Instant now, Effects& effects) {
 }
 
 void Lender::change_loans(Instant now, Effects& effects) {
-  for (const auto& [machine, job] : next_loans(pool_, !start_.in_grace(now))) {
+  for (const auto& [machine, job] : next_loans(pool_, !start_.in_grace(now), rng_)) {
     loans_.lend(machine, job);
     stale_.insert(job);
     effects.note("machine " + short_id(machine) + " is lent to job " + short_id(job),
@@ -80,7 +90,7 @@ void Lender::change_loans(Instant now, Effects& effects) {
     nodes_.mark_stale(machine);
   }
   if (!loans_.take_moved()) return;
-  for (const auto& [machine, job] : plan_next_jobs(pool_)) {
+  for (const auto& [machine, job] : plan_next_jobs(pool_, rng_)) {
     loans_.plan(machine, job);
     nodes_.mark_stale(machine);
   }

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "base/rng.h"
 #include "roles/server/state/situation.h"
 #include "roles/server/state/start.h"
 
@@ -21,9 +22,10 @@ class Lender {
   // A cluster reports every second, unless a command of its scheduler hangs.
   static constexpr Duration kQueueReportLifetime = seconds(90);
 
-  // `start`, what `pool` looks at and the parts outlive the object.
-  Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs)
-      : start_(start), pool_(pool), nodes_(nodes), loans_(loans), jobs_(jobs) {}
+  // `start`, what `pool` looks at and the parts outlive the object. `secret` seeds the choice of
+  // groups.
+  Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs,
+         const std::string& secret = "");
 
   // ---- What is said.
 
@@ -59,6 +61,7 @@ class Lender {
   Nodes& nodes_;
   Loans& loans_;
   JobTable& jobs_;
+  Rng rng_;
   std::set<std::string> stale_;  // Jobs, by the end of lend().
   std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
   Instant next_loss_report_{};

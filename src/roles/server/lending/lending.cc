@@ -11,6 +11,7 @@
 #include "roles/server/lending/fair_share.h"
 #include "roles/server/lending/suitability.h"
 #include "roles/server/lending/trust.h"
+#include "roles/server/lending/voting_group.h"
 #include "roles/server/state/leaving.h"
 #include "wire/authority.h"
 #include "wire/model/model_needs.h"
@@ -28,13 +29,6 @@ constexpr int kMostOwners = 64;            // The same: more are as good as thes
 bool may_be_lent(const Situation& pool, const std::string& machine, const Nodes::Node& node) {
   return may_compute(pool, machine, node) && pool.loans.is_known(machine) &&
          !takes_no_work(pool.nodes, pool.standings, machine);
-}
-
-// Whether this job could.
-bool may_take(const Situation& pool, const pb::JobRow& job, const std::string& machine,
-              const Nodes::Node& node) {
-  return may_be_lent(pool, machine, node) && !pool.loans.has_released(job.job(), machine) &&
-         can_serve(node, job.model());
 }
 
 // A machine that could be lent now.
@@ -111,12 +105,60 @@ bool is_for(const Situation& pool, const Wish& wish, const Free& one) {
          can_serve(*pool.nodes.find(one.machine), pool.jobs.at(wish.job).row.model());
 }
 
-// The job that was planned for the machine, if it can take the place of `due`; otherwise `due`.
-Wish* planned_or(Wish* due, const Situation& pool, const Free& one, std::vector<Wish>& wishes) {
-  const auto planned = std::ranges::find(wishes, pool.loans.next_job(one.machine), &Wish::job);
-  const bool fits = planned != wishes.end() && planned->of_researcher == due->of_researcher &&
-                    planned->lent < planned->wants && is_for(pool, *planned, one);
-  return fits ? &*planned : due;
+// Chooses among the jobs of the researcher who gets a machine.
+class JobChooser {
+ public:
+  JobChooser(const Situation& pool, std::vector<Wish>& wishes, const Wish& any, size_t free)
+      : pool_(pool), machines_(*any.of_researcher + free) {
+    for (Wish& wish : wishes) {
+      if (wish.of_researcher == any.of_researcher) wishes_[wish.job] = &wish;
+    }
+    if (wishes_.size() < 2) return;
+    for (const auto& [job, wish] : wishes_) groups_.emplace_back(pool, pool.jobs.at(job).row);
+    std::ranges::stable_sort(groups_, {},
+                             [](const VotingGroup& group) { return group.job().accepted_at_ms(); });
+  }
+
+  // `due` gets a machine that has neither a place in a group nor a plan, so that it does not idle.
+  Wish* choose(const Free& one, Wish* due, const Rng& rng) {
+    if (VotingGroup* group = group_for(one.machine, rng)) {
+      Wish* wish = wish_for(one, group->job().job());
+      if (wish != nullptr && group->add(one.machine)) return wish;
+    }
+    Wish* planned = wish_for(one, pool_.loans.next_job(one.machine));
+    return planned != nullptr ? planned : due;
+  }
+
+ private:
+  VotingGroup* group_for(const std::string& machine, const Rng& rng) {
+    VotingGroup* planned = nullptr;
+    for (VotingGroup& group : groups_) {
+      if (!group.has_place_for(machine)) continue;
+      if (group.is_urgent()) return &group;
+      if (group.job().job() == pool_.loans.next_job(machine)) planned = &group;
+    }
+    return planned != nullptr ? planned : choose_group(groups_, machine, machines_, rng);
+  }
+
+  [[nodiscard]] Wish* wish_for(const Free& one, const std::string& job) const {
+    const auto found = wishes_.find(job);
+    if (found == wishes_.end()) return nullptr;
+    Wish* wish = found->second;
+    return wish->lent < wish->wants && is_for(pool_, *wish, one) ? wish : nullptr;
+  }
+
+  const Situation& pool_;
+  size_t machines_;
+  std::map<std::string, Wish*> wishes_;  // By job.
+  std::vector<VotingGroup> groups_;
+};
+
+// As in pb::Lend. There are too few machines to give each job one more than its votes.
+bool is_grouped(const Situation& pool, const pb::JobRow& job, size_t elsewhere) {
+  const size_t lent = pool.loans.lent(job.job()).size(), votes = votes_per_item(job);
+  if (lent == 0 || lent > votes) return false;
+  const size_t jobs = pool.jobs.running(job.researcher());
+  return jobs > 1 && jobs * (votes + 1) > lent + elsewhere;
 }
 
 // Who has the fewest, of those that want more and could use one that is free; null: nobody.
@@ -173,6 +215,31 @@ bool may_compute(const Situation& pool, const std::string& machine, const Nodes:
          !pool.standings.is_quarantined(machine);
 }
 
+bool may_take(const Situation& pool, const pb::JobRow& job, const std::string& machine,
+              const Nodes::Node& node) {
+  return may_be_lent(pool, machine, node) && !pool.loans.has_released(job.job(), machine) &&
+         can_serve(node, job.model());
+}
+
+size_t votes_per_item(const pb::JobRow& job) { return std::max(job.request().redundancy(), 1u); }
+
+bool will_want_machines(const Situation& pool, const pb::JobRow& job) {
+  const Loans::Stage stage = pool.loans.stage(job.job());
+  if (stage != Loans::Stage::kBuilding) return stage == Loans::Stage::kReading;
+  return job.coordinator().empty() || job.reason().empty();
+}
+
+std::map<std::string, JobRows> jobs_by_researcher(const Situation& pool) {
+  std::map<std::string, JobRows> all;
+  for (const std::string& id : pool.jobs.live()) {
+    const pb::JobRow& row = pool.jobs.at(id).row;
+    all[key_of(row.researcher())].push_back(&row);
+  }
+  for (auto& [researcher, jobs] : all)
+    std::ranges::stable_sort(jobs, {}, &pb::JobRow::accepted_at_ms);
+  return all;
+}
+
 bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
   return std::any_of(pool.nodes.all().begin(), pool.nodes.all().end(), [&](const auto& entry) {
     const auto& [machine, node] = entry;
@@ -184,7 +251,7 @@ bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
 
 // Asked at nearly every event, of a pool that has mostly nothing to lend, or nobody who wants it:
 // who is lent already is not looked at.
-std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores) {
+std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores, const Rng& rng) {
   if (pool.loans.idle().empty()) return {};
   auto wishes = all_wishes(pool);
   if (wishes.empty()) return {};
@@ -198,9 +265,12 @@ std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores) {
                         (!has_plain_answers(pool, row) || (with_stores && needs_stores(pool, row)));
   }
   std::vector<NextLoan> loans;
+  std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
   while (Wish* wish = neediest(pool, free, wishes)) {
     Free& next = free[wish->next];
-    wish = planned_or(wish, pool, next, wishes);
+    const auto chooser =
+        choosers.try_emplace(wish->of_researcher, pool, wishes, *wish, free.size());
+    wish = chooser.first->second.choose(next, wish, rng);
     next.is_taken = true;
     ++wish->lent;
     ++*wish->of_researcher;
@@ -259,6 +329,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   }
   lend.set_many_owners(owners.size() > 1);
   lend.set_elsewhere(elsewhere);
+  lend.set_is_grouped(is_grouped(pool, job, elsewhere));
   if (owners.empty()) lend.set_nobody_can(why_nobody_can(pool, job.model()));
   std::set<std::string> retiring = pool.loans.recalled(job.job());
   if (lent.contains(pool.view.retiring())) retiring.insert(pool.view.retiring());

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/rng.h"
 #include "roles/server/state/situation.h"
 
 namespace muster::roles::server {
@@ -16,6 +18,20 @@ namespace muster::roles::server {
 [[nodiscard]] bool may_compute(const Situation& pool, const std::string& machine,
                                const Nodes::Node& node);
 
+// Whether the machine could be lent to this job, if it were free.
+[[nodiscard]] bool may_take(const Situation& pool, const pb::JobRow& job,
+                            const std::string& machine, const Nodes::Node& node);
+
+// At least 1.
+[[nodiscard]] size_t votes_per_item(const pb::JobRow& job);
+
+// Whether the job is queued or being prepared, and its requests do not wait for their data.
+[[nodiscard]] bool will_want_machines(const Situation& pool, const pb::JobRow& job);
+
+// The live jobs by the key_of() of their researcher, oldest first.
+using JobRows = std::vector<const pb::JobRow*>;
+[[nodiscard]] std::map<std::string, JobRows> jobs_by_researcher(const Situation& pool);
+
 // Whether storage nodes could read answers of the job. A coordinator or worker of release 1 or 2
 // does not encrypt them.
 [[nodiscard]] bool has_plain_answers(const Situation& pool, const pb::JobRow& job);
@@ -26,11 +42,12 @@ struct NextLoan {
 // What to lend next, in this order. One machine at a time to the researcher whose jobs have the
 // fewest, and of these to the one that has the fewest, while any wants more; of those it has use
 // for and that can run its model, in the order they joined. Among one researcher's jobs, a machine
-// goes to the one planned for it. Storage nodes come last. If they could read the job's answers,
-// they are lent only `with_stores`, and only while fewer other machines can compute than the job
-// wants votes.
-// Who is to retire, or is leaving, is lent no more.
-[[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores);
+// first fills a place in a VotingGroup, preferably the one planned for it. Storage nodes come last.
+// If they could read the job's answers, they are lent only `with_stores`, and only while fewer
+// other machines can compute than the job wants votes. Who is to retire, or is leaving, is lent no
+// more.
+[[nodiscard]] std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores,
+                                               const Rng& rng = Rng(0));
 
 // What the job's coordinator is told: the machines it has, and what it may expect of the others.
 // Without a revision.

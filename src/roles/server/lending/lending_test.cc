@@ -4,6 +4,7 @@
 
 #include "roles/server/lending/next_jobs.h"
 #include "roles/server/state/pool_for_test.h"
+#include "wire/model/capabilities.h"
 
 namespace muster::roles::server {
 namespace {
@@ -26,8 +27,8 @@ pb::Lend message(const PoolForTest& pool, const std::string& job) {
 TEST(NextLoans, GoInTheOrderOfJoiningToTheJobThatHasTheFewest) {
   PoolForTest pool;
   for (const char* machine : {"d", "c", "b", "a", "e"}) pool.join(machine);
-  pool.commit("j");
-  pool.commit("k");
+  for (const char* job : {"j", "k"})
+    pool.commit(job, [](pb::JobRow& row) { row.mutable_request()->set_redundancy(1); });
   pool.want("j", 3);
   pool.want("k", 1);
   EXPECT_EQ(next(pool), "d:j c:k b:j a:j");
@@ -192,11 +193,10 @@ TEST(NextLoans, IncludeStoresUntilAWorkerJoinsThatDoesNotEncrypt) {
   EXPECT_EQ(message(pool, "j").retiring_size(), 1);
 }
 
-TEST(NextLoans, FollowThePlanThatGivesASweepsOldestJobsTheirVotersFirst) {
+TEST(NextLoans, FollowThePlanUnlessAnotherResearcherIsDue) {
   PoolForTest pool;
-  int64_t accepted_ms = 0;
-  for (const char* job : {"first", "z", "y", "x"}) {
-    pool.commit(job, [&](pb::JobRow& row) { row.set_accepted_at_ms(++accepted_ms); });
+  for (const char* job : {"first", "x", "y", "z"}) {
+    pool.commit(job);
     pool.want(job, 9);
   }
   for (const char* machine : {"a", "b", "c", "d"}) {
@@ -206,10 +206,48 @@ TEST(NextLoans, FollowThePlanThatGivesASweepsOldestJobsTheirVotersFirst) {
   for (const auto& [machine, job] : plan_next_jobs(pool.situation())) pool.loans.plan(machine, job);
   EXPECT_TRUE(plan_next_jobs(pool.situation()).empty()) << "a plan stays";
   pool.loans.end_run("first");
-  EXPECT_EQ(next(pool), "a:z b:z c:y d:y");
+  const auto plan = [&](const char* machine) { return pool.loans.next_job(machine); };
+  EXPECT_EQ(next(pool),
+            "a:" + plan("a") + " b:" + plan("b") + " c:" + plan("c") + " d:" + plan("d"));
   pool.commit("theirs", [](pb::JobRow& row) { row.set_researcher("other"); });
   pool.want("theirs", 9);
-  EXPECT_EQ(next(pool), "a:theirs b:z c:y d:theirs") << "fair shares come first";
+  EXPECT_EQ(next(pool), "a:theirs b:" + plan("b") + " c:" + plan("c") + " d:theirs");
+}
+
+TEST(NextLoans, ReplaceAMemberThatLoadsTooSlowly) {
+  PoolForTest pool;
+  for (const char* machine : {"a", "b", "c"}) pool.join(machine);
+  for (const char* job : {"j", "k"}) {
+    pool.commit(job);
+    pool.want(job, 9);
+  }
+  for (const char* machine : {"a", "b"}) pool.loans.lend(machine, "j");
+  pool.loans.plan("c", "k");
+  EXPECT_EQ(next(pool), "c:k");
+  pb::WantWorkers want;
+  want.set_count(9);
+  want.add_late("b");
+  pool.loans.want("j", want);
+  EXPECT_EQ(next(pool), "c:j");
+}
+
+TEST(NextLoans, CompleteAGroupThatGeneratesBeforeTheyFollowAPlan) {
+  PoolForTest pool;
+  pool.release = 3;
+  for (const char* machine : {"a", "b"}) {
+    pool.join(machine);
+    pb::Abilities abilities;
+    add_engine(kNativeEngine, abilities);
+    pool.nodes.set_abilities(machine, abilities);
+  }
+  for (const char* job : {"j", "k"}) {
+    pool.commit(job,
+                [](pb::JobRow& row) { row.mutable_model()->add_features(pb::FEATURE_GENERATION); });
+    pool.want(job, 9);
+  }
+  pool.loans.plan("a", "k");
+  pool.loans.plan("b", "j");
+  EXPECT_EQ(next(pool), "a:k b:k");
 }
 
 }  // namespace

@@ -37,7 +37,8 @@ std::string pick(const Situation& pool, const pb::JobRow& job, bool with_stores,
   return std::get<0>(best) && !may_store ? "" : std::get<2>(best);
 }
 
-Pairs slow_loans(const Situation& pool, bool with_stores) {
+// Which of a researcher's jobs gets a machine is partly random, so the twin follows `chosen` there.
+Pairs slow_loans(const Situation& pool, bool with_stores, const Pairs& chosen) {
   Pairs loans;
   Names taken;
   auto have = lent_by_researcher(pool);
@@ -52,8 +53,11 @@ Pairs slow_loans(const Situation& pool, bool with_stores) {
       if (machine.empty()) continue;
       best = std::min(best, std::tuple{have[row.researcher()], lent, id, machine});
     }
-    const auto& [fewest, lent, job, machine] = best;
-    if (job.empty()) return loans;
+    const auto& [fewest, lent, due, machine] = best;
+    if (due.empty()) return loans;
+    const std::string job = chosen.at(loans.size()).second;
+    EXPECT_EQ(pool.jobs.at(job).row.researcher(), pool.jobs.at(due).row.researcher());
+    EXPECT_LT(pool.loans.lent(job).size() + more[job], pool.loans.wants(job));
     loans.emplace_back(machine, job);
     taken.insert(machine);
     ++more[job];
@@ -160,7 +164,7 @@ TEST(LendingTwins, ChooseTheSameMachinesInTheSameOrder) {
       for (const auto& [machine, job] : next_loans(pool.situation(), with_stores)) {
         loans.emplace_back(machine, job);
       }
-      ASSERT_EQ(loans, slow_loans(pool.situation(), with_stores));
+      ASSERT_EQ(loans, slow_loans(pool.situation(), with_stores, loans));
       for (const auto& [machine, job] : loans) pool.loans.lend(machine, job);
       pool.loans.check();
       for (const auto& [machine, node] : pool.nodes.all()) {

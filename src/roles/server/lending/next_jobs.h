@@ -2,15 +2,17 @@
 
 #include <vector>
 
+#include "base/rng.h"
 #include "roles/server/lending/lending.h"
 
 namespace muster::roles::server {
 
-// Chooses the next job of busy machines that have none, so that they can fetch its model early.
+// Chooses the next job of busy machines, so that they can fetch its model and a coordinator can
+// build its requests in time. Returns only the plans that change; an empty job ends a plan.
 //
-// The candidates are the same researcher's jobs without a machine, oldest first, as in a sweep.
-// Each gets enough machines for its votes before the next gets any, and further machines are spread
-// evenly. A model is therefore loaded on few machines, and no job waits for its second voter.
-[[nodiscard]] std::vector<NextLoan> plan_next_jobs(const Situation& pool);
+// The candidates are the same researcher's jobs whose VotingGroup has a place, queued ones
+// included. A machine keeps its place. Machines that find none are spread evenly over the jobs
+// without a machine.
+[[nodiscard]] std::vector<NextLoan> plan_next_jobs(const Situation& pool, const Rng& rng = Rng(0));
 
 }  // namespace muster::roles::server

@@ -144,13 +144,17 @@ pb::JobRow next_run(const std::string& job, const pb::JobRow& before, const pb::
   row.set_job(job);
   row.set_state(pb::JOB_STATE_RUNNING);
   row.set_accepted_at_ms(submit.received_at_ms());
-  row.set_reason("waiting for a coordinator");
-  row.set_cause(to_string(Cause::kNoCoordinator));
+  wait_for_coordinator(row);
   request.clear_directory_pin();
   *row.mutable_model() = pin;
   row.mutable_model()->set_typed_name(request.typed_name());
   *row.mutable_request() = std::move(request);
   return row;
+}
+
+void wait_for_coordinator(pb::JobRow& row) {
+  row.set_reason("waiting for a coordinator");
+  row.set_cause(to_string(Cause::kNoCoordinator));
 }
 
 pb::JobRow assigned(pb::JobRow row, const std::string& coordinator, uint64_t epoch) {

@@ -25,6 +25,8 @@ bool began(const pb::JobRow& row, const pb::Submit& submit);
 // before it, empty if there was none. Nobody has it yet.
 pb::JobRow next_run(const std::string& job, const pb::JobRow& before, const pb::Submit& submit,
                     pb::JobRequest request, const pb::ModelPin& pin);
+// Sets the reason of a run that is ready to be assigned.
+void wait_for_coordinator(pb::JobRow& row);
 // Under an epoch above all before. The row remembers who had it under which, the latest few.
 pb::JobRow assigned(pb::JobRow row, const std::string& coordinator, uint64_t epoch);
 // As its coordinator says.

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/name_key.h"
 #include "base/probe.h"
+#include "roles/server/state/job_row.h"
 #include "wire/job_state.h"
 #include "wire/records/run_key.h"
 
@@ -65,6 +66,16 @@ bool JobTable::note_progress(const std::string& id, const pb::JobProgress& progr
   row.set_reason(progress.reason());
   row.set_cause(progress.cause());
   return changed;
+}
+
+bool JobTable::set_queued(const std::string& id, const WaitReason& reason) {
+  Job& job = jobs_.at(id);
+  if (reason.text.empty() && job.is_queued()) wait_for_coordinator(job.row);
+  job.turn = reason.text.empty() ? Job::Turn::kAdmitted : Job::Turn::kQueued;
+  if (!job.is_queued() || job.row.reason() == reason.text) return false;
+  job.row.set_reason(reason.text);
+  job.row.set_cause(to_string(reason.cause));
+  return true;
 }
 
 std::string JobTable::lose_coordinator(Instant now, const std::string& id,

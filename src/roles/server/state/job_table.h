@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cause.h"
 #include "roles/server/state/pending.h"
 #include "roles/server/state/tenure.h"
 
@@ -42,6 +43,14 @@ class JobTable {
     // Why that could not be committed the last time; empty: it could, or was only asked for.
     std::string cannot_write;
     Tenure tenure;
+    enum class Turn { kUndecided, kQueued, kAdmitted };
+    Turn turn = Turn::kUndecided;
+
+    // See lending/job_queue.h. A queued job's row has the reason, which is not written.
+    [[nodiscard]] bool is_queued() const { return turn == Turn::kQueued; }
+    [[nodiscard]] bool is_admitted() const {
+      return turn == Turn::kAdmitted || !row.assignments().empty() || !row.coordinator().empty();
+    }
   };
 
   explicit JobTable(WriteIds& ids) : pending_(ids) {}
@@ -71,6 +80,9 @@ class JobTable {
   bool note_progress(const std::string& id, const pb::JobProgress& progress);
   // Its line has closed; `instance` is its process. Returns the machine.
   std::string lose_coordinator(Instant now, const std::string& id, const std::string& instance);
+  // Keeps the job in the queue, or admits it if the text is empty. Returns whether it is queued for
+  // a new reason.
+  bool set_queued(const std::string& id, const WaitReason& reason);
   // It left while it was assigned.
   void clear_coordinator(const std::string& id) { jobs_.at(id).row.clear_coordinator(); }
   Tenure& tenure(const std::string& id) { return jobs_.at(id).tenure; }

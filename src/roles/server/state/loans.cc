@@ -59,6 +59,7 @@ void Loans::lend(const std::string& machine, const std::string& job) {
   lent.job = job;
   next_jobs_.erase(machine);
   jobs_[job].lent.insert(machine);
+  ++jobs_[job].times_lent;
   idle_.erase(machine);
   moved_ = true;
 }
@@ -86,6 +87,8 @@ std::vector<std::string> Loans::want(const std::string& job, const pb::WantWorke
   changed_ |= is_news;
   moved_ |= is_news;
   wish.wants = want.count();
+  wish.stage = std::max(wish.stage, wish.wants > 0 ? Stage::kComputing : Stage::kReading);
+  wish.late = {want.late().begin(), want.late().end()};
   wish.released = std::move(released);
   std::vector<std::string> given_back;
   for (const std::string& machine : wish.released) {
@@ -98,6 +101,7 @@ std::vector<std::string> Loans::want(const std::string& job, const pb::WantWorke
 
 void Loans::stop_wanting(const std::string& job) {
   moved_ |= std::exchange(jobs_[job].wants, 0) != 0;
+  jobs_[job].stage = Stage::kBuilding;
 }
 
 bool Loans::recall(const std::string& job, const std::set<std::string>& machines) {

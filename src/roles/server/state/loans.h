@@ -53,6 +53,19 @@ class Loans {
 
   // ---- Jobs.
 
+  // How far its present coordinator is: it has not asked for machines yet, has only asked for none,
+  // or has wanted some.
+  enum class Stage { kBuilding, kReading, kComputing };
+  [[nodiscard]] Stage stage(const std::string& id) const { return job(id).stage; }
+  [[nodiscard]] size_t times_lent(const std::string& id) const { return job(id).times_lent; }
+  [[nodiscard]] const std::set<std::string>& released(const std::string& id) const {
+    return job(id).released;
+  }
+  // As in pb::WantWorkers.
+  [[nodiscard]] bool is_late(const std::string& id, const std::string& machine) const {
+    return job(id).late.contains(machine);
+  }
+
   // What is to be given back when its leases end, from now on. Whether that is news.
   bool recall(const std::string& job, const std::set<std::string>& machines);
   [[nodiscard]] const std::set<std::string>& recalled(const std::string& job) const;
@@ -97,7 +110,9 @@ class Loans {
   };
   struct Job {
     uint32_t wants = 0;
-    std::set<std::string> lent;
+    Stage stage = Stage::kBuilding;
+    size_t times_lent = 0;
+    std::set<std::string> lent, late;
     std::set<std::string> released;              // Whether they were lent to it or not.
     std::set<std::string> recalled;              // Some may be lent to it no more.
     std::map<std::string, Instant> lent_before;  // Whose line closed lately, and when.

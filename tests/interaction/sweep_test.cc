@@ -1,0 +1,142 @@
+// Sweeps in a simulated pool: how often models are loaded, and how many jobs a coordinator holds.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "sim/world/stand_in_tasks.h"
+#include "sim/world/world.h"
+#include "wire/envelope.h"
+#include "wire/job_state.h"
+
+namespace muster::sim {
+namespace {
+
+class SimulatedSweep : public testing::Test, private Observer {
+ protected:
+  static constexpr int kItems = 10, kLoadSeconds = 2;  // An item takes a second.
+
+  // One worker for each entry.
+  void start(const std::vector<std::string>& owners) {
+    world_.freeze = stand_in_tasks;
+    world_.freezing = seconds(1);
+    world_.lines.weather = {.least_delay = milliseconds(2), .jitter = milliseconds(2)};
+    world_.lines.to_client = [](const std::string&, const pb::Envelope&) {};
+    world_.start(world_.add("server", pb::ROLE_FLAG_UNSPECIFIED));
+    world_.start(world_.add("c", pb::ROLE_FLAG_COORDINATOR));
+    for (size_t i = 0; i < owners.size(); ++i) {
+      Node& node = world_.add("w" + std::to_string(i), pb::ROLE_FLAG_AUTO);
+      node.owner = owners[i];
+      node.engine.model_class = {.name = "exact"};
+      node.engine.loading = seconds(kLoadSeconds);
+      world_.start(node);
+    }
+    pass(seconds(20));
+  }
+  void pass(Duration time) { world_.agenda.run_until(world_.now() + time); }
+
+  void submit(size_t checkpoints, uint32_t votes = 2, const std::string& name = "ORG/step") {
+    for (size_t i = 0; i < checkpoints; ++i) {
+      pb::Envelope envelope = wire::envelope_to_server();
+      envelope.mutable_submit()->set_received_at_ms(static_cast<int64_t>(++submitted_));
+      pb::JobRequest& request = *envelope.mutable_submit()->mutable_request();
+      request.set_model(name + std::to_string(i));
+      request.add_tasks("tinyMMLU");
+      request.set_limit(kItems);
+      request.set_redundancy(votes);
+      world_.lines.ask_server("researcher", envelope);
+      pass(milliseconds(10));
+    }
+  }
+
+  // Returns the simulated seconds until all jobs have ended.
+  double finish() {
+    const Instant begun = world_.now();
+    while (ended_.size() < submitted_ && world_.agenda.run_next(begun + seconds(2000))) {
+    }
+    EXPECT_EQ(ended_.size(), submitted_);
+    RecordProperty("loads", static_cast<int>(loads_));
+    RecordProperty("most_assigned", static_cast<int>(most_assigned_));
+    RecordProperty("seconds", static_cast<int>(to_seconds(world_.now() - begun)));
+    return to_seconds(world_.now() - begun);
+  }
+
+  World world_{1, *this};
+  size_t submitted_ = 0, loads_ = 0, most_assigned_ = 0;
+  std::set<std::string> assigned_, ended_, done_;
+  std::map<std::string, std::set<std::string>> groups_;  // Workers, by job.
+
+ private:
+  void on_send(const Node& node, const pb::Envelope& envelope) override {
+    if (!envelope.has_ready()) return;
+    const std::string& job = envelope.ready().key().job();
+    if (std::exchange(loaded_[node.name], job) != job) ++loads_;
+    groups_[job].insert(node.name);
+  }
+  void on_committed(const Node&, const roles::Change& change) override {
+    const auto* save = std::get_if<roles::SaveJob>(&change);
+    if (save == nullptr) return;
+    const pb::JobRow& row = save->row;
+    if (!row.coordinator().empty()) assigned_.insert(row.job());
+    most_assigned_ = std::max(most_assigned_, assigned_.size());
+    if (!wire::is_over(row.state())) return;
+    assigned_.erase(row.job());
+    ended_.insert(row.job());
+    if (row.state() == pb::JOB_STATE_DONE) done_.insert(row.job());
+  }
+
+  std::map<std::string, std::string> loaded_;  // Jobs, by worker.
+};
+
+// The first and the last checkpoints also get the machines that would otherwise idle.
+TEST_F(SimulatedSweep, LoadsEachCheckpointAboutOncePerVote) {
+  start({"", "", "", ""});
+  submit(8);
+  EXPECT_LT(finish(), 1.25 * 4 * (kItems + kLoadSeconds));
+  EXPECT_EQ(done_.size(), 8u);
+  EXPECT_LE(loads_, 20u);
+}
+
+TEST_F(SimulatedSweep, ALongOneHasFewJobsAssignedAndChangingGroupsOfDistinctOwners) {
+  start({"ann", "ann", "bob", "bob"});
+  submit(30);
+  EXPECT_LT(finish(), 1.25 * 15 * (kItems + kLoadSeconds));
+  EXPECT_EQ(done_.size(), 30u);
+  EXPECT_LE(loads_, 66u);
+  EXPECT_LE(most_assigned_, 10u);
+  std::set<std::set<std::string>> pairs;
+  for (const auto& [job, group] : groups_) {
+    if (group.size() == 2) pairs.insert(group);
+  }
+  EXPECT_EQ(pairs.size(), 4u);
+  for (const auto& pair : pairs)
+    EXPECT_NE(world_.node(*pair.begin()).owner, world_.node(*pair.rbegin()).owner);
+}
+
+TEST_F(SimulatedSweep, WithOneVoteNoMachineWaitsForAPartner) {
+  start({"", "", ""});
+  submit(10, 1);
+  EXPECT_LT(finish(), 4 * (kItems + kLoadSeconds));
+  EXPECT_LE(loads_, 14u);
+}
+
+TEST_F(SimulatedSweep, OutlastsMissingModelsAndCrashes) {
+  start({"", "", "", ""});
+  submit(4, 2, "ORG/nobody-has");
+  submit(10);
+  for (const char* name : {"server", "c", "w3"}) {
+    pass(seconds(12));
+    world_.kill(world_.node(name));
+    pass(seconds(1));
+    world_.start(world_.node(name));
+  }
+  finish();
+  EXPECT_EQ(done_.size(), 10u);
+}
+
+}  // namespace
+}  // namespace muster::sim
