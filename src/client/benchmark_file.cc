@@ -11,9 +11,12 @@
 #include "eval/files/limits.h"
 #include "eval/tasks/item_flaws.h"
 #include "host/tasks/parquet_rows.h"
+#include "wire/job_limits.h"
 
 namespace muster::client {
 namespace {
+
+static_assert(eval::files::kMaxItemBytes == wire::kMaxItemTextBytes);
 
 namespace files = eval::files;
 

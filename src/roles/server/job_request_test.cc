@@ -8,6 +8,8 @@
 #include <functional>
 #include <limits>
 
+#include "wire/model/capabilities.h"
+
 namespace muster::roles::server {
 namespace {
 
@@ -189,6 +191,14 @@ TEST(JobRequest, TasksDecideTheLookUpAndTheEngine) {
   EXPECT_EQ(pin_for_tasks(request).native_obstacle(), "");
   request.add_kinds(pb::REQUEST_KIND_GENERATE);
   EXPECT_EQ(pin_for_tasks(request).native_obstacle(), compat::kNotForRelease1);
+}
+
+TEST(JobRequest, SectionsOfAManifestAreRequiredOfTheCoordinatorButNotOfEngines) {
+  pb::JobRow row;
+  row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
+  *row.mutable_model() = pin_for_tasks(row.request());
+  EXPECT_TRUE(wire::needs_of(row).features.test(pb::FEATURE_MANIFEST_SECTIONS));
+  EXPECT_FALSE(wire::needs_of(row.model()).features.test(pb::FEATURE_MANIFEST_SECTIONS));
 }
 
 }  // namespace

@@ -402,6 +402,20 @@ TEST_P(PagedRunsTest, DroppedPagesLeaveAnswersAndSaySo) {
   EXPECT_EQ(of_run("/files/samples/piqa.jsonl")["status"], 410);
 }
 
+TEST_P(PagedRunsTest, CountedSamplesShowThePromptOfTheirDocument) {
+  std::vector<eval::Document> documents(3, secret_sum());
+  documents[1].context = "Second?";
+  documents[2].context = std::string(wire::kMostPageBytes, 'x');
+  eval::TaskData task = task_with("gsm8k", documents);
+  for (eval::Item& item : task.items.edit()) item.requests[0].generation.do_sample = true;
+  task.items = task.items.repeated(2);
+  save(done_run(kFirst), {{task, generated("#### 18")}});
+  for (size_t number = 0; number < 6; ++number) {
+    const Json item = of_run("/items/gsm8k/" + std::to_string(number));
+    EXPECT_TRUE(get_or_null(item, "prompt") == documents[number / 2].context) << number;
+  }
+}
+
 TEST_P(PagedRunsTest, ASearchReadsALimitedNumberOfPagesAndContinues) {
   eval::Document large = secret_question();
   large.doc["padding"] = std::string(wire::kMostPageBytes / 2, 'x');  // One item per page.

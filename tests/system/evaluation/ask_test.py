@@ -163,6 +163,7 @@ class WithoutTls(AskTest):
         items, path = make_items(60), self.path("items.jsonl")
         for item in items[:8]:
             item["doc"] = "x" * 200_000  # So that a task spans several pages.
+        items[8]["doc"] = "y" * 5_000_000  # It needs a page of several parts, and a temporary file.
         with open(path, "w") as file:
             file.write(lines_of(items))
 
