@@ -1,6 +1,8 @@
 #include "web/http/compression.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "web/http/gzip.h"
 
@@ -22,6 +24,19 @@ bool is_worth_it(const Reply& reply) {
          !is_packed(reply);
 }
 
+void compress_pieces(Reply& reply) {
+  reply.next = [next = std::move(reply.next),
+                gzip = std::make_shared<Gzip>(1)]() mutable -> Result<std::string> {
+    if (!gzip) return std::string();
+    while (gzip->packed_bytes() == 0) {
+      MUSTER_TRY(const std::string piece, next());
+      if (piece.empty()) return std::exchange(gzip, nullptr)->finish();
+      gzip->add(piece);
+    }
+    return gzip->take();
+  };
+}
+
 }  // namespace
 
 bool can_unpack(const Request& request) {
@@ -36,9 +51,10 @@ void pack(Reply& reply) {
 }
 
 void compress(const Request& request, Reply& reply) {
-  if (!is_worth_it(reply)) return;
+  if (!reply.next && !is_worth_it(reply)) return;
   reply.fields.emplace_back("Vary", "Accept-Encoding");
   if (!can_unpack(request)) return;
+  if (reply.next) compress_pieces(reply);
   pack(reply);
   reply.body = reply.packed;
   reply.fields.emplace_back("Content-Encoding", "gzip");

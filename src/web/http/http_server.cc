@@ -22,10 +22,12 @@
 
 #include "base/byte_size.h"
 #include "base/digest.h"
+#include "base/guarded.h"
 #include "base/lower_case.h"
 #include "base/network.h"
 #include "io/listening_socket.h"
 #include "web/http/client.h"
+#include "web/http/turn.h"
 
 namespace muster::web {
 namespace {
@@ -39,6 +41,7 @@ using Parser = http::request_parser<http::string_body>;
 
 constexpr unsigned kHttp11 = 11;
 constexpr int kBadRequest = 400, kTooLarge = 413, kHeadTooLarge = 431, kFault = 500, kBusy = 503;
+constexpr int kUnprocessable = 422;
 
 // So much of what still comes behind the last answer is read, for so long, and dropped.
 constexpr size_t kMostDroppedBytes = 4 << 20;
@@ -63,9 +66,10 @@ std::string head_of(const Reply& reply, const Ending& ending) {
   head.append(words.data(), words.size());
   for (const auto& [name, value] : reply.fields) head += "\r\n" + name + ": " + value;
   if (!reply.type.empty()) head += "\r\nContent-Type: " + reply.type;
+  const bool is_chunked = reply.write || reply.next;
   const bool has_length =
-      !reply.events && !reply.write && reply.status != 204 && reply.status != 304;
-  if (reply.write) head += "\r\nTransfer-Encoding: chunked";
+      !reply.events && !is_chunked && reply.status != 204 && reply.status != 304;
+  if (is_chunked) head += "\r\nTransfer-Encoding: chunked";
   if (has_length) head += "\r\nContent-Length: " + std::to_string(length_of(reply));
   if (ending.closes) head += "\r\nConnection: close";
   return head + "\r\n\r\n";
@@ -87,6 +91,7 @@ Request to_request(Parser& parser, Target target) {
 // What an answer counts for while it waits to be read. A small one counts for nothing: there is one
 // a connection at most.
 size_t large_bytes(const Reply& reply) {
+  if (reply.next) return HttpServer::kSourceBytes;
   const size_t bytes = reply.body ? reply.body->size() : 0;
   return bytes > HttpServer::kSmallBytes ? bytes : 0;
 }
@@ -489,12 +494,66 @@ class HttpServer::Running {
     try {
       Reply reply = handlers_.answer(request);
       if (reply.write && !takes_pieces) write_whole(reply);
+      if (reply.next && !takes_pieces) return collected(std::move(reply), request.id);
       return reply;
     } catch (const std::exception& error) {
       handlers_.on_fault("request " + request.id + ": " + error.what());
       return refused(kFault, "An internal error occurred. The website's log has the details.",
                      request.id);
     }
+  }
+
+  Reply collected(Reply reply, const std::string& id) {
+    const auto turn = take_turn(collecting_);
+    if (!turn) return refused(kBusy, "Another file is being written. Try again in a moment.", id);
+    const auto next = std::exchange(reply.next, {});
+    for (std::string body; body.size() <= kMaxCollectedBytes;) {
+      std::string piece;
+      if (!pull_piece(next, piece))
+        return refused(kFault, "The file cannot be read. The website's log has the details.", id);
+      if (piece.empty()) {
+        reply.body = std::make_shared<const std::string>(std::move(body));
+        return reply;
+      }
+      body += piece;
+    }
+    return refused(kUnprocessable,
+                   "Over HTTP/1.0, a file is limited to " +
+                       format_bytes(kMaxCollectedBytes, ByteUnits::kBinary) +
+                       ". Use HTTP/1.1, also between a proxy and the website.",
+                   id);
+  }
+
+  // Runs on a worker. False after an error, which it logs.
+  bool pull_piece(const std::function<Result<std::string>()>& next, std::string& piece) {
+    auto made = guarded(next);
+    if (!made) {
+      handlers_.on_fault("a response was interrupted: " + made.error().message);
+      return false;
+    }
+    piece = *std::move(made);
+    return true;
+  }
+
+  // No worker waits for a slow reader. After an error the last chunk is missing, which the reader
+  // notices.
+  template <typename Stream>
+  asio::awaitable<bool> send_pulled(Stream& stream, const Reply& reply, const std::string& client) {
+    std::string piece;
+    auto work = [this, &reply, &piece]() -> asio::awaitable<bool> {
+      co_return pull_piece(reply.next, piece);
+    };
+    bool goes_on = true;
+    do {
+      goes_on = co_await asio::co_spawn(workers_.get_executor(), work, asio::use_awaitable);
+      const Share unsent(unsent_, client, piece.size());
+      for (size_t sent = 0; goes_on && sent < piece.size(); sent += kPieceBytes) {
+        const std::string_view part = std::string_view(piece).substr(sent, kPieceBytes);
+        goes_on = co_await send_chunk(stream, part);
+      }
+    } while (goes_on && !piece.empty());
+    if (goes_on) goes_on = co_await send_chunk(stream, "");
+    co_return goes_on;
   }
 
   // Without a client: it is small, and counts for nobody.
@@ -515,6 +574,8 @@ class HttpServer::Running {
       goes_on = co_await send(stream, asio::buffer(body.substr(sent, kPieceBytes)));
     }
     if (goes_on && reply.file && !ending.is_head) goes_on = co_await send_file(stream, *reply.file);
+    if (goes_on && reply.next && !ending.is_head)
+      goes_on = co_await send_pulled(stream, reply, unsent.address());
     if (goes_on && written) goes_on = co_await send_written(stream, *written);
     if (written) written->leave();
     co_return goes_on;
@@ -634,6 +695,7 @@ class HttpServer::Running {
   const std::vector<std::string> proxies_;
   // Before `io_`, since shares may end with that.
   Quota open_{kConnections, proxies_}, unsent_{kUnsentBytes, proxies_};
+  const std::shared_ptr<std::atomic_flag> collecting_ = std::make_shared<std::atomic_flag>();
   std::mt19937_64 ids_{std::random_device()()};
   size_t waiting_ = 0, under_way_ = 0, turned_away_ = 0;
   std::unordered_set<EventQueue*> streams_;

@@ -37,6 +37,10 @@ class HttpServer {
   static constexpr Quota::Bounds kUnsentBytes{.in_all = 64 << 20, .of_a_network = 16 << 20};
   static constexpr std::chrono::seconds kPatience{30}, kLastWords{1};
   static constexpr size_t kPieceBytes = 1 << 20;
+  // The source of a Reply::next counts as this many unsent bytes, beside its current piece.
+  static constexpr size_t kSourceBytes = 2 << 20;
+  // HTTP/1.0 cannot show that a stream broke, so such a body is collected first, one at a time.
+  static constexpr size_t kMaxCollectedBytes = 48 << 20;
   // On a stream without events "alive" is one: who hears nothing knows that the line is cut.
   static constexpr std::chrono::seconds kSignOfLife{5};
 

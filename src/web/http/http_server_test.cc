@@ -79,6 +79,8 @@ class HttpServerTest : public testing::Test {
     if (what == "file") return lines_of_file();
     if (what == "written" || what == "breaks") return written(what == "breaks");
     if (what == "much") return {.type = "text/plain", .write = write_much()};
+    if (what == "pulled" || what == "torn") return pulled(2, "piece", what == "torn");
+    if (what == "endless") return pulled(SIZE_MAX, std::string(1 << 20, 'x'), false);
     if (what == "events") return {.type = "text/event-stream", .events = events_};
     return text("else");
   }
@@ -92,6 +94,14 @@ class HttpServerTest : public testing::Test {
       send("two");
     };
     return {.type = "text/plain", .write = write};
+  }
+
+  static Reply pulled(size_t count, std::string piece, bool breaks) {
+    return {.next = [count, text = std::move(piece), breaks]() mutable -> Result<std::string> {
+      if (count-- > 0) return text;
+      if (breaks) return fail(Code::kDisk, "it broke");
+      return std::string();
+    }};
   }
 
   // More than the system takes of it while nobody reads.
@@ -157,6 +167,26 @@ TEST_F(HttpServerTest, WhatBreaksWhileItIsWrittenIsCutOff) {
   released_.set_value();
   EXPECT_THAT(ask("GET /breaks HTTP/1.1\r\n\r\n"), EndsWith("5\r\none, \r\n"));
   EXPECT_THAT(faults_, testing::ElementsAre(HasSubstr("it broke")));
+}
+
+TEST_F(HttpServerTest, AStreamThatBreaksNeverLooksComplete) {
+  EXPECT_THAT(ask("GET /pulled HTTP/1.1\r\n\r\n"), EndsWith("5\r\npiece\r\n0\r\n\r\n"));
+  EXPECT_THAT(ask("GET /pulled HTTP/1.0\r\n\r\n"),
+              EndsWith("Content-Length: 10\r\nConnection: close\r\n\r\npiecepiece"));
+  EXPECT_THAT(ask("GET /torn HTTP/1.1\r\n\r\n"), EndsWith("5\r\npiece\r\n"));
+  EXPECT_THAT(faults_, testing::ElementsAre(HasSubstr("it broke")));
+  EXPECT_THAT(ask("GET /torn HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 500"));
+  EXPECT_THAT(ask("GET /endless HTTP/1.0\r\n\r\n"), HasSubstr("limited to 48"));
+}
+
+TEST_F(HttpServerTest, SlowReadersOfStreamsHoldNoWorker) {
+  std::vector<std::unique_ptr<Visitor>> slow;
+  while (slow.size() <= HttpServer::kWorkers) {
+    slow.push_back(std::make_unique<Visitor>(server_->port()));
+    slow.back()->say("GET /endless HTTP/1.1\r\n\r\n");
+    EXPECT_THAT(slow.back()->hear("xxx"), StartsWith("HTTP/1.1 200"));
+  }
+  EXPECT_THAT(ask("GET / HTTP/1.1\r\n\r\n"), EndsWith("start"));
 }
 
 TEST_F(HttpServerTest, WhoTakesNoPiecesGetsTheWhole) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/file.h"
+#include "base/result.h"
 #include "web/http/event_queue.h"
 
 namespace muster::web {
@@ -21,7 +22,7 @@ struct FilePart {
 // Hands the next piece of a body on; none is empty.
 using SendPiece = std::function<void(std::string piece)>;
 
-// What is answered. Of `body`, `events`, `file` and `write` one is used.
+// What is answered. Of `body`, `events`, `file`, `write` and `next` one is used.
 struct Reply {
   int status = 200;
   std::string type;  // Of the body; empty: there is none.
@@ -34,6 +35,9 @@ struct Reply {
   // Writes the body while what is written is sent. Called once at most, on a worker, and to its end
   // however slowly somebody reads; what it throws cuts the answer off.
   std::function<void(const SendPiece&)> write;
+  // Returns the next piece of a body of any size, or "" after the last. It is called on a worker,
+  // and only when the previous piece has been sent. An error cuts the response off.
+  std::function<Result<std::string>()> next;
   std::vector<std::pair<std::string, std::string>> fields;
   bool was_ready = false;  // Before it was asked for (KeptReplies).
 };
