@@ -6,6 +6,7 @@
 #include "eval/model_name.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/sampled_tasks.h"
+#include "wire/results/partial_result.h"
 #include "wire/route.h"
 
 namespace muster::client {
@@ -65,9 +66,11 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
   return files;
 }
 
-Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
-                                     const pb::JobRow& row) {
-  if (wire::route_of(row).scored_by != wire::ScoredBy::kClient) return row;
+Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
+                                    const pb::JobRow& row) {
+  if (wire::route_of(row).scored_by != wire::ScoredBy::kClient ||
+      wire::scores_of(row).tasks().empty())
+    return ScoredRun{.row = row};
   MUSTER_TRY_STATUS(check_has_lm_eval("job " + row.job() + " is scored by its submitter"));
   auto scored = score_and_report(pool, local_settings(options), row);
   if (scored) return scored;

@@ -35,8 +35,14 @@ Result<std::vector<eval::TaskData>> complete_files(const LocalLmEval& options,
                                                    const pb::JobRequest& request,
                                                    std::vector<eval::TaskData> files);
 
-// If the finished run is built locally, this scores it and reports the scores to the pool.
-Result<pb::JobRow> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
-                                     const pb::JobRow& row);
+struct ScoredRun {
+  pb::JobRow row;
+  std::vector<pb::ItemScores> item_scores;  // Those that the pool does not store.
+};
+
+// If the ended run is built locally, this scores its finished tasks. It reports the scores to the
+// pool if all are complete. Otherwise the row is not done, and has them in `partial`.
+Result<ScoredRun> score_local_tasks(PoolClient& pool, const LocalLmEval& options,
+                                    const pb::JobRow& row);
 
 }  // namespace muster::client

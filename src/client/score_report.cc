@@ -1,15 +1,19 @@
 #include "client/score_report.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
 #include "base/disk/spool.h"
+#include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
 #include "host/scores/lm_eval_scorer.h"
 #include "host/scores/score_job.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/results/merge_scores.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/report.h"
 #include "wire/score_limits.h"
 #include "wire/wide_job.h"
@@ -100,23 +104,58 @@ Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
   return send_report(pool, row, call);
 }
 
-Result<std::vector<roles::Responses>> read_settled(PoolClient& pool, const pb::JobRow& row,
+Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
                                                    const eval::TaskData& task) {
   std::vector<roles::Responses> settled;
   roles::TextStore texts;
-  while (settled.size() < task.items.size()) {
-    MUSTER_TRY(const pb::ItemChunk chunk, through_outage(pool, [&] {
-                 return pool.answers(row.job(), row.run(), task.task,
-                                     static_cast<uint32_t>(settled.size()));
-               }));
-    if (chunk.first() != settled.size() || chunk.results().empty()) {
-      return fail(Code::kDataLoss, "the server lacks answers of " + task.task + "; use --force");
-    }
-    for (const pb::ItemResult& item : chunk.results())
-      texts.store(settled.emplace_back(item.responses().begin(), item.responses().end()));
+  for (size_t number = 0; number < task.items.size(); ++number) {
+    const size_t requests = task.items.read(number, eval::Detail::kScoring).requests.size();
+    MUSTER_TRY(const pb::ItemResult* item, answers.at(number, requests));
+    texts.store(settled.emplace_back(item->responses().begin(), item->responses().end()));
     MUSTER_TRY_STATUS(move_to_spool(texts.take_batch()));
   }
   return settled;
+}
+
+// Scores the tasks in which every item is settled or has failed.
+Result<host::JobEvaluation> score_finished_tasks(PoolClient& pool,
+                                                 const host::LmEvalSettings& lm_eval,
+                                                 const pb::JobRow& row) {
+  const auto tasks = std::make_shared<roles::FrozenTasks>();
+  const auto responses = std::make_shared<roles::SettledResponses>();
+  roles::Evaluate command{.tasks = tasks, .responses = responses, .row = row};
+  MUSTER_TRY(*tasks, read_job_tasks(pool, row, ""));
+  MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
+  std::map<std::string, std::string> causes;
+  for (const pb::TaskResult& task : wire::scores_of(row).tasks())
+    causes[task.task()] = task.incomplete().cause();
+  for (const eval::TaskData& task : *tasks) {
+    const auto finished = causes.find(task.task);
+    responses->emplace_back();
+    command.causes.emplace_back();
+    if (finished == causes.end()) continue;
+    command.causes.back() = finished->second;
+    MUSTER_TRY(responses->back(), read_settled(run.answers(task.task), task));
+  }
+  return host::score_job(command, host::lm_eval_scorer(lm_eval, row));
+}
+
+ScoredRun with_partial_scores(pb::JobRow row, host::JobEvaluation evaluation) {
+  if (row.has_result()) row.mutable_partial()->Swap(row.mutable_result());
+  row.clear_result();
+  std::map<std::string, const pb::TaskResult*> scores;
+  for (const pb::TaskResult& task : evaluation.result.tasks()) scores[task.task()] = &task;
+  for (pb::TaskResult& task : *row.mutable_partial()->mutable_tasks()) {
+    if (const auto found = scores.find(task.task()); found != scores.end())
+      wire::merge_scores(*found->second, task);
+    task.set_reported(true);
+    if (row.state() != pb::JOB_STATE_DONE || !task.has_incomplete()) continue;
+    row.set_state(pb::JOB_STATE_FAILED);
+    row.set_reason(task.incomplete().cause() +
+                   ". The job keeps its answers, and the same command scores them again");
+  }
+  *row.mutable_partial()->mutable_groups() = evaluation.result.groups();
+  return {std::move(row), std::move(evaluation.items)};
 }
 
 }  // namespace
@@ -135,22 +174,16 @@ Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
   return send_evaluation(pool, row, evaluation, report.source, report.settings);
 }
 
-Result<pb::JobRow> score_and_report(PoolClient& pool, const host::LmEvalSettings& lm_eval,
-                                    const pb::JobRow& row) {
-  const auto tasks = std::make_shared<roles::FrozenTasks>();
-  const auto responses = std::make_shared<roles::SettledResponses>();
-  MUSTER_TRY(*tasks, read_job_tasks(pool, row, ""));
-  for (const eval::TaskData& task : *tasks) {
-    MUSTER_TRY(responses->emplace_back(), read_settled(pool, row, task));
-  }
-  MUSTER_TRY(const auto evaluation,
-             host::score_job({.tasks = tasks, .responses = responses, .row = row},
-                             host::lm_eval_scorer(lm_eval, row)));
+Result<ScoredRun> score_and_report(PoolClient& pool, const host::LmEvalSettings& lm_eval,
+                                   const pb::JobRow& row) {
+  MUSTER_TRY(auto evaluation, score_finished_tasks(pool, lm_eval, row));
+  if (row.state() != pb::JOB_STATE_DONE || !wire::incomplete_entries(evaluation.result).empty())
+    return with_partial_scores(row, std::move(evaluation));
   MUSTER_TRY_STATUS(
       send_evaluation(pool, row, evaluation, "lm-eval " + row.request().lm_eval().version(), {}));
   MUSTER_TRY(const pb::ItemsReply scored,
              through_outage(pool, [&] { return pool.items(row.job(), row.run()); }));
-  return scored.row();
+  return ScoredRun{.row = scored.row()};
 }
 
 }  // namespace muster::client

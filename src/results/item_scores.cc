@@ -53,7 +53,7 @@ Digest first_documents_digest(const pb::TaskResult& task, const eval::ItemList& 
   return eval::frozen_digest(documents);
 }
 
-Result<std::vector<double>> read_document_values(const ChunkReader& read,
+Result<std::vector<double>> read_document_values(const wire::ChunkReader& read,
                                                  const pb::TaskResult& task, uint32_t index,
                                                  size_t count) {
   const Error missing{Code::kDataLoss, "an item of " + task.task() + " has no stored value"};

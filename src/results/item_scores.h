@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,12 +9,10 @@
 #include "eval/item_list.h"
 #include "eval/scoring.h"
 #include "wire/pb.h"
+#include "wire/results/item_cursor.h"
 
 // Reads what a finished run stores about its items' scores.
 namespace muster::results {
-
-// Returns the chunk of a task's results that contains the item with this index.
-using ChunkReader = std::function<Result<pb::ItemChunk>(uint32_t item)>;
 
 // Whether the task's result defines its metrics, because lm-eval scored it or it has repeats.
 // Otherwise `scoring` does, and item_values() gives an item's values.
@@ -40,7 +37,7 @@ Digest first_documents_digest(const pb::TaskResult& task, const eval::ItemList& 
 
 // For each of the first `count` documents, the mean of its items' values[index]. It holds one chunk
 // at a time. Errors are those of `read`, or kDataLoss if a value is not stored.
-Result<std::vector<double>> read_document_values(const ChunkReader& read,
+Result<std::vector<double>> read_document_values(const wire::ChunkReader& read,
                                                  const pb::TaskResult& task, uint32_t index,
                                                  size_t count);
 

@@ -1,11 +1,13 @@
 #include "results/main_scores.h"
 
+#include <map>
 #include <utility>
 
 #include "base/digest.h"
 #include "results/run_settings.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -38,32 +40,32 @@ void hash_questions(const pb::JobRequest& request, const pb::TaskResult& task, H
   hasher.add_field(std::to_string(options.sampling_seed));
 }
 
-std::string key_of_score(const pb::JobRow& run, const std::vector<wire::OutlineEntry>& outline,
+std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::TaskResult*>& tasks,
                          const MainScore& score) {
   constexpr size_t kKeyDigits = 16;
   Hasher hasher;
   hasher.add_field(score.task.task());
   hasher.add_field(score.metric.name());
-  for (const wire::OutlineEntry& entry : outline) {
-    const std::string& name = entry.group ? entry.group->group() : entry.tasks.front()->task();
-    if (name != score.task.task()) continue;
-    for (const pb::TaskResult* task : entry.tasks) hash_questions(run.request(), *task, hasher);
-  }
+  for (const pb::TaskResult* task : tasks) hash_questions(run.request(), *task, hasher);
   return hasher.finish_sha256().hex().substr(0, kKeyDigits);
 }
 
 }  // namespace
 
 std::vector<MainScore> main_scores(const pb::JobRow& run) {
-  const std::vector<wire::OutlineEntry> outline = wire::result_outline(run.result());
+  std::map<std::string, std::vector<const pb::TaskResult*>> members;
+  for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(run))) {
+    auto& tasks = members[entry.group ? entry.group->group() : entry.tasks.front()->task()];
+    tasks.insert(tasks.end(), entry.tasks.begin(), entry.tasks.end());
+  }
   std::vector<MainScore> scores;
-  for (pb::TaskResult& task : wire::outermost_scores(run.result())) {
+  for (pb::TaskResult& task : wire::outermost_scores(wire::scores_of(run))) {
     const pb::Metric* main = wire::main_metric(task);
     MainScore& score = scores.emplace_back();
     score.metric = main != nullptr ? *main : task.metrics(0);
     score.task = std::move(task);
     score.settings = describe_settings(score_settings(run.request(), score.task));
-    score.key = key_of_score(run, outline, score);
+    score.key = key_of_score(run, members[score.task.task()], score);
   }
   return scores;
 }

@@ -7,7 +7,7 @@
 
 namespace muster::results {
 
-// The score that stands for a task or group of a finished run.
+// The score that stands for a complete task or group.
 struct MainScore {
   pb::TaskResult task;  // A group has the form of a task; see wire/results/group_scores.h.
   pb::Metric metric;

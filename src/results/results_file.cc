@@ -2,10 +2,12 @@
 
 #include "base/digest.h"
 #include "eval/model_name.h"
+#include "results/partial_json.h"
 #include "results/run_settings.h"
 #include "results/score_sections.h"
 #include "wire/job_options.h"
 #include "wire/model/option_values.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -77,14 +79,15 @@ void add_chat_settings(const pb::JobRequest& request, const Json& configs, Json&
 template <typename Value>
 Json by_task(const pb::JobRow& row, Value (pb::TaskResult::*field)() const) {
   Json values = Json::object();
-  for (const pb::TaskResult& task : row.result().tasks()) values[task.task()] = (task.*field)();
+  for (const pb::TaskResult& task : wire::scores_of(row).tasks())
+    values[task.task()] = (task.*field)();
   return values;
 }
 
 Json about_muster(const pb::JobRow& row) {
   Json votes = Json::object(), references = Json::object();
   Json tolerance = Json::object(), ties = Json::object(), task_notes = Json::object();
-  for (const auto& task : row.result().tasks()) {
+  for (const auto& task : wire::scores_of(row).tasks()) {
     references[task.task()] = Json::array();
     for (const std::string& name : task.numeric_classes()) references[task.task()].push_back(name);
     votes[task.task()] = {{"wanted", task.wanted_votes()},
@@ -97,7 +100,7 @@ Json about_muster(const pb::JobRow& row) {
     task_notes[task.task()] = task.note();
   }
   Json classes = Json::array();
-  for (const std::string& name : row.result().numeric_classes()) classes.push_back(name);
+  for (const std::string& name : wire::scores_of(row).numeric_classes()) classes.push_back(name);
   return {
       {"version", MUSTER_VERSION},
       {"job", row.job()},
@@ -106,7 +109,7 @@ Json about_muster(const pb::JobRow& row) {
       {"redundancy", row.request().adaptive() ? Json("auto") : Json(row.request().redundancy())},
       {"reference_classes", std::move(references)},
       {"classes", std::move(classes)},
-      {"note", row.result().note()},
+      {"note", wire::scores_of(row).note()},
       {"tolerance", std::move(tolerance)},
       {"ties", std::move(ties)},
       {"task_notes", std::move(task_notes)},
@@ -185,6 +188,7 @@ Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& co
   add_chat_settings(row.request(), configs, out);
   out["total_evaluation_time_seconds"] = std::to_string(wire::seconds_taken(row));
   out["muster"] = about_muster(row);
+  if (!row.has_result()) out["muster"]["partial"] = partial_json(row);
   return out;
 }
 

@@ -23,6 +23,7 @@ TypedNames typed_names(const pb::JobRow& row);
 // lm-eval's results file. Whatever lm-eval does not have is under "muster". `task_hashes` is empty,
 // as in lm-eval without --log_samples. `configs` has the entries of the run's manifest by task;
 // without one, a built-in task has the catalog's and an uploaded task a minimal one.
+// For a run that is not done, lm-eval's keys hold only the complete scores.
 Json results_json(const pb::JobRow& row, const TypedNames& names, const Json& configs = {});
 Json results_json(const pb::JobRow& row);
 

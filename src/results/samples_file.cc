@@ -1,13 +1,17 @@
 #include "results/samples_file.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/digest.h"
 #include "eval/documents_digest.h"
 #include "eval/metric.h"
+#include "eval/repeats.h"
 #include "eval/tasks/evaluate.h"
+#include "results/item_scores.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/partial_result.h"
 
 namespace muster::results {
 namespace {
@@ -22,12 +26,6 @@ std::vector<std::string> filters_of(const eval::Scoring& scoring, const pb::Task
     add(wire::split_metric_name(metric.name()).filter);
   if (filters.empty()) add("none");
   return filters;
-}
-
-// Whether an item is the last of its document. In an unscored upload, doc_id is only a label.
-bool ends_document(const eval::TaskData& task, const pb::TaskResult& result, size_t number) {
-  return result.evaluated_documents() == 0 || number + 1 == task.items.size() ||
-         task.items[number].doc_id != task.items[number + 1].doc_id;
 }
 
 const std::string& first_argument(const eval::Request& request) {
@@ -91,7 +89,7 @@ bool has_same_texts(const eval::Item& a, const eval::Item& b) {
 class SampleLine {
  public:
   SampleLine(const eval::TaskData& task, const pb::TaskResult& result, const std::string& filter,
-             const eval::Item& first)
+             const eval::Item& first, Hasher& task_hash)
       : task_(task),
         result_(result),
         filter_(filter),
@@ -100,15 +98,18 @@ class SampleLine {
               {"resps", Json::array()}, {"filtered_resps", Json::array()},
               {"filter", filter},       {"metrics", Json::array()}},
         values_(static_cast<size_t>(result.metrics_size())) {
-    line_.update(sample_hashes(first));
+    const Json hashes = sample_hashes(first);
+    for (const Json& hash : hashes) task_hash.add(hash.get<std::string>());
+    line_.update(hashes);
   }
 
-  // `answered` has a response for each of the item's requests.
-  void add(const eval::Item& item, const pb::ItemResult& answered) {
+  // `answered` is as wire::ItemCursor gives it.
+  void add(size_t number, const eval::Item& item, const pb::ItemResult& answered) {
     const std::vector<eval::Response> responses = wire::to_responses(answered.responses());
     const bool is_repeat = previous_ && has_same_texts(*previous_, item);
-    const size_t first = line_["resps"].size() - (is_repeat ? responses.size() : 0);
+    const size_t first = line_["resps"].size() - (is_repeat ? item.requests.size() : 0);
     previous_ = item;
+    if (responses.size() != item.requests.size()) return add_missing(number, item, first, answered);
     for (size_t i = 0; i < responses.size(); ++i) {
       const eval::Request& request = item.requests[i];
       add_response(first + i, request, response_json(request, responses[i]), answered);
@@ -124,6 +125,7 @@ class SampleLine {
 
   // The line with its end.
   std::string finish() {
+    if (!is_complete_) values_.clear();
     for (size_t i = 0; i < values_.size(); ++i) {
       const auto name = wire::split_metric_name(result_.metrics(static_cast<int>(i)).name());
       if (name.filter == filter_ && !values_[i].empty())
@@ -133,11 +135,22 @@ class SampleLine {
   }
 
  private:
+  // Its responses are null, so that the other samples of the document keep their positions.
+  void add_missing(size_t number, const eval::Item& item, size_t index,
+                   const pb::ItemResult& result) {
+    is_complete_ = false;
+    line_["missing"].push_back({{"item", number}, {"cause", result.failure()}});
+    for (const eval::Request& request : item.requests) {
+      if (request.generation.thinks()) line_["thinking"][index].push_back(nullptr);
+      add_response(index++, request, nullptr, result);
+    }
+  }
+
   void add_response(size_t index, const eval::Request& request, Json response,
                     const pb::ItemResult& answered) {
     line_["arguments"].emplace("gen_args_" + std::to_string(index), arguments_of(task_, request));
     line_["resps"][index].push_back(response);
-    if (request.kind == eval::Kind::kGenerate) {
+    if (request.kind == eval::Kind::kGenerate && !response.is_null()) {
       const auto text = response.get<std::string>();
       response = filter_answer(task_.scoring, result_, answered, filter_, text).value_or(text);
     }
@@ -171,53 +184,66 @@ class SampleLine {
   Json line_;
   std::vector<std::vector<double>> values_;  // By metric of the result, then by item.
   std::optional<eval::Item> previous_;
+  bool is_complete_ = true;
 };
-
-const pb::ItemResult* result_in_chunk(const pb::ItemChunk& chunk, size_t number) {
-  const bool has_it =
-      number >= chunk.first() && number - chunk.first() < static_cast<size_t>(chunk.results_size());
-  return has_it ? &chunk.results(static_cast<int>(number - chunk.first())) : nullptr;
-}
 
 }  // namespace
 
-Status write_sample_lines(const eval::TaskData& task, const pb::TaskResult& result,
-                          const ChunkReader& read, const Sink& sink) {
-  pb::ItemChunk chunk;
-  for (const std::string& filter : filters_of(task.scoring, result)) {
-    std::optional<SampleLine> line;
-    for (size_t number = 0; number < task.items.size(); ++number) {
-      if (result_in_chunk(chunk, number) == nullptr) {
-        MUSTER_TRY(chunk, read(static_cast<uint32_t>(number)));
-      }
-      const eval::Item& item = task.items[number];
-      const pb::ItemResult* answered = result_in_chunk(chunk, number);
-      if (answered == nullptr || answered->responses_size() != std::ssize(item.requests)) {
-        return fail(Code::kDataLoss,
-                    "the stored answers to item " + std::to_string(number) + " of " + task.task +
-                        " do not match its requests; run the job again with --force");
-      }
-      if (!line) line.emplace(task, result, filter, item);
-      line->add(item, *answered);
-      if (!ends_document(task, result, number)) continue;
-      MUSTER_TRY_STATUS(sink(line->finish()));
-      line.reset();
-    }
+SampleLines::Source SampleLines::of_task(const eval::TaskData& task, wire::ItemCursor answers,
+                                         pb::TaskResult result) {
+  return {.items = task.items.size(),
+          .read_items = [all = task](size_t) -> Result<eval::TaskData> { return all; },
+          .answers = std::move(answers),
+          .result = std::move(result)};
+}
+
+SampleLines::SampleLines(Source source) : source_(std::move(source)) {}
+
+Status SampleLines::begin() {
+  MUSTER_TRY(task_, source_.read_items(0));
+  pb::TaskResult& result = source_.result = wire::with_item_metrics(source_.result);
+  // In an unscored upload, doc_id is only a label.
+  joins_items_ = result.evaluated_documents() > 0;
+  if (source_.repeats) {
+    result.set_repeats(eval::samples_per_document(task_, *source_.repeats));
+    joins_items_ |= result.repeats() > 1 || task_.scoring.external.has_value();
   }
+  filters_ = filters_of(task_.scoring, result);
   return {};
 }
 
-std::string task_hash(const eval::TaskData& task, const pb::TaskResult& result) {
-  std::string of_one_filter;
-  for (size_t number = 0; number < task.items.size(); ++number) {
-    if (number > 0 && !ends_document(task, result, number - 1)) continue;
-    for (const Json& hash : sample_hashes(task.items[number]))
-      of_one_filter += hash.get<std::string>();
+Result<eval::Item> SampleLines::item_at(size_t number, eval::Detail detail) {
+  if (number < first_ || number - first_ >= task_.items.size()) {
+    MUSTER_TRY(task_, source_.read_items(number));
+    first_ = number;
+    if (task_.items.empty()) return fail(Code::kDataLoss, "the job's pages lack some of its items");
   }
-  Hasher hasher;
-  for (size_t left = filters_of(task.scoring, result).size(); left > 0; --left)
-    hasher.add(of_one_filter);
-  return hasher.finish_sha256().hex();
+  return task_.items.read(number - first_, detail);
+}
+
+// Whether the next item belongs to this document.
+Result<bool> SampleLines::continues(int64_t doc_id) {
+  if (!joins_items_ || number_ == source_.items) return false;
+  MUSTER_TRY(const eval::Item item, item_at(number_, eval::Detail::kScoring));
+  return item.doc_id == doc_id;
+}
+
+Result<std::string> SampleLines::next() {
+  if (filters_.empty() && source_.items > 0) MUSTER_TRY_STATUS(begin());
+  if (filter_ == filters_.size()) return std::string();
+  std::optional<SampleLine> line;
+  for (bool has_more = true; has_more;) {
+    MUSTER_TRY(const eval::Item item, item_at(number_, eval::Detail::kAll));
+    MUSTER_TRY(const pb::ItemResult* answered, source_.answers.at(number_, item.requests.size()));
+    if (!line) line.emplace(task_, source_.result, filters_[filter_], item, hasher_);
+    line->add(number_++, item, *answered);
+    MUSTER_TRY(has_more, continues(item.doc_id));
+  }
+  if (number_ == source_.items) {
+    number_ = 0;
+    ++filter_;
+  }
+  return line->finish();
 }
 
 }  // namespace muster::results

@@ -3,24 +3,34 @@
 #include <gtest/gtest.h>
 
 #include "base/json.h"
+#include "wire/results/item_marks.h"
 
 namespace muster::results {
 namespace {
 
-// Each result arrives in a chunk of its own.
+// Each item and each result arrives alone. With `marks`, the run has failed, and has --repeats 2.
 std::vector<Json> lines_of(const eval::TaskData& task, const pb::TaskResult& result,
-                           const std::vector<pb::ItemResult>& items) {
+                           const std::vector<pb::ItemResult>& items,
+                           const std::optional<std::string>& marks = {},
+                           std::string* hash = nullptr) {
   const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
     pb::ItemChunk chunk;
     chunk.set_first(item);
     *chunk.add_results() = items.at(item);
     return chunk;
   };
+  auto source = SampleLines::of_task(task, {"quiz", read, marks}, result);
+  source.read_items = [&](size_t from) -> Result<eval::TaskData> {
+    eval::TaskData page = task;
+    page.items = task.items.slice(from, from + 1);
+    return page;
+  };
+  if (marks) source.repeats = 2;
+  SampleLines file(std::move(source));
   std::vector<Json> lines;
-  EXPECT_TRUE(write_sample_lines(task, result, read, [&](std::string_view line) {
+  for (std::string line = file.next().value(); !line.empty(); line = file.next().value())
     lines.push_back(Json::parse(line));
-    return Status();
-  }));
+  if (hash != nullptr) *hash = file.task_hash();
   return lines;
 }
 
@@ -51,7 +61,8 @@ TEST(SamplesFile, ADocumentHasOneLinePerFilterWithAllItsSamples) {
       << "a task's own repeats have one answer";
 
   result.set_repeats(2);
-  const std::vector<Json> lines = lines_of(task, result, items);
+  std::string hash, hash_without_repeats;
+  const std::vector<Json> lines = lines_of(task, result, items, {}, &hash);
   ASSERT_EQ(lines.size(), 2);
   EXPECT_EQ(lines[0]["arguments"].size(), 1);
   EXPECT_EQ(lines[0]["resps"].dump(), R"([["It is 7",""]])");
@@ -60,7 +71,33 @@ TEST(SamplesFile, ADocumentHasOneLinePerFilterWithAllItsSamples) {
   EXPECT_EQ(lines[0]["right"], 0.5);
   EXPECT_EQ(lines[1]["filtered_resps"], lines[1]["resps"]);
   EXPECT_EQ(lines[1]["metrics"].dump(), R"(["length"])");
-  EXPECT_EQ(task_hash(task, result), task_hash({.items = {item}}, result));
+  lines_of({.items = {item}}, result, items, {}, &hash_without_repeats);
+  EXPECT_EQ(hash, hash_without_repeats);
+}
+
+TEST(SamplesFile, ADocumentWithAMissingSampleHasItsOtherTextsButNoMetric) {
+  eval::TaskData task{.scoring = {.output = eval::Output::kGenerate}};
+  for (const int64_t id : {0, 0, 1, 1, 2, 2})
+    task.items.push_back({.doc_id = id, .requests = {{"Q", "", eval::Kind::kGenerate}}});
+  pb::TaskResult result;
+  pb::Metric& metric = *result.mutable_incomplete()->add_metrics();
+  metric.set_name("right");
+  metric.mutable_traits()->set_value_index(0);
+  pb::ItemResult answered, failed;
+  answered.add_responses()->set_text("7");
+  answered.add_values(1);
+  failed.set_marks(wire::item_mark::kFailed);
+  failed.set_failure("out of memory");
+
+  const auto lines = lines_of(task, result, {answered, answered, failed, answered}, "PP4P00");
+  ASSERT_EQ(lines.size(), 3);
+  EXPECT_EQ(lines[0]["right"], 1);
+  EXPECT_FALSE(lines[0].contains("missing"));
+  EXPECT_EQ(lines[1]["resps"].dump(), R"([[null,"7"]])");
+  EXPECT_EQ(lines[1]["missing"].dump(), R"([{"item":2,"cause":"out of memory"}])");
+  EXPECT_FALSE(lines[1].contains("right"));
+  EXPECT_EQ(lines[2]["missing"].size(), 2);
+  EXPECT_ANY_THROW(lines_of(task, result, std::vector(6, failed))) << "a done run lacks no answer";
 }
 
 // The names, their order and the hashes are lm-eval's.

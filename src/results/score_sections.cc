@@ -6,6 +6,7 @@
 #include "eval/tasks/task.h"
 #include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -29,10 +30,14 @@ void add_scores(const wire::Metrics& metrics, Json& entry) {
   }
 }
 
+int64_t scored_documents(const pb::TaskResult& task) {
+  return task.has_incomplete() ? task.incomplete().documents() : wire::document_count(task);
+}
+
 Json task_scores(const pb::TaskResult& task) {
   Json entry{{"name", task.task()},
              {"alias", task.alias().empty() ? task.task() : task.alias()},
-             {"sample_len", wire::document_count(task)}};
+             {"sample_len", scored_documents(task)}};
   add_scores(task.metrics(), entry);
   return entry;
 }
@@ -95,8 +100,7 @@ void add_task_sections(const pb::TaskResult& task, Json config, Json& out) {
   out["versions"][name] = version_number(task.version());
   out["n-shot"][name] = task.num_fewshot();
   out["higher_is_better"][name] = directions_of({&task});
-  out["n-samples"][name] = {{"original", task.documents()},
-                            {"effective", wire::document_count(task)}};
+  out["n-samples"][name] = {{"original", task.documents()}, {"effective", scored_documents(task)}};
 }
 
 void add_group_sections(const wire::OutlineEntry& entry, Json& out) {
@@ -129,11 +133,11 @@ Json score_sections(const pb::JobRow& row, const Json& configs) {
                           "higher_is_better", "n-samples"}) {
     out[key] = Json::object();
   }
-  for (const pb::TaskResult& task : row.result().tasks()) {
+  for (const pb::TaskResult& task : wire::scores_of(row).tasks()) {
     const Json& stored = get_or_null(configs, task.task());
     add_task_sections(task, stored.empty() ? catalog_config(row, task) : stored, out);
   }
-  for (const wire::OutlineEntry& entry : wire::result_outline(row.result())) {
+  for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(row))) {
     if (entry.group != nullptr) add_group_sections(entry, out);
   }
   if (out["groups"].empty()) out.erase("groups");

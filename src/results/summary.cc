@@ -8,11 +8,18 @@
 
 #include "results/checkpoint_step.h"
 #include "results/csv_cell.h"
+#include "results/partial_json.h"
+#include "wire/job_state.h"
 #include "wire/results/document_count.h"
+#include "wire/results/partial_result.h"
+#include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
+#include "wire/task_selection.h"
 
 namespace muster::results {
 namespace {
+
+constexpr size_t kMaxTableColumns = 256, kMaxIncompleteNotes = 3;
 
 Json finite_or_null(double value) { return std::isfinite(value) ? Json(value) : Json(); }
 
@@ -30,7 +37,7 @@ std::string value_with_stderr(const pb::Metric& metric) {
 
 // The fewest votes that any item of the run has.
 std::string fewest_votes(const pb::JobRow& run) {
-  const auto& tasks = run.result().tasks();
+  const auto& tasks = wire::scores_of(run).tasks();
   const auto fewest = std::min_element(tasks.begin(), tasks.end(), [](auto& a, auto& b) {
     return a.least_votes() < b.least_votes();
   });
@@ -66,7 +73,7 @@ std::string template_note(const std::vector<SummaryRow>& rows) {
   std::string first, text;
   int count = 0;
   for (const SummaryRow& row : rows) {
-    const auto& notes = row.run.result().notes();
+    const auto& notes = wire::scores_of(row.run).notes();
     const auto note = std::find_if(notes.begin(), notes.end(), [](const pb::Note& one) {
       return one.kind() == pb::Note::CHAT_TEMPLATE;
     });
@@ -91,6 +98,39 @@ std::string csv_record(const std::vector<Json>& fields) {
   return line + "\r\n";
 }
 
+// A run that stopped early may have some subjects of a group. They get no columns of their own.
+std::vector<MainScore> summarized_scores(const pb::JobRow& run) {
+  if (!wire::is_over(run.state())) return {};
+  std::vector<MainScore> scores = main_scores(run);
+  if (run.state() == pb::JOB_STATE_DONE) return scores;
+  const bool stopped_early = !wire::unfinished_tasks(run).empty();
+  const std::vector<std::string> selection = wire::selection_of(run.request());
+  const std::set<std::string> named(selection.begin(), selection.end());
+  std::erase_if(scores, [&](const MainScore& score) {
+    return score.task.provisional() || (stopped_early && !named.contains(score.task.task()));
+  });
+  return scores;
+}
+
+void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines) {
+  const std::vector<pb::TaskResult> entries = wire::incomplete_entries(row.run.partial());
+  for (size_t i = 0; i < std::min(entries.size(), kMaxIncompleteNotes); ++i) {
+    lines.push_back(entries[i].task() + " of " + row.model + ": " +
+                    wire::incomplete_in_words(entries[i]));
+  }
+  if (entries.size() <= kMaxIncompleteNotes) return;
+  lines.push_back(row.model + " has " + std::to_string(entries.size()) +
+                  " incomplete tasks and groups; its own table and results file list them");
+}
+
+std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
+  std::vector<std::vector<std::string>> turned(cells.front().size());
+  for (std::vector<std::string>& line : cells) {
+    for (size_t i = 0; i < line.size(); ++i) turned[i].push_back(std::move(line[i]));
+  }
+  return turned;
+}
+
 }  // namespace
 
 const MainScore* Summary::Column::find(size_t row) const {
@@ -100,22 +140,21 @@ const MainScore* Summary::Column::find(size_t row) const {
 
 Summary::Summary(std::vector<SummaryRow> rows) : rows_(std::move(rows)) {
   for (size_t row = 0; row < rows_.size(); ++row) {
-    if (rows_[row].run.state() != pb::JOB_STATE_DONE) continue;
-    for (const MainScore& score : main_scores(rows_[row].run)) {
+    for (const MainScore& score : summarized_scores(rows_[row].run)) {
       column_for(score).scores[row] = score;
     }
   }
 }
 
 Summary::Column& Summary::column_for(const MainScore& score) {
-  size_t namesakes = 0;
-  for (Column& column : columns_) {
-    if (column.first().key == score.key) return column;
-    if (column.first().task.task() == score.task.task()) ++namesakes;
+  std::vector<size_t>& namesakes = columns_by_task_[score.task.task()];
+  for (const size_t index : namesakes) {
+    if (columns_[index].first().key == score.key) return columns_[index];
   }
+  namesakes.push_back(columns_.size());
   Column& added = columns_.emplace_back();
   added.name = score.task.task();
-  if (namesakes > 0) added.name += " (" + std::to_string(namesakes + 1) + ")";
+  if (namesakes.size() > 1) added.name += " (" + std::to_string(namesakes.size()) + ")";
   return added;
 }
 
@@ -127,12 +166,17 @@ std::vector<std::vector<std::string>> Summary::table() const {
     const SummaryRow& row = rows_[i];
     std::vector<std::string>& line = cells.emplace_back();
     line.push_back(row.model);
+    std::set<std::string> incomplete;
+    for (const pb::TaskResult& task : wire::incomplete_entries(row.run.partial()))
+      incomplete.insert(task.task());
     for (const Column& column : columns_) {
       const MainScore* score = column.find(i);
-      line.push_back(score != nullptr ? value_with_stderr(score->metric) : "");
+      const char* gap = incomplete.contains(column.name) ? "incomplete" : "";
+      line.push_back(score != nullptr ? value_with_stderr(score->metric) : gap);
     }
     line.insert(line.end(), {fewest_votes(row.run), row.run.job(), row.state});
   }
+  if (columns_.size() > kMaxTableColumns) return transposed(std::move(cells));
   return cells;
 }
 
@@ -154,6 +198,7 @@ std::vector<std::string> Summary::legend() const {
     }
     lines.push_back(std::move(line));
   }
+  for (const SummaryRow& row : rows_) add_incomplete_notes(row, lines);
   for (std::string& note : notes()) lines.push_back(std::move(note));
   return lines;
 }
@@ -193,13 +238,14 @@ Json Summary::json() const {
     for (const Column& column : columns_) {
       const MainScore* score = column.find(i);
       if (score == nullptr) continue;
-      scores[column.name] = summary_score_json(*score);
-      scores[column.name]["note"] = score->task.note();
-      scores[column.name]["cut_texts"] = score->task.cut_texts();
-      scores[column.name]["unfinished_thinking"] = score->task.unfinished_thinking();
+      Json& entry = scores[column.name] = summary_score_json(*score);
+      entry["note"] = score->task.note();
+      entry["cut_texts"] = score->task.cut_texts();
+      entry["unfinished_thinking"] = score->task.unfinished_thinking();
     }
     Json row = summary_row_json(rows_[i]);
     row["scores"] = std::move(scores);
+    if (rows_[i].run.has_partial()) row["incomplete"] = incomplete_json(rows_[i].run.partial());
     out["models"].push_back(std::move(row));
   }
   return out;

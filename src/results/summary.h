@@ -21,12 +21,14 @@ struct SummaryRow {
 };
 
 // The main scores of several runs, with a row per model and a column per task or group. Scores that
-// are not comparable (see MainScore::key) never share a column.
+// are not comparable (see MainScore::key) never share a column. A run that failed or was cancelled
+// contributes only its complete, final scores.
 class Summary {
  public:
   explicit Summary(std::vector<SummaryRow> rows);
 
-  // The cells for a terminal, beginning with the header.
+  // The cells for a terminal, beginning with the header. Beyond 256 columns, the table has a column
+  // per model instead.
   [[nodiscard]] std::vector<std::vector<std::string>> table() const;
   // The lines below that table: what each column holds, and the runs' notes. Not yet printable().
   [[nodiscard]] std::vector<std::string> legend() const;
@@ -47,6 +49,7 @@ class Summary {
 
   std::vector<SummaryRow> rows_;
   std::vector<Column> columns_;
+  std::map<std::string, std::vector<size_t>> columns_by_task_;
 };
 
 }  // namespace muster::results

@@ -121,7 +121,7 @@ TEST(LmEval, MetricsStandardErrorsAndGroupsAreEqual) {
   }
 }
 
-std::vector<Json> sample_lines(size_t index) {
+std::vector<Json> sample_lines(size_t index, std::string& hash) {
   const auto& responses = job().command.responses->at(index);
   const auto read = [&](uint32_t first) -> Result<pb::ItemChunk> {
     pb::ItemChunk chunk;
@@ -131,14 +131,12 @@ std::vector<Json> sample_lines(size_t index) {
     }
     return chunk;
   };
-  std::stringstream text;
-  EXPECT_TRUE(results::write_sample_lines(job().command.tasks->at(index), {}, read,
-                                          [&](std::string_view lines) {
-                                            text << lines;
-                                            return Status();
-                                          }));
+  const eval::TaskData& task = job().command.tasks->at(index);
+  results::SampleLines file(results::SampleLines::of_task(task, {task.task, read}, {}));
   std::vector<Json> lines;
-  for (std::string line; std::getline(text, line);) lines.push_back(Json::parse(line));
+  for (std::string line = file.next().value(); !line.empty(); line = file.next().value())
+    lines.push_back(Json::parse(line));
+  hash = file.task_hash();
   return lines;
 }
 
@@ -149,15 +147,15 @@ TEST(LmEval, SamplesAndTheirHashesAreEqual) {
     if (!lm_eval("samples").contains(task.task)) continue;
     ++compared;
     const Json& expected = lm_eval("samples")[task.task];
-    std::vector<Json> lines = sample_lines(i);
+    std::string hash;
+    std::vector<Json> lines = sample_lines(i, hash);
     EXPECT_EQ(lines.size(), task.items.size() * (task.task == "gsm8k" ? 2 : 1));
     lines.resize(expected.size());
     if (task.task == "truthfulqa_mc2") {  // The reference has only the hash of these prompts.
       for (Json& line : lines) line.erase("arguments");
     }
     expect_same(lines, expected, task.task);
-    EXPECT_EQ(results::task_hash(task, {}),
-              lm_eval("file")["task_hashes"][task.task].get<std::string>());
+    EXPECT_EQ(hash, lm_eval("file")["task_hashes"][task.task].get<std::string>());
   }
   EXPECT_EQ(compared, lm_eval("samples").size());
 }

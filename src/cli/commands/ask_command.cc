@@ -15,10 +15,11 @@
 #include "cli/jobs/sweep.h"
 #include "cli/local/local_run.h"
 #include "cli/output/ask_output.h"
+#include "client/ended_run.h"
 #include "client/job_pages.h"
-#include "client/outage.h"
 #include "client/score_report.h"
 #include "muster/v1/pages.pb.h"
+#include "wire/job_state.h"
 #include "wire/pages/asked_items.h"
 #include "wire/results/report.h"
 #include "wire/score_limits.h"
@@ -32,7 +33,7 @@ struct AskOptions {
   LmEvalFlags model;
   ServerAddress server;
   client::ShareOptions share;
-  bool json = false, share_weights = false, prefer_model_limit = false;
+  bool json = false, share_weights = false, prefer_model_limit = false, partial = false;
 };
 
 struct ReportOptions {
@@ -61,22 +62,32 @@ void print_ask_event(const Json& event) {
   std::printf("%s\n", event.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
 }
 
-Status print_task_answers(client::PoolClient& pool, const pb::JobRow& row,
-                          const eval::TaskData& task, const std::vector<size_t>& positions,
-                          const std::string& strip_thinking) {
-  pb::ItemChunk chunk;
-  for (uint32_t item = 0; item < task.items.size(); ++item) {
-    if (item >= chunk.first() + static_cast<uint32_t>(chunk.results_size())) {
-      std::fflush(stdout);
-      MUSTER_TRY(chunk, client::through_outage(pool, [&] {
-                   return pool.answers(row.job(), row.run(), task.task, item);
-                 }));
+Status print_answers(client::PoolClient& pool, const pb::JobRow& row, const wire::AskedItems& asked,
+                     const std::string& strip_thinking) {
+  MUSTER_TRY(const auto run, client::EndedRun::open(pool, row));
+  for (size_t index = 0; index < asked.tasks.size(); ++index) {
+    const eval::TaskData& task = asked.tasks[index];
+    wire::ItemCursor answers = run.answers(task.task);
+    for (size_t number = 0; number < task.items.size(); ++number) {
+      const eval::Item item = task.items.read(number, eval::Detail::kScoring);
+      MUSTER_TRY(const pb::ItemResult* result, answers.at(number, item.requests.size()));
+      print_ask_event(
+          answer_event(asked.positions[index][number], task.task, item, *result, strip_thinking));
+      if (std::fflush(stdout) != 0) return {};  // run_program() reports it.
     }
-    const pb::ItemResult& result = chunk.results(static_cast<int>(item - chunk.first()));
-    MUSTER_TRY(const Json event,
-               answer_event(positions[item], task.task, task.items[item], result, strip_thinking));
-    print_ask_event(event);
   }
+  return {};
+}
+
+Status print_outcome(client::PoolClient& pool, const pb::JobRow& row, const wire::AskedItems& asked,
+                     const AskOptions& options) {
+  const bool is_done = row.state() == pb::JOB_STATE_DONE;
+  if (is_done || options.partial) {
+    MUSTER_TRY_STATUS(print_answers(pool, row, asked, options.strip_thinking));
+  } else if (row.settled_items() > 0 && !options.json) {
+    pool.on_news("some items have answers; add --partial to print them even if others fail");
+  }
+  if (options.json) print_ask_event(is_done ? done_event(row) : done_line(row));
   return {};
 }
 
@@ -114,14 +125,9 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   Sweep sweep(pool, {.json = options.json, .detaches_silently = options.json}, {SweepJob()});
   MUSTER_TRY_STATUS(sweep.submit(sweep.jobs().front(), request));
   MUSTER_TRY_STATUS(sweep.wait());
-  MUSTER_TRY_STATUS(sweep.exit_status());
   const pb::JobRow& row = sweep.jobs().front().row;
-  for (size_t task = 0; task < asked.tasks.size(); ++task) {
-    MUSTER_TRY_STATUS(print_task_answers(pool, row, asked.tasks[task], asked.positions[task],
-                                         options.strip_thinking));
-  }
-  if (options.json) print_ask_event(done_event(row));
-  return {};
+  if (wire::is_over(row.state())) MUSTER_TRY_STATUS(print_outcome(pool, row, asked, options));
+  return sweep.exit_status();
 }
 
 Status read_and_ask(const CLI::App& command, AskOptions& options) {
@@ -183,6 +189,10 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
           "--strip_thinking", options->strip_thinking,
           "Remove the text up to this marker from the answers to requests without think_end_token")
       ->type_name("MARKER")
+      ->group("Output");
+  command
+      ->add_flag("--partial", options->partial,
+                 "If the job fails or is cancelled, still print the answers that it has")
       ->group("Output");
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);

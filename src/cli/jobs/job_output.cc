@@ -1,37 +1,83 @@
 #include "cli/jobs/job_output.h"
 
+#include <algorithm>
 #include <cstdio>
+#include <utility>
 
+#include "base/cause.h"
 #include "cli/jobs/joined_runs.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
+#include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "results/samples_file.h"
 #include "wire/job_state.h"
-#include "wire/results/task_notes.h"
 
 namespace muster::cli {
+namespace {
+
+constexpr size_t kMaxNamedSampleFiles = 256;
+
+// Writes a file for each task with stored items, and adds the hashes of the complete ones.
+Status write_run_samples(client::PoolClient& pool, const pb::JobRow& row,
+                         const std::vector<pb::ItemScores>& item_scores, const ResultFiles& files,
+                         Json& hashes, ProgressView& view) {
+  MUSTER_TRY(const auto run, client::EndedRun::open(pool, row));
+  const bool is_done = row.state() == pb::JOB_STATE_DONE;
+  const bool names_files = run.tasks().size() <= kMaxNamedSampleFiles;
+  size_t gated = 0;
+  Path path;
+  for (const pb::TaskResult& result : run.tasks()) {
+    auto read = client::read_run_task(pool, row, result);
+    if (!read && read.error().cause == Cause::kGatedData) {
+      if (gated++ == 0)
+        view.say("muster: gated tasks get no samples file: " + read.error().message);
+      continue;
+    }
+    MUSTER_TRY(const eval::TaskData task, std::move(read));
+    const auto scores = std::ranges::find(item_scores, task.task, &pb::ItemScores::task);
+    auto source = results::SampleLines::of_task(
+        task, run.answers(task.task, scores == item_scores.end() ? nullptr : &*scores), result);
+    if (!is_done) source.repeats = row.request().repeats();
+    results::SampleLines lines(std::move(source));
+    MUSTER_TRY(path, files.write_samples(task.task, lines));
+    if (names_files) view.say("samples written to " + path.string());
+    if (is_done || !result.metrics().empty()) hashes[task.task] = lines.task_hash();
+  }
+  if (!names_files && !path.empty()) {
+    view.say("samples of " + std::to_string(run.tasks().size() - gated) + " tasks written to " +
+             path.parent_path().string());
+  }
+  return {};
+}
+
+}  // namespace
 
 // The results are written before the samples, which can fail, and again with their hashes.
 Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                             const std::vector<pb::ItemScores>& item_scores,
                              const results::TypedNames& names, const JobOutput& output,
                              ProgressView& view) {
-  Json json = joined_results(pool, runs, names);
+  const bool is_scored = has_scores(runs);
+  const bool has_samples =
+      output.log_samples && (is_scored || std::ranges::any_of(runs, [](const pb::JobRow& run) {
+                               return run.total_items() > 0;
+                             }));
+  if (!is_scored && !has_samples) return Path();
+  Json json = is_scored ? joined_results(pool, runs, names) : Json();
   MUSTER_TRY(const auto files,
              ResultFiles::begin(expanded(output.output_path), names.result_name()));
-  MUSTER_TRY(Path results, files.write_results(json));
-  view.say("results written to " + results.string());
-  if (!output.log_samples) return results;
-  for (const pb::JobRow& row : runs) {
-    for (const pb::TaskResult& result : row.result().tasks()) {
-      MUSTER_TRY(const eval::TaskData task, client::read_run_task(pool, row, result));
-      MUSTER_TRY(const Path samples, files.write_samples(task, result, [&](uint32_t item) {
-        return pool.answers(row.job(), row.run(), task.task, item);
-      }));
-      view.say("samples written to " + samples.string());
-      json["task_hashes"][task.task] = results::task_hash(task, result);
-    }
+  Path results;
+  if (is_scored) {
+    MUSTER_TRY(results, files.write_results(json));
+    const bool is_partial = json["muster"].contains("partial");
+    view.say((is_partial ? "partial results written to " : "results written to ") +
+             results.string());
   }
+  if (!has_samples) return results;
+  for (const pb::JobRow& row : runs)
+    MUSTER_TRY_STATUS(write_run_samples(pool, row, item_scores, files, json["task_hashes"], view));
+  if (!is_scored) return results;
   return files.write_results(json);
 }
 
@@ -64,14 +110,16 @@ Json progress_line(const pb::JobRow& row) {
           {"reason", row.reason()}};
 }
 
-Json results_line(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                  const results::TypedNames& names) {
+Json done_line(const pb::JobRow& row) {
+  return {{"type", "done"}, {"state", wire::to_word(row.state())}, {"reason", row.reason()}};
+}
+
+Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                    const results::TypedNames& names) {
   const pb::JobRow joined = joined_run(runs);
-  return {{"type", "done"},
-          {"state", "done"},
-          {"results", joined_results(pool, runs, names)},
+  return {{"results", joined_results(pool, runs, names)},
           {"table", results_table(joined)},
-          {"notes", wire::result_notes(joined.result())}};
+          {"notes", table_notes(joined)}};
 }
 
 void print_json_line(const Json& line) {

@@ -24,8 +24,11 @@ struct JobOutput {
   std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
 };
 
-// Writes the files that `output` asks for, and returns the path of the results file.
+// Writes the files that `output` asks for, and returns the path of the results file. A run that is
+// not done has one only if a task was scored; otherwise the path is empty. `item_scores` are those
+// that this machine computed and the pool does not store.
 Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                             const std::vector<pb::ItemScores>& item_scores,
                              const results::TypedNames& names, const JobOutput& output,
                              ProgressView& view);
 
@@ -37,8 +40,10 @@ Error job_failure(const pb::JobRow& row);
 // The lines of --json.
 Json accepted_line(const pb::SubmitReply& reply);
 Json progress_line(const pb::JobRow& row);
-Json results_line(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                  const results::TypedNames& names);
+Json done_line(const pb::JobRow& row);
+// The keys `results`, `table` and `notes`.
+Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
+                    const results::TypedNames& names);
 void print_json_line(const Json& line);
 
 }  // namespace muster::cli

@@ -7,6 +7,7 @@
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
@@ -25,20 +26,34 @@ Status check_same_model(const std::vector<pb::JobRow>& runs) {
   return {};
 }
 
+bool has_scores(const std::vector<pb::JobRow>& runs) {
+  return std::ranges::any_of(runs, [](const pb::JobRow& run) {
+    return run.state() == pb::JOB_STATE_DONE || !run.partial().tasks().empty();
+  });
+}
+
 pb::JobRow joined_run(const std::vector<pb::JobRow>& runs) {
   pb::JobRow joined = runs.front();
   for (const pb::JobRow& run : std::span(runs).subspan(1)) {
-    pb::JobResult& result = *joined.mutable_result();
-    result.mutable_tasks()->MergeFrom(run.result().tasks());
-    result.mutable_groups()->MergeFrom(run.result().groups());
-    for (const std::string& name : run.result().numeric_classes()) {
+    if (joined.state() == pb::JOB_STATE_DONE && run.state() != pb::JOB_STATE_DONE) {
+      joined.set_state(run.state());
+      joined.set_reason(run.reason());
+      joined.mutable_partial()->Swap(joined.mutable_result());
+      joined.clear_result();
+    }
+    pb::JobResult& result =
+        joined.has_result() ? *joined.mutable_result() : *joined.mutable_partial();
+    joined.mutable_request()->mutable_tasks()->MergeFrom(run.request().tasks());
+    result.mutable_tasks()->MergeFrom(wire::scores_of(run).tasks());
+    result.mutable_groups()->MergeFrom(wire::scores_of(run).groups());
+    for (const std::string& name : wire::scores_of(run).numeric_classes()) {
       const auto& known = result.numeric_classes();
       if (std::count(known.begin(), known.end(), name) == 0) result.add_numeric_classes(name);
     }
-    for (const pb::Note& note : wire::notes_of(run.result())) {
+    for (const pb::Note& note : wire::notes_of(wire::scores_of(run))) {
       if (result.note().find(note.text()) == std::string::npos) wire::add_notes({note}, result);
     }
-    result.set_seconds(result.seconds() + run.result().seconds());
+    result.set_seconds(result.seconds() + wire::scores_of(run).seconds());
     joined.set_total_items(joined.total_items() + run.total_items());
     joined.set_settled_items(joined.settled_items() + run.settled_items());
 

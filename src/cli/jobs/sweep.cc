@@ -35,10 +35,10 @@ std::vector<const SweepJob*> deciding_jobs(const std::vector<SweepJob>& jobs) {
   return deciding;
 }
 
-std::vector<pb::JobRow> finished_runs(std::span<const SweepJob> jobs) {
+std::vector<pb::JobRow> ended_runs(std::span<const SweepJob> jobs) {
   std::vector<pb::JobRow> runs;
   for (const SweepJob& job : jobs) {
-    if (job.row.state() == pb::JOB_STATE_DONE) runs.push_back(job.row);
+    if (wire::is_over(job.row.state())) runs.push_back(job.row);
   }
   return runs;
 }
@@ -47,14 +47,17 @@ results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
   std::vector<results::SummaryRow> rows;
   for (const SweepJob* deciding : deciding_jobs(jobs)) {
     const SweepJob& job = *deciding;
-    const auto runs = finished_runs({deciding - job.part, jobs.back().part + 1});
+    const auto runs = ended_runs({deciding - job.part, jobs.back().part + 1});
+    pb::JobRow run = wire::is_over(job.row.state()) ? joined_run(runs) : job.row;
+    run.set_job(job.row.job());
+    run.set_run(job.row.run());
     const bool is_accepted = !job.row.job().empty();
     rows.push_back(
         {.model = job.model,
          .state = std::string(is_accepted ? wire::to_word(job.row.state()) : "not submitted"),
          .reason = job.error ? printable(job.error->message, 4000) : "",
          .results_file = job.results_file.string(),
-         .run = job.row.state() == pb::JOB_STATE_DONE ? joined_run(runs) : job.row});
+         .run = std::move(run)});
   }
   return results::Summary(std::move(rows));
 }
@@ -190,6 +193,14 @@ void Sweep::on_row(SweepJob& job, pb::JobRow row) {
   job.has_run = true;
   if (!interrupt_) interrupt_.emplace(pool_);
   if (has_changed) print_event(job, progress_line(job.row));
+  // Once the only job has scored every task, its table follows at once.
+  if (!is_single() || job.row.partial().tasks_size() < job.row.request().tasks_size())
+    show_early_scores(job);
+}
+
+void Sweep::show_early_scores(SweepJob& job) {
+  for (const std::string& line : job.early_scores.take(job.row, is_one_model()))
+    view_.say(is_one_model() ? line : job.model + ": " + line);
 }
 
 void Sweep::on_error(SweepJob& job, const Error& error) {
@@ -205,36 +216,57 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
       {{"type", "done"}, {"state", "not submitted"}, {"reason", printable(error.message, 4000)}});
 }
 
+// An error fails a job that was done.
+Status Sweep::score_locally(SweepJob& job) {
+  if (!output_.scorer) return {};
+  auto scored = client::score_local_tasks(pool_, *output_.scorer, job.row);
+  if (scored) {
+    job.row = std::move(scored->row);
+    job.item_scores = std::move(scored->item_scores);
+  } else if (job.row.state() == pb::JOB_STATE_DONE) {
+    job.row.set_state(pb::JOB_STATE_FAILED);
+    job.row.set_reason(scored.error().message);
+    job.row.clear_result();
+    return fail(scored.error());
+  } else {
+    view_.say(scored.error().message);
+  }
+  return {};
+}
+
+// Does nothing until all jobs of the model have ended.
+Status Sweep::write_model_files(const SweepJob& job) {
+  const std::span<SweepJob> parts = jobs_of_model(job);
+  const std::vector<pb::JobRow> runs = ended_runs(parts);
+  if (runs.size() < parts.size()) return {};
+  MUSTER_TRY_STATUS(check_same_model(runs));
+  const bool is_done =
+      std::ranges::none_of(parts, [](const SweepJob& part) { return part.error.has_value(); });
+  if (is_done && !is_one_model() && !output_.json)
+    view_.say(job.model + ": " + summary_line(job.row, job.page));
+  std::vector<pb::ItemScores> item_scores;
+  for (SweepJob& part : parts) {
+    for (pb::ItemScores& scores : std::exchange(part.item_scores, {}))
+      item_scores.push_back(std::move(scores));
+  }
+  if (output_.output_path.empty()) return {};
+  MUSTER_TRY(const Path file, write_job_files(pool_, runs, item_scores, job.names, output_, view_));
+  for (SweepJob& part : parts) part.results_file = file;
+  return {};
+}
+
 void Sweep::finish(SweepJob& job) {
   view_.clear();
   if (is_single()) interrupt_.reset();
-  if (job.row.state() == pb::JOB_STATE_DONE && output_.scorer) {
-    auto scored = client::score_local_tasks(pool_, *output_.scorer, job.row);
-    if (scored) {
-      job.row = *std::move(scored);
-    } else {
-      job.row.set_state(pb::JOB_STATE_FAILED);
-      job.row.set_reason(scored.error().message);
-      if (is_single()) return on_error(job, scored.error());
-    }
-  }
-  const bool is_done = job.row.state() == pb::JOB_STATE_DONE;
-  if (!is_done || !is_one_model()) {
-    print_event(job, {{"type", "done"},
-                      {"state", wire::to_word(job.row.state())},
-                      {"reason", job.row.reason()}});
-  }
-  if (!is_done) return on_error(job, job_failure(job.row));
-  const std::span<SweepJob> parts = jobs_of_model(job);
-  const std::vector<pb::JobRow> runs = finished_runs(parts);
-  if (runs.size() < parts.size()) return;
-  if (const Status same = check_same_model(runs); !same) return on_error(job, same.error());
-  if (!is_one_model() && !output_.json)
-    view_.say(job.model + ": " + summary_line(job.row, job.page));
-  if (output_.output_path.empty()) return;
-  const auto written = write_job_files(pool_, runs, job.names, output_, view_);
-  if (!written) return on_error(job, written.error());
-  parts.front().results_file = *written;
+  const Status scored = score_locally(job);
+  if (!is_one_model()) print_event(job, done_line(job.row));
+  if (job.has_run && running() > 0) show_early_scores(job);
+  if (job.row.state() != pb::JOB_STATE_DONE)
+    on_error(job, !scored && is_single() ? scored.error() : job_failure(job.row));
+  const Status written = write_model_files(job);
+  if (written) return;
+  if (!job.error) return on_error(job, written.error());
+  view_.say(written.error().message);  // The job's failure remains the command's error.
 }
 
 // Shows each update as it arrives, and returns the row with which the job ends.
@@ -336,16 +368,35 @@ std::string Sweep::detach_message() const {
   return ids.empty() ? text : text + ", or stop the jobs with 'muster cancel" + ids + "'";
 }
 
+// One line with the results, or else one for each job that is not done. The last of those has the
+// partial results.
+void Sweep::print_model_lines() {
+  const std::vector<pb::JobRow> runs = ended_runs(jobs_);
+  std::vector<const SweepJob*> failed;
+  for (const SweepJob& job : jobs_) {
+    if (wire::is_over(job.row.state()) && job.row.state() != pb::JOB_STATE_DONE)
+      failed.push_back(&job);
+  }
+  for (const SweepJob* job : failed) {
+    Json line = done_line(job->row);
+    if (job == failed.back() && has_scores(runs))
+      line["partial"] = results_fields(pool_, runs, jobs_.front().names);
+    print_event(*job, std::move(line));
+  }
+  if (!failed.empty() || runs.size() < jobs_.size()) return;
+  Json line{{"type", "done"}, {"state", "done"}};
+  line.update(results_fields(pool_, runs, jobs_.front().names));
+  print_json_line(line);
+}
+
 void Sweep::print_model_results() {
-  const std::vector<pb::JobRow> runs = finished_runs(jobs_);
-  if (output_.json && runs.size() == jobs_.size()) {
-    print_json_line(results_line(pool_, runs, jobs_.front().names));
-  } else if (!output_.json && !runs.empty()) {
-    std::printf("%s", results_table(joined_run(runs)).c_str());
-    std::fflush(stdout);
-    for (const SweepJob& job : jobs_) {
-      if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
-    }
+  if (output_.json) return print_model_lines();
+  const std::vector<pb::JobRow> runs = ended_runs(jobs_);
+  if (!has_scores(runs)) return;
+  std::printf("%s", results_table(joined_run(runs)).c_str());
+  std::fflush(stdout);
+  for (const SweepJob& job : jobs_) {
+    if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
   }
 }
 

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/job_output.h"
+#include "cli/output/early_scores.h"
 #include "cli/output/progress.h"
 #include "client/pool_client.h"
 #include "results/results_file.h"
@@ -28,6 +29,8 @@ struct SweepJob {
   Path results_file;
   std::string page;      // As in pb::SubmitReply.
   bool has_run = false;  // It was seen running, so its items count as progress.
+  EarlyScores early_scores;
+  std::vector<pb::ItemScores> item_scores;  // As in client::ScoredRun.
 
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
@@ -41,7 +44,8 @@ Result<pb::JobRow> current_row(
 
 // Follows the jobs of a command with one progress display, through restarts of the server and the
 // coordinator. It scores each model's jobs and writes their files as soon as they have finished.
-// One model's failure does not affect the others.
+// One model's failure does not affect the others, and what a failed job has finished is reported
+// too.
 //
 // A single job is a sweep of one. It is streamed instead of polled, its lines do not name the
 // model, and its error is the command's.
@@ -75,8 +79,8 @@ class Sweep {
   // Polls until no job is running.
   Status wait();
 
-  // Writes and prints the summary, or the usual table if the jobs are those of one model. The
-  // result is exit_status().
+  // Writes and prints the summary, or the usual table if the jobs are those of one model. Only then
+  // does one model get its `done` lines. The result is exit_status().
   Status conclude();
   // Success if no job has an error. If the errors differ, or some jobs fail and others succeed, it
   // is kFailed. Otherwise it has the errors' code; so has kTryLater or kDisk beside successes.
@@ -86,9 +90,13 @@ class Sweep {
   [[nodiscard]] bool is_one_model() const;
   std::span<SweepJob> jobs_of_model(const SweepJob& job);
   void print_model_results();
+  void print_model_lines();
   Status print_summary();
   Result<pb::JobRow> stream(SweepJob& job);
+  void show_early_scores(SweepJob& job);
   void finish(SweepJob& job);
+  Status score_locally(SweepJob& job);
+  Status write_model_files(const SweepJob& job);
   Status detach();
   void show_progress();
   void print_event(const SweepJob& job, Json line) const;

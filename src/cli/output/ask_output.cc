@@ -5,7 +5,6 @@
 
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/item_requests.h"
-#include "wire/results/item_marks.h"
 
 namespace muster::cli {
 namespace {
@@ -54,12 +53,14 @@ int64_t agreeing_votes_of(const pb::ItemResult& result) {
 
 }  // namespace
 
-Result<Json> answer_event(size_t position, const std::string& task, const eval::Item& item,
-                          const pb::ItemResult& result, const std::string& strip_thinking) {
-  if (!wire::is_settled(result.marks()) || result.responses_size() != std::ssize(item.requests)) {
-    return fail(Code::kFailed, "the server has no answer for document " +
-                                   std::to_string(item.doc_id) + " of " + task +
-                                   "; run the command again with --force");
+Json answer_event(size_t position, const std::string& task, const eval::Item& item,
+                  const pb::ItemResult& result, const std::string& strip_thinking) {
+  if (result.responses().empty()) {
+    return {{"type", "missing"},
+            {"index", position},
+            {"task", task},
+            {"doc_id", item.doc_id},
+            {"cause", result.failure()}};
   }
   Json responses = Json::array();
   for (const pb::Response& response : result.responses()) {

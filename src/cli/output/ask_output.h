@@ -8,13 +8,13 @@
 #include "eval/item.h"
 #include "wire/pb.h"
 
-// The events that `muster ask` prints once its job has finished (docs/ask.md).
+// The events that `muster ask` prints once its job has ended (docs/ask.md).
 namespace muster::cli {
 
 // `position` is the item's place in the input, and `strip_thinking` the value of that flag.
-// kFailed unless the result is settled and has one response per request.
-Result<Json> answer_event(size_t position, const std::string& task, const eval::Item& item,
-                          const pb::ItemResult& result, const std::string& strip_thinking);
+// `result` is as wire::ItemCursor gives it. Without responses, the event has the type "missing".
+Json answer_event(size_t position, const std::string& task, const eval::Item& item,
+                  const pb::ItemResult& result, const std::string& strip_thinking);
 
 Json done_event(const pb::JobRow& row);
 

@@ -34,9 +34,8 @@ TEST(AskOutput, AGeneratedTextComesWithItsFinalAnswer) {
     if (one.offset) result.mutable_responses(0)->set_answer_offset(*one.offset);
 
     const auto event = answer_event(0, "quiz", item, result, one.strip_thinking);
-    ASSERT_TRUE(event.has_value());
-    EXPECT_EQ(event->at("responses").at(0).at("text"), one.text);
-    EXPECT_EQ(event->at("responses").at(0).at("answer"), one.answer) << one.text;
+    EXPECT_EQ(event.at("responses").at(0).at("text"), one.text);
+    EXPECT_EQ(event.at("responses").at(0).at("answer"), one.answer) << one.text;
   }
 }
 

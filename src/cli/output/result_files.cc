@@ -74,12 +74,16 @@ Result<Path> ResultFiles::write_results(const Json& results) const {
   return path;
 }
 
-Result<Path> ResultFiles::write_samples(const eval::TaskData& task, const pb::TaskResult& result,
-                                        const results::ChunkReader& read) const {
-  const auto fill = [&](const Sink& sink) {
-    return results::write_sample_lines(task, result, read, sink);
+Result<Path> ResultFiles::write_samples(const std::string& task,
+                                        results::SampleLines& lines) const {
+  const auto fill = [&](const Sink& sink) -> Status {
+    while (true) {
+      MUSTER_TRY(const std::string line, lines.next());
+      if (line.empty()) return {};
+      MUSTER_TRY_STATUS(sink(line));
+    }
   };
-  Path path = folder_ / ("samples_" + results::folder_name(task.task) + "_" + time_ + ".jsonl");
+  Path path = folder_ / ("samples_" + results::folder_name(task) + "_" + time_ + ".jsonl");
   MUSTER_TRY_STATUS(write_file_atomically(path, fill, FileAccess::kUmask));
   return path;
 }

@@ -23,9 +23,9 @@ class ResultFiles {
   static Result<ResultFiles> begin(const Path& output_path, const std::string& model);
 
   [[nodiscard]] Result<Path> write_results(const Json& results) const;
-  // Errors of `read` are passed on.
-  [[nodiscard]] Result<Path> write_samples(const eval::TaskData& task, const pb::TaskResult& result,
-                                           const results::ChunkReader& read) const;
+  // Errors of `lines` are passed on.
+  [[nodiscard]] Result<Path> write_samples(const std::string& task,
+                                           results::SampleLines& lines) const;
 
  private:
   ResultFiles(Path folder, std::string stem, std::string time)

@@ -1,13 +1,16 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "wire/pb.h"
 
 namespace muster::cli {
 
-// A finished job as lm-eval shows it: the line about the model, then the table, with our column
+// An ended job as lm-eval shows it: the line about the model, then the table, with our column
 // `votes` after Stderr.
 std::string results_table(const pb::JobRow& row);
+// The lines below that table.
+std::vector<std::string> table_notes(const pb::JobRow& row);
 
 }  // namespace muster::cli

@@ -39,11 +39,18 @@ tl::expected<JobNow, Problem> find_run(const ApiSources& sources, const std::str
 }  // namespace
 
 // A run as it is now: of one that goes on the last look says more than its row.
+// Only the stored row is sure to have all tasks and their scores.
 JobNow as_now(const ApiSources& sources, pb::JobRow row) {
   const auto now = sources.now();
   if (now && !wire::is_over(row.state())) {
     const auto live = now->jobs.find(row.job());
-    if (live != now->jobs.end() && live->second.row.run() == row.run()) return live->second;
+    if (live != now->jobs.end() && live->second.row.run() == row.run()) {
+      JobNow job = live->second;
+      if (job.row.has_abridged()) job.row.mutable_request()->Swap(row.mutable_request());
+      job.row.mutable_partial()->Swap(row.mutable_partial());
+      job.row.clear_abridged();
+      return job;
+    }
   }
   return {.row = std::move(row)};
 }

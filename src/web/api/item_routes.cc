@@ -1,6 +1,5 @@
 // What became of a run's items: a character each, a page of them, one whole; and its files.
 #include <algorithm>
-#include <atomic>
 #include <cctype>
 #include <charconv>
 
@@ -11,7 +10,6 @@
 #include "web/api/find_run.h"
 #include "web/api/sample_text.h"
 #include "web/http/json_reply.h"
-#include "web/http/turn.h"
 #include "web/json/citation.h"
 #include "web/json/job_json.h"
 #include "web/request/cursors.h"
@@ -54,7 +52,8 @@ struct ItemQuery {
 };
 
 bool is_filter(const std::string& word) {
-  constexpr const char* kWords[] = {"right", "wrong", "disagreed", "below", "ties", "open"};
+  constexpr const char* kWords[] = {"right", "wrong",  "disagreed", "below",
+                                    "ties",  "failed", "open"};
   return std::find(std::begin(kWords), std::end(kWords), word) != std::end(kWords);
 }
 
@@ -63,7 +62,7 @@ ItemQuery read_item_query(Parameters& parameters) {
   const auto from = parameters.number("from", 0, kMostItems);
   query.only = parameters.text("only", kMostText).value_or("");
   if (!query.only.empty() && !is_filter(query.only)) {
-    parameters.refuse("only", "Use one of: right, wrong, disagreed, below, ties, open.");
+    parameters.refuse("only", "Use one of: right, wrong, disagreed, below, ties, failed, open.");
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
   query.cursor = parameters.text("cursor", kMostCursor);
@@ -80,6 +79,7 @@ bool is_among(const std::string& only, char its_mark) {
   const uint32_t marks = wire::marks_of(its_mark);
   const bool is_settled = (marks & mark::kSettled) != 0;
   if (only.empty()) return true;
+  if (only == "failed" || wire::is_failed(marks)) return only == "failed" && wire::is_failed(marks);
   if (only == "open") return !is_settled;
   if (!is_settled) return false;
   if (only == "right") return (marks & mark::kRight) != 0;
@@ -214,6 +214,18 @@ tl::expected<JobNow, Problem> find_done(const ApiSources& sources, const Capture
                  "This run has no results. Its state is " + job_state(job.row) + ".");
 }
 
+// The run whose file is asked for. One that failed or was cancelled requires `partial`.
+tl::expected<JobNow, Problem> find_with_files(const ApiSources& sources, const Captured& captured,
+                                              const Request& request) {
+  Parameters parameters(request, {"partial"});
+  const bool partial = parameters.flag("partial");
+  MUSTER_ANSWER_CHECK(parameters);
+  if (!partial) return find_done(sources, captured, request);
+  MUSTER_ANSWER(JobNow job, find_run(sources, captured, request));
+  if (wire::is_over(job.row.state())) return job;
+  return problem(ProblemKind::kConflict, "This run has no files until it has ended.");
+}
+
 // The configuration of each task in the run's manifest. It may quote the task's prompts.
 Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, Viewer viewer) {
   Json configs = Json::object();
@@ -230,10 +242,8 @@ Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, View
 // As `muster run --output_path` writes it, to the last byte, but for the path of a model in
 // somebody else's directory.
 Answer tell_results(const ApiSources& sources, const Request& request, const Captured& captured) {
-  const Parameters parameters(request, {});
-  MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
-  MUSTER_ANSWER(JobNow job, find_done(sources, captured, request));
+  MUSTER_ANSWER(JobNow job, find_with_files(sources, captured, request));
   hide_path(caller, job.row);
   MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer_of(caller, job.row)));
   const std::string text =
@@ -267,27 +277,18 @@ tl::expected<void, Problem> check_text(const RunTask& task) {
                        "muster built them.");
 }
 
-// lm-eval's samples of a task. Files from pages are written one at a time, since one takes seconds.
-Answer tell_samples(const ApiSources& sources, const Request& request, const Captured& captured,
-                    const std::shared_ptr<std::atomic_flag>& writing) {
-  const Parameters parameters(request, {});
-  MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const JobNow job, find_done(sources, captured, request));
+// lm-eval's samples of a task.
+Answer tell_samples(const ApiSources& sources, const Request& request, const Captured& captured) {
+  MUSTER_ANSWER(const JobNow job, find_with_files(sources, captured, request));
   MUSTER_ANSWER(const RunTask task, task_for(sources, request, job.row, captured));
+  if (!task.is_kept)
+    return problem(ProblemKind::kConflict, "This run has no answers for " + task.name() + ".");
   MUSTER_ANSWER_DONE(check_text(task));
-  const bool is_paged = !task.outline.pages.empty();
-  const auto turn = is_paged ? take_turn(writing) : nullptr;
-  if (is_paged && !turn) {
-    return problem(ProblemKind::kUnavailable,
-                   "Another samples file is being written. Try again in a moment.");
-  }
-  MUSTER_ANSWER(auto lines, sample_text(sources.archive, job.row, task));
-  Reply reply{.type = "application/jsonl",
-              .body = std::make_shared<const std::string>(std::move(lines))};
+  MUSTER_ANSWER(Reply reply, samples_reply(sources.archive, job.row, task));
   reply.fields.emplace_back("Content-Disposition",
                             "attachment; filename=\"samples_" + file_name_part(task.name()) + "_" +
                                 job.row.job() + "_" + std::to_string(job.row.run()) + ".jsonl\"");
-  set_tag(request, job.row, reply);
+  reply.body ? set_tag(request, job.row, reply) : make_private(reply);
   return reply;
 }
 
@@ -325,11 +326,7 @@ void add_item_routes(Routes& routes, const ApiSources& sources) {
   add("/items/{task}", list_items);
   add("/items/{task}/{number}", tell_item);
   add("/files/results.json", tell_results);
-  add("/files/samples/{task}.jsonl",
-      [writing = std::make_shared<std::atomic_flag>()](
-          const ApiSources& its_sources, const Request& request, const Captured& captured) {
-        return tell_samples(its_sources, request, captured, writing);
-      });
+  add("/files/samples/{task}.jsonl", tell_samples);
   add("/cite", cite_run);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "eval/item.h"
+#include "wire/model/hidden_paths.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -116,7 +117,7 @@ Result<std::map<int64_t, KeptResult>> results_of(io::Archive& archive, const pb:
       const int64_t first = kept.chunk.first(), end = first + kept.chunk.results_size();
       for (; at < numbers.size() && numbers[at] < end; ++at) {
         auto& result = *kept.chunk.mutable_results(static_cast<int>(numbers[at] - first));
-        if (!wire::is_settled(result.marks())) continue;
+        if (!wire::is_settled(result.marks()) && !wire::is_failed(result.marks())) continue;
         const int64_t at_ms = result.at_ms() > 0 ? result.at_ms() : kept.at_ms;
         results[numbers[at]] = {std::move(result), at_ms};
       }
@@ -135,7 +136,13 @@ Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,
                 .samples = task.outline.samples};
   MUSTER_TRY(view.question, task.text.at(static_cast<size_t>(number)));
   view.text = task.text.status();
-  if (const auto found = results.find(number); found != results.end()) {
+  const auto found = results.find(number);
+  if (found != results.end() && wire::is_failed(found->second.result.marks())) {
+    // An engine's error may quote the prompt.
+    view.failure = view.text == TextStatus::kPrivate
+                       ? "The cause is hidden, like the item's text."
+                       : wire::without_paths(found->second.result.failure(), run.model());
+  } else if (found != results.end()) {
     view.result = &found->second.result;
     view.settled_at_ms = found->second.at_ms;
     // A coordinator said what was asked, and what was answered: the two may not fit.

@@ -1,17 +1,15 @@
 #pragma once
 
-#include <cstddef>
-#include <string>
-
 #include "io/database/jobs/archive.h"
 #include "web/api/run_task.h"
+#include "web/http/reply.h"
 
 namespace muster::web {
 
-constexpr size_t kMaxSampleBytes = 48u << 20;
-
-// lm-eval's samples file of a task whose text can be shown and whose items are all settled.
-// kUnsupported if it would exceed kMaxSampleBytes; kNotFound if a page is no longer stored.
-Result<std::string> sample_text(io::Archive& archive, const pb::JobRow& run, const RunTask& task);
+// lm-eval's samples file of a task whose text can be shown, in a run that has ended. A file below
+// 1 MiB is the reply's `body`. A larger one is streamed, and holds one page of requests and one
+// chunk of answers at a time. `archive` outlives the reply.
+// kNotFound if the first pages are no longer stored.
+Result<Reply> samples_reply(io::Archive& archive, const pb::JobRow& run, const RunTask& task);
 
 }  // namespace muster::web

@@ -29,18 +29,9 @@ size_t bytes_in_memory(const std::string& unpacked) {
   return bytes;
 }
 
-}  // namespace
-
-Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
-                                 const std::string& task, uint32_t item) {
-  MUSTER_TRY(auto chunks, archive.items(run.job(), run.run(), task, item, item + 1));
-  if (chunks.empty()) return fail(Code::kNotFound, "an item's answers are not stored");
-  return std::move(chunks.front().chunk);
-}
-
+// The bytes that the items take in memory are subtracted from `budget`.
 Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
-                                        const std::string& task, size_t count,
-                                        std::string_view digest, size_t& budget) {
+                                        const std::string& task, size_t count, size_t& budget) {
   const std::string& manifest = wire::manifest_of(run);
   const auto read = [&](const std::string& page) -> Result<std::string> {
     MUSTER_TRY(auto packed, archive.page(wire::page_owner(run), page));
@@ -51,7 +42,16 @@ Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& 
     budget -= bytes;
     return *std::move(packed);
   };
-  return wire::read_run_items(run, task, count, digest, read);
+  return wire::read_run_items(run, task, count, /*digest=*/"", read);
+}
+
+}  // namespace
+
+Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
+                                 const std::string& task, uint32_t item) {
+  MUSTER_TRY(auto chunks, archive.items(run.job(), run.run(), task, item, item + 1));
+  if (chunks.empty()) return fail(Code::kNotFound, "an item's answers are not stored");
+  return std::move(chunks.front().chunk);
 }
 
 results::CompareSources compare_sources(io::Archive& archive) {
@@ -74,8 +74,7 @@ results::CompareSources compare_sources(io::Archive& archive) {
           .first_documents = [&archive, bytes_left](const results::RunItems& run,
                                                     const pb::TaskResult& task,
                                                     size_t count) -> std::string {
-            const auto data =
-                read_stored_task(archive, run.row, task.task(), count, /*digest=*/"", *bytes_left);
+            const auto data = read_stored_task(archive, run.row, task.task(), count, *bytes_left);
             return data ? std::string(results::first_documents_digest(task, data->items).view())
                         : "";
           }};

@@ -1,21 +1,12 @@
 #pragma once
 
-#include <cstddef>
+#include <cstdint>
 #include <string>
-#include <string_view>
 
-#include "eval/task_data.h"
 #include "io/database/jobs/archive.h"
 #include "results/run_comparison.h"
 
 namespace muster::web {
-
-// wire::read_run_items() on the database. The bytes that the items of its pages take
-// in memory are subtracted from `budget`. kUnsupported if it does not suffice; kNotFound if a page
-// is no longer stored.
-Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& run,
-                                        const std::string& task, size_t count,
-                                        std::string_view digest, size_t& budget);
 
 // The chunk of a task's results that contains an item. kNotFound if it is not stored.
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,

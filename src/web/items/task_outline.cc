@@ -42,7 +42,7 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
   out.shots = result.num_fewshot();
   out.items = result.items();
   out.documents = result.documents();
-  out.result = result;
+  out.result = wire::with_item_metrics(result);
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
   const wire::Route route = wire::route_of(request, result);
   out.is_restricted = route.read_by == wire::ReadBy::kOwner;

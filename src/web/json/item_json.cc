@@ -90,6 +90,8 @@ Json margin_of(const ItemView& item) {
 
 Json right_json(const ItemView& item) {
   const bool is_known = item.result != nullptr && has_right_answers(*item.scoring, *item.task);
+  // The other samples of a document with a failed one are not scored.
+  if (is_known && item.task->has_incomplete() && item.result->values().empty()) return nullptr;
   return is_known ? Json(has_mark(item, mark::kRight)) : Json(nullptr);
 }
 
@@ -355,6 +357,7 @@ Json item_row_json(const ItemView& item) {
             {"tie", has_mark(item, mark::kTie)},
             {"votes", vote_count_json(item)}};
   add_sample_place(item, json);
+  if (item.failure) json["failure"] = *item.failure;
   if (item.kind == eval::Kind::kGenerate) json.update(ending_json(item));
   return json;
 }
@@ -373,6 +376,7 @@ Json item_json(const ItemView& item, bool whole) {
             {"metrics", item_metrics_json(item)},
             {"vote_count", vote_count_json(item)}};
   add_sample_place(item, json);
+  if (item.failure) json["failure"] = *item.failure;
   if (item.scoring->external) json["scored_by"] = item.task->reported() ? "submitter" : "lm_eval";
   add_prompt(item, whole, json);
   add_requests(item, json);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct ItemView {
   int64_t settled_at_ms = 0;                 // When the server had it.
   const pb::TaskResult* task = &pb::TaskResult::default_instance();  // Never null.
   int64_t samples = 1;                                               // Items per document.
+  std::optional<std::string> failure;                                // Set if the item failed.
 };
 
 struct ItemMetric {

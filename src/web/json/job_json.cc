@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "eval/tasks/task.h"
+#include "results/partial_json.h"
 #include "results/run_settings.h"
 #include "web/json/model_options.h"
 #include "web/json/score_json.h"
@@ -16,6 +17,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -76,8 +78,10 @@ const pb::TaskResult* result_of(const pb::JobRow& row, const std::string& task) 
 }
 
 int64_t count_marked(const std::string& marks, uint32_t which) {
-  return std::count_if(marks.begin(), marks.end(),
-                       [&](char its_mark) { return (wire::marks_of(its_mark) & which) != 0; });
+  return std::count_if(marks.begin(), marks.end(), [&](char its_mark) {
+    const uint32_t bits = wire::marks_of(its_mark);
+    return wire::is_settled(bits) && (bits & which) != 0;
+  });
 }
 
 // Items on which some vote disagreed. Null: it is not over yet, or nothing is kept of its items.
@@ -108,6 +112,8 @@ Json counts_json(const pb::JobRow& row, const pb::TaskResult* result, const Task
   counts["below"] = count(wire::item_mark::kBelow);
   counts["ties"] = count(wire::item_mark::kTie);
   counts["trusted"] = count(wire::item_mark::kTrustedAlone);
+  const auto failed = std::ranges::count(items.marks, wire::to_mark(wire::item_mark::kFailed));
+  if (failed > 0) counts["failed"] = failed;
   if (!is_over(row) || !has_right_answers(items.outline.scoring, items.outline.result))
     return counts;
   counts["right"] = right;
@@ -153,10 +159,10 @@ Json job_task_json(const pb::JobRow& row, const TaskItems& kept) {
   return json;
 }
 
-Json groups_json(const pb::JobRow& row) {
-  const std::vector<pb::TaskResult> scored = wire::group_scores(row.result());
+Json groups_json(const pb::JobRow& row, const pb::JobResult& result) {
+  const std::vector<pb::TaskResult> scored = wire::group_scores(result);
   Json groups = Json::array();
-  for (const pb::GroupResult& group : row.result().groups()) {
+  for (const pb::GroupResult& group : result.groups()) {
     const auto score = std::find_if(scored.begin(), scored.end(), [&](const pb::TaskResult& one) {
       return one.task() == group.group();
     });
@@ -166,6 +172,17 @@ Json groups_json(const pb::JobRow& row) {
          {"scores", score != scored.end() ? scores_json(row, *score) : Json::array()}});
   }
   return groups;
+}
+
+Json partial_result_json(const pb::JobRow& row) {
+  Json scores = Json::array();
+  for (const pb::TaskResult& task : row.partial().tasks()) {
+    for (Json& score : scores_json(row, task)) scores.push_back(std::move(score));
+  }
+  return {{"scored_tasks", row.partial().tasks_size()},
+          {"scores", std::move(scores)},
+          {"groups", groups_json(row, row.partial())},
+          {"incomplete", results::incomplete_json(row.partial())}};
 }
 
 Json timeline_json(const pb::Timeline& timeline) {
@@ -377,7 +394,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["disagreed"] = disagreed_json(row, items);
   json["task_details"] = Json::array();
   for (const TaskItems& task : items) json["task_details"].push_back(job_task_json(row, task));
-  json["groups"] = groups_json(row);
+  json["groups"] = groups_json(row, row.result());
+  if (wire::partially_scored_tasks(row) > 0) json["partial"] = partial_result_json(row);
   json["report"] = nullptr;
   const pb::JobRequest& request = row.request();
   json["is_readable"] = std::none_of(
@@ -394,7 +412,8 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["coordinator"] = row.coordinator().empty() ? Json(nullptr) : Json(row.coordinator());
   json["machines_at_work"] = job.machines;
   json["seconds"] = row.has_result() ? Json(wire::seconds_taken(row)) : Json(nullptr);
-  if (row.result().has_timeline()) json["timeline"] = timeline_json(row.result().timeline());
+  if (const pb::JobResult& scores = wire::scores_of(row); scores.has_timeline())
+    json["timeline"] = timeline_json(scores.timeline());
   json["command"] = command_of(row);
   json["runs"] = Json::array();
   for (const pb::JobRow& run : runs) {
@@ -447,16 +466,19 @@ std::string command_of(const pb::JobRow& row) {
 
 Json job_event(const JobNow& job) {
   const pb::JobRow& row = job.row;
-  return {{"job", row.job()},
-          {"run", row.run()},
-          {"state", job_state(row)},
-          {"reason", wire::without_paths(row.reason(), row.model())},
-          {"settled", row.settled_items()},
-          {"total", total_of(row)},
-          {"items_per_s", items_per_s(job)},
-          {"seconds_left", seconds_left(job)},
-          {"machines_at_work", job.machines},
-          {"ended_at_ms", ended_ms(row)}};
+  Json json{{"job", row.job()},
+            {"run", row.run()},
+            {"state", job_state(row)},
+            {"reason", wire::without_paths(row.reason(), row.model())},
+            {"settled", row.settled_items()},
+            {"total", total_of(row)},
+            {"items_per_s", items_per_s(job)},
+            {"seconds_left", seconds_left(job)},
+            {"machines_at_work", job.machines},
+            {"ended_at_ms", ended_ms(row)}};
+  if (const int64_t scored = wire::partially_scored_tasks(row); scored > 0)
+    json["scored_tasks"] = scored;
+  return json;
 }
 
 Json marks_event(const pb::JobRow& row, const MarksHistory::Change& change) {

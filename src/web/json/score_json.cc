@@ -55,6 +55,8 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
     score["settings"] = {{"id", results::settings_id(settings)},
                          {"label", results::describe_settings(settings)}};
   }
+  if (task.provisional()) score["provisional"] = true;
+  if (run.has_partial() && !run.has_result()) score["not_ranked"] = "The run is not done.";
   if (const std::string why = why_not_ranked(run, task); !why.empty()) score["not_ranked"] = why;
   return score;
 }

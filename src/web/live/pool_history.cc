@@ -4,6 +4,8 @@
 #include <cmath>
 #include <iterator>
 
+#include "wire/results/partial_result.h"
+
 namespace muster::web {
 namespace {
 
@@ -33,7 +35,8 @@ pb::Machine with_own_words(pb::Machine machine, const pb::Machine& before) {
 bool tells_more(const pb::JobRow& now, const pb::JobRow& before) {
   return now.run() != before.run() || now.settled_items() != before.settled_items() ||
          now.total_items() != before.total_items() || now.reason() != before.reason() ||
-         now.coordinator() != before.coordinator();
+         now.coordinator() != before.coordinator() ||
+         wire::partially_scored_tasks(now) != wire::partially_scored_tasks(before);
 }
 
 }  // namespace

@@ -39,6 +39,7 @@ void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group
   group.set_unfinished_thinking(group.unfinished_thinking() + task.unfinished_thinking());
   group.set_repeats(std::max(group.repeats(), task.repeats()));
   group.set_reported(group.reported() || task.reported());
+  group.set_provisional(group.provisional() || task.provisional());
   group.set_least_votes(std::min(group.least_votes(), task.least_votes()));
   group.set_items_below(group.items_below() + task.items_below());
   group.set_items_revoked(group.items_revoked() + task.items_revoked());
@@ -89,7 +90,8 @@ std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
 std::vector<pb::TaskResult> outermost_scores(const pb::JobResult& result) {
   std::set<std::string> included;
   for (const pb::GroupResult& group : result.groups()) {
-    if (group_has_score(result, group)) included.merge(descendants_of(result, group));
+    if (group_has_score(result, group) || !group.incomplete().metrics().empty())
+      included.merge(descendants_of(result, group));
   }
   std::vector<pb::TaskResult> scores = group_scores(result);
   std::erase_if(scores, [&](const auto& group) { return included.contains(group.task()); });

@@ -15,7 +15,7 @@ bool has_partial_metrics(const pb::JobResult& result, const pb::GroupResult& gro
 std::vector<pb::TaskResult> group_scores(const pb::JobResult& result);
 
 // The groups and tasks that have a score and are not part of a group that has one: mmlu, but
-// not its subjects.
+// not its subjects. An incomplete group is not returned, and neither are its tasks.
 std::vector<pb::TaskResult> outermost_scores(const pb::JobResult& result);
 
 }  // namespace muster::wire

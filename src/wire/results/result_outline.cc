@@ -56,6 +56,11 @@ std::vector<OutlineEntry> result_outline(const pb::JobResult& result) {
   return OutlineBuilder(result).build();
 }
 
+bool aggregates(const OutlineEntry& entry) {
+  return entry.group != nullptr &&
+         !(entry.group->metrics().empty() && entry.group->incomplete().metrics().empty());
+}
+
 std::optional<int32_t> common_fewshot(const OutlineEntry& entry) {
   std::set<int32_t> shots;
   for (const pb::TaskResult* task : entry.tasks) shots.insert(task->num_fewshot());
@@ -69,6 +74,7 @@ pb::TaskResult entry_as_task(const OutlineEntry& entry) {
   sum.set_alias(entry.group->alias());
   sum.set_version(entry.group->version());
   *sum.mutable_metrics() = entry.group->metrics();
+  if (entry.group->has_incomplete()) *sum.mutable_incomplete() = entry.group->incomplete();
   for (const pb::TaskResult* task : entry.tasks) {
     const bool is_first = task == entry.tasks.front();
     sum.set_items(sum.items() + task->items());
@@ -81,6 +87,7 @@ pb::TaskResult entry_as_task(const OutlineEntry& entry) {
     sum.set_evaluated_documents(sum.evaluated_documents() + document_count(*task));
     sum.set_repeats(std::max(sum.repeats(), task->repeats()));
     sum.set_reported(sum.reported() || task->reported());
+    sum.set_provisional(sum.provisional() || task->provisional());
     sum.set_reused(sum.reused() + task->reused());
     sum.set_tolerance(std::max(sum.tolerance(), task->tolerance()));
     sum.set_wanted_votes(task->wanted_votes());

@@ -21,6 +21,9 @@ struct OutlineEntry {
 // groups overlap or form a cycle.
 std::vector<OutlineEntry> result_outline(const pb::JobResult& result);
 
+// Whether the entry is a group with metrics of its own, complete or not.
+bool aggregates(const OutlineEntry& entry);
+
 // The number of few-shot examples, if all of the entry's tasks have the same.
 std::optional<int32_t> common_fewshot(const OutlineEntry& entry);
 

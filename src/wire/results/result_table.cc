@@ -5,9 +5,11 @@
 #include <cstdio>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "base/printable.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/task_notes.h"
 
@@ -62,10 +64,26 @@ std::string metric_sort_key(std::string name) {
 }
 
 // In lm-eval's order: by name, then by filter.
-std::map<std::string, const pb::Metric*> sorted_metrics(const pb::TaskResult& task) {
+std::map<std::string, const pb::Metric*> sorted_metrics(const Metrics& metrics) {
   std::map<std::string, const pb::Metric*> sorted;
-  for (const pb::Metric& metric : task.metrics()) sorted[metric_sort_key(metric.name())] = &metric;
+  for (const pb::Metric& metric : metrics) sorted[metric_sort_key(metric.name())] = &metric;
   return sorted;
+}
+
+// It follows the metric's name, so that no reader takes the row for that of a final score.
+std::string metric_caveat(const pb::TaskResult& task) {
+  if (!task.has_incomplete()) return task.provisional() ? " (provisional)" : "";
+  const int64_t failed = task.incomplete().failed_items();
+  return " (incomplete" + (failed > 0 ? ": " + std::to_string(failed) + " failed)" : ")");
+}
+
+// The two cells after the value: its standard error, or the range of an incomplete score.
+std::pair<std::string, std::string> spread_cells(const pb::TaskResult& task,
+                                                 const pb::Metric& metric) {
+  if (!task.has_incomplete()) return {"±", metric.has_stderr() ? fixed4(metric.stderr()) : "N/A"};
+  const pb::MetricRange* range = find_range(task.incomplete(), metric.name());
+  if (range == nullptr) return {};
+  return {"in", "[" + fixed4(range->low()) + ", " + fixed4(range->high()) + "]"};
 }
 
 // A row per metric. A task without metrics has one row with its number of items.
@@ -75,16 +93,19 @@ TableRows entry_rows(const OutlineEntry& entry) {
   const std::string shots = fewshot ? std::to_string(*fewshot) : "", votes = votes_cell(task);
   const std::string classes = class_cell(task);
   TableRows rows;
-  for (const auto& [key, metric] : sorted_metrics(task)) {
+  const Metrics& metrics = task.has_incomplete() ? task.incomplete().metrics() : task.metrics();
+  for (const auto& [key, metric] : sorted_metrics(metrics)) {
+    const auto [sign, spread] = spread_cells(task, *metric);
     const MetricName name = split_metric_name(metric->name());
-    rows.push_back({"", "", name.filter, shots, metric_label(name.metric),
-                    metric->traits().lower_is_better() ? "↓" : "↑", fixed4(metric->value()), "±",
-                    metric->has_stderr() ? fixed4(metric->stderr()) : "N/A", votes, classes});
+    rows.push_back({"", "", name.filter, shots, metric_label(name.metric) + metric_caveat(task),
+                    metric->traits().lower_is_better() ? "↓" : "↑", fixed4(metric->value()), sign,
+                    spread, votes, classes});
   }
   if (rows.empty()) {
     const std::string items =
         std::to_string(task.items()) + (task.items() == 1 ? " item" : " items");
-    rows.push_back({"", "", "", "", "(" + items + ")", "", "", "", "", votes, classes});
+    rows.push_back(
+        {"", "", "", "", "(" + items + ")" + metric_caveat(task), "", "", "", "", votes, classes});
   }
   const std::string indent = entry.depth == 0 ? "" : std::string(entry.depth, ' ') + "- ";
   rows.front()[0] = indent + (task.alias().empty() ? task.task() : task.alias());
@@ -105,7 +126,7 @@ ResultTable result_table(const pb::JobResult& result) {
   for (const OutlineEntry& entry : outline) {
     const TableRows rows = entry_rows(entry);
     table.rows.insert(table.rows.end(), rows.begin(), rows.end());
-    if (entry.group == nullptr || entry.group->metrics().empty()) continue;
+    if (!aggregates(entry)) continue;
     if (table.group_rows.empty()) table.group_rows.push_back(table_head("Groups"));
     table.group_rows.insert(table.group_rows.end(), rows.begin(), rows.end());
   }
@@ -116,6 +137,17 @@ std::string to_words(const pb::Metric& metric) {
   const MetricName name = split_metric_name(metric.name());
   const std::string filter = name.filter == "none" ? "" : " (" + name.filter + ")";
   return metric_label(name.metric) + filter + " " + fixed4(metric.value());
+}
+
+std::string incomplete_in_words(const pb::TaskResult& task) {
+  for (const pb::Metric& metric : task.incomplete().metrics()) {
+    const pb::MetricRange* range = find_range(task.incomplete(), metric.name());
+    if (range == nullptr || !metric.traits().is_main()) continue;
+    pb::Metric lowest = metric;
+    lowest.set_value(range->low());
+    return to_words(lowest) + " to " + fixed4(range->high()) + "; " + why_incomplete(task);
+  }
+  return why_incomplete(task);
 }
 
 }  // namespace muster::wire

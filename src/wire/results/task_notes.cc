@@ -9,12 +9,14 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
+#include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 
 namespace muster::wire {
 namespace {
 
 constexpr size_t kMaxNoteLineBytes = 1000, kMaxNamedTasks = 3;
+constexpr size_t kMaxCountedEntries = 256, kMaxIncompleteLines = 10;
 
 void append_clause(const std::string& clause, std::string& note) {
   note.append(note.empty() ? "" : "; ").append(clause);
@@ -24,17 +26,22 @@ std::string share_of_items(int64_t count, const pb::TaskResult& task) {
   return std::to_string(count) + " of " + std::to_string(task.items());
 }
 
-// The tasks, except that a group that aggregates its tasks stands for all of them.
+// The tasks, except that a group that aggregates its tasks stands for all of them. If that leaves
+// too many, one entry stands for the job.
 std::vector<pb::TaskResult> counted_entries(const pb::JobResult& result) {
   std::vector<pb::TaskResult> entries;
   size_t covered_below = SIZE_MAX;
   for (const OutlineEntry& entry : result_outline(result)) {
     if (entry.depth > covered_below) continue;
-    const bool aggregates = entry.group != nullptr && !entry.group->metrics().empty();
-    covered_below = aggregates ? entry.depth : SIZE_MAX;
-    if (entry.group == nullptr || aggregates) entries.push_back(entry_as_task(entry));
+    covered_below = aggregates(entry) ? entry.depth : SIZE_MAX;
+    if (entry.group == nullptr || aggregates(entry)) entries.push_back(entry_as_task(entry));
   }
-  return entries;
+  if (entries.size() <= kMaxCountedEntries) return entries;
+  pb::GroupResult all;
+  all.set_group("All tasks");
+  OutlineEntry sum{.group = &all};
+  for (const pb::TaskResult& task : result.tasks()) sum.tasks.push_back(&task);
+  return {entry_as_task(sum)};
 }
 
 Notes actionable_notes(const pb::TaskResult& task) {
@@ -118,6 +125,30 @@ std::string reported_line(const pb::JobResult& result) {
          ": the submitter computed them from the pool's answers, so they are not ranked.";
 }
 
+void add_partial_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
+  size_t incomplete = 0;
+  bool has_values = false, is_provisional = false;
+  for (const pb::TaskResult& task : result.tasks()) {
+    has_values |= !task.incomplete().metrics().empty();
+    is_provisional |= task.provisional();
+    if (task.has_incomplete() && ++incomplete <= kMaxIncompleteLines)
+      lines.push_back(task.task() + ": " + why_incomplete(task));
+  }
+  if (incomplete > kMaxIncompleteLines) {
+    lines.push_back(std::to_string(incomplete) +
+                    " tasks are incomplete; the results file has the cause for each.");
+  }
+  if (has_values) {
+    lines.emplace_back(
+        "An incomplete value omits the documents with a failed item. For an accuracy, [LOW, HIGH] "
+        "bounds the complete score.");
+  }
+  if (is_provisional) {
+    lines.emplace_back(
+        "Provisional scores include answers that --redundancy auto had not finished checking.");
+  }
+}
+
 std::vector<std::string> printable_lines(std::vector<std::string> lines) {
   std::erase(lines, "");
   for (std::string& line : lines) line = printable(line, kMaxNoteLineBytes);
@@ -153,6 +184,7 @@ std::string actionable_note(const pb::TaskResult& task) {
 
 std::vector<std::string> result_notes(const pb::JobResult& result) {
   std::vector<std::string> lines = {result.note()};
+  add_partial_notes(result, lines);
   for (const pb::TaskResult& task : counted_entries(result)) {
     if (task.repeats() > 1) lines.push_back(repeats_line(task));
     if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "wire/pb.h"
+
+namespace muster::cli {
+
+// Chooses the lines that announce one job's scores before its table is printed.
+//
+// The tasks and groups that the user named always get a line, as do incomplete ones. The others
+// get one only in a small job of a single model. A job has at most kMaxScoreLines of these, and a
+// large job of a single model also has a line for each tenth of its tasks.
+class EarlyScores {
+ public:
+  static constexpr int kMaxScoreLines = 64;
+
+  // The lines that earlier calls have not returned. Not yet printable().
+  std::vector<std::string> take(const pb::JobRow& row, bool is_one_model);
+
+ private:
+  int scored_tasks_ = 0;
+  std::set<std::string> shown_;
+};
+
+}  // namespace muster::cli

@@ -1,0 +1,56 @@
+#include "client/ended_run.h"
+
+#include <string_view>
+
+#include "client/outage.h"
+#include "wire/results/merge_scores.h"
+
+namespace muster::client {
+namespace {
+
+void add_item_scores(const pb::ItemScores& scores, pb::ItemChunk& chunk) {
+  int64_t number = chunk.first();
+  for (pb::ItemResult& item : *chunk.mutable_results()) {
+    if (number >= scores.items_size()) return;
+    wire::merge_scores(scores.items(static_cast<int>(number++)), item);
+  }
+}
+
+}  // namespace
+
+EndedRun::EndedRun(PoolClient& pool, const pb::JobRow& row)
+    : pool_(&pool), job_(row.job()), run_(row.run()), is_done_(row.state() == pb::JOB_STATE_DONE) {}
+
+Result<EndedRun> EndedRun::open(PoolClient& pool, const pb::JobRow& row) {
+  EndedRun run(pool, row);
+  if (run.is_done_) {
+    run.tasks_.assign(row.result().tasks().begin(), row.result().tasks().end());
+    return run;
+  }
+  MUSTER_TRY(const pb::ItemsReply stored,
+             through_outage(pool, [&] { return pool.items(row.job(), row.run()); }));
+  std::map<std::string_view, const pb::TaskResult*> scored;
+  for (const pb::TaskResult& task : row.partial().tasks()) scored[task.task()] = &task;
+  for (const pb::TaskMarks& marks : stored.tasks()) {
+    pb::TaskResult& task = run.tasks_.emplace_back();
+    if (const auto found = scored.find(marks.task()); found != scored.end()) task = *found->second;
+    task.set_task(marks.task());
+    task.set_items(std::ssize(marks.marks()));
+    task.set_task_digest(marks.task_digest());
+    run.marks_[marks.task()] = marks.marks();
+  }
+  return run;
+}
+
+wire::ItemCursor EndedRun::answers(const std::string& task, const pb::ItemScores* scores) const {
+  const auto read = [pool = pool_, job = job_, run = run_, name = task, scores](uint32_t item) {
+    auto chunk = through_outage(*pool, [&] { return pool->answers(job, run, name, item); });
+    if (chunk && scores != nullptr) add_item_scores(*scores, *chunk);
+    return chunk;
+  };
+  if (is_done_) return {task, read};
+  const auto marks = marks_.find(task);
+  return {task, read, marks == marks_.end() ? std::string() : marks->second};
+}
+
+}  // namespace muster::client
