@@ -19,7 +19,7 @@ from muster.api.options import (
     flags,
     run_arguments,
 )
-from muster.api.program import call
+from muster.api.program import Event, call
 from muster.api.results import Result, job_id, read_result
 
 State = Literal["running", "failed", "cancelled", "done"]
@@ -82,7 +82,8 @@ class Job:
         Scoring on this machine does not count towards the timeout.
         """
         deadline = math.inf if timeout is None else time.monotonic() + max(timeout, _MIN_WAIT_SECONDS)
-        lines, warnings = [], list(self.warnings)
+        lines: list[Event] = []
+        warnings = list(self.warnings)
         if options.get("score_locally", True):
             options = self._scoring | options
 
@@ -99,7 +100,7 @@ class Job:
 
         for part in self._parts:
             arguments = [part, "--wait", *self._connection, *flags(options)]
-            output = call("results", arguments, self._quiet, functools.partial(is_late, part)).check()
+            output = call("results", arguments, self._quiet, functools.partial(is_late, part)).check(lines)
             lines += output.events("done")
             warnings += output.warnings
         if options.get("score_locally"):

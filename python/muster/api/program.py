@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import IO, Any
 
 from muster.api.errors import JobCancelledError, JobFailedError, UnsupportedError, WaitTimeoutError, error_for
+from muster.api.results import read_partial
 
 Event = dict[str, Any]
 
@@ -64,8 +65,11 @@ class Output(Listener):
     def events(self, kind: str) -> list[Event]:
         return [event for event in self._events if event["type"] == kind]
 
-    def check(self) -> "Output":
-        """Raises the error that the exit code and the job's state stand for."""
+    def check(self, earlier: Sequence[Event] = ()) -> "Output":
+        """Raises the error that the exit code and the job's state stand for.
+
+        `earlier` are the `done` lines of the same model's other jobs, which a partial result includes.
+        """
         if self.exit_code == 0:
             return self
         if self.exit_code < 0:
@@ -74,7 +78,9 @@ class Output(Listener):
         states = [event["state"] for event in self.events("done")]
         for state, kind in (("failed", JobFailedError), ("cancelled", JobCancelledError)):
             if state in states and self.exit_code == kind.exit_code:
-                raise kind(message)
+                error = kind(message)
+                error.partial = read_partial([*earlier, *self.events("done")], self.warnings[:-1])
+                raise error
         raise error_for(self.exit_code, message)
 
     def add_event(self, event: Event) -> None:

@@ -18,6 +18,19 @@ class Metric:
 
 
 @dataclass(frozen=True)
+class Incomplete:
+    """What is known of a task or group in which items failed. `failed_items` is 0 if its scorer failed instead.
+
+    `values` cover the documents without a failed item. `ranges` bound the complete score of each accuracy.
+    """
+
+    failed_items: int
+    cause: str
+    values: dict[str, float]
+    ranges: dict[str, tuple[float, float]]
+
+
+@dataclass(frozen=True)
 class TaskResult:
     """A task or a group.
 
@@ -26,6 +39,9 @@ class TaskResult:
 
     `items` counts documents, and `samples` all their repeats. `cut_texts` and `unfinished_thinking` count samples.
     `reported` means that the submitter computed the scores, rather than the pool.
+
+    Only in a partial result can a task be `incomplete`, and then it has no `metrics`, or `provisional`, which means
+    that redundancy="auto" had not finished checking its answers.
     """
 
     name: str
@@ -39,8 +55,12 @@ class TaskResult:
     cut_texts: int = 0
     unfinished_thinking: int = 0
     reported: bool = False
+    incomplete: Incomplete | None = None
+    provisional: bool = False
 
     def __getitem__(self, metric: str) -> Metric:
+        if self.incomplete:
+            raise KeyError(f"{self.name} is incomplete, so it has no metric {metric}: {self.incomplete.cause}")
         if metric not in self.metrics:
             note = self.note and f" ({self.note})"
             raise KeyError(f"{self.name} has no metric {metric}, only {', '.join(self.metrics)}{note}")
@@ -95,6 +115,12 @@ def read_result(lines: Sequence[dict[str, Any]], warnings: Iterable[str]) -> Res
     )
 
 
+def read_partial(lines: Sequence[dict[str, Any]], warnings: Iterable[str]) -> Result | None:
+    """Like `read_result`, if some of the jobs failed. Returns None if no task was scored."""
+    scored = [line.get("partial", line) for line in lines if "partial" in line or "table" in line]
+    return read_result(scored, warnings) if scored else None
+
+
 def job_id(jobs: Iterable[dict[str, Any]]) -> str:
     """JOB.RUN for each job, separated by spaces. Built-in tasks and benchmark files run as separate jobs."""
     return " ".join(f"{job['job']}.{job['run']}" for job in jobs)
@@ -108,6 +134,16 @@ def _merge(first: Any, second: Any) -> Any:
 
 def _leaves(raw: dict[str, Any], name: str) -> list[str]:
     return [leaf for child in raw["group_subtasks"].get(name, ()) for leaf in _leaves(raw, child)] or [name]
+
+
+def _read_incomplete(entry: dict[str, Any]) -> Incomplete:
+    metrics = {f"{one['metric']},{one['filter']}".removesuffix(",none"): one for one in entry["metrics"]}
+    return Incomplete(
+        failed_items=entry["failed_items"],
+        cause=entry["cause"],
+        values={name: one["value"] for name, one in metrics.items()},
+        ranges={name: (one["range"]["low"], one["range"]["high"]) for name, one in metrics.items() if one["range"]},
+    )
 
 
 def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
@@ -124,6 +160,7 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
                 higher_is_better=directions[metric],
             )
     shots = {raw["n-shot"][leaf] for leaf in leaves}
+    partial = raw["muster"].get("partial", {"incomplete": [], "provisional": []})
 
     def total(key: str) -> int:
         return sum(raw["muster"].get(key, {}).get(leaf, 0) for leaf in leaves)
@@ -140,4 +177,6 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         cut_texts=total("cut_texts"),
         unfinished_thinking=total("unfinished_thinking"),
         reported=total("reported") > 0,
+        incomplete=next((_read_incomplete(one) for one in partial["incomplete"] if one["task"] == name), None),
+        provisional=not set(leaves).isdisjoint(partial["provisional"]),
     )
