@@ -69,7 +69,8 @@ services:
     image: muster:0.4.0
     command: ["coordinator", "--ip", "server", "--token_file", "/run/muster/coordinator.token"]
     depends_on: {server: {condition: service_healthy}}
-    volumes: ["coordinator:/var/lib/muster", "tokens:/run/muster:ro"]
+    # A job's requests go to /var/tmp, because /tmp is memory here.
+    volumes: ["coordinator:/var/lib/muster", "tokens:/run/muster:ro", "/var/tmp"]
 
   storage-1:
     <<: *storage
