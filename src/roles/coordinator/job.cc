@@ -113,6 +113,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   commit.mutable_commit_frozen()->set_digest(items_.frozen().digest());
   commit.mutable_commit_frozen()->set_items(static_cast<int64_t>(items_.size()));
   commit.mutable_commit_frozen()->set_manifest(frozen.manifest);
+  commit.mutable_commit_frozen()->set_has_sections(frozen.has_sections);
   if (std::any_of(items_.begin(), items_.end(), [](const Item& item) { return item.is_large(); })) {
     commit.mutable_commit_frozen()->set_large_prompts(true);
     add_need(pb::FEATURE_LARGE_PROMPTS, *row_.mutable_model());

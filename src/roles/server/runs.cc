@@ -9,6 +9,7 @@
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
+#include "wire/model/capabilities.h"
 #include "wire/model/model_needs.h"
 #include "wire/records/record_batch.h"
 #include "wire/short_id.h"
@@ -149,6 +150,9 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
   pb::JobRow row = job->row;
   row.set_frozen_digest(commit.digest());
   row.set_manifest(commit.manifest());
+  if (commit.has_sections() && !wire::needs_of(row).features[pb::FEATURE_MANIFEST_SECTIONS]) {
+    row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
+  }
   if (commit.large_prompts()) add_need(pb::FEATURE_LARGE_PROMPTS, *row.mutable_model());
   row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
