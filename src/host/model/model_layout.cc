@@ -39,7 +39,7 @@ void add_if_present(const FileNames& names, const std::string& name, ModelLayout
 }
 
 void add_tokenizer_files(const FileNames& names, ModelLayout& layout) {
-  layout.has_template_file = names.contains("chat_template.jinja");
+  layout.has_template_file = names.contains(kChatTemplateFile);
   for (const char* name : {model_file::kTokenizerConfig, model_file::kSpecialTokens,
                            model_file::kAddedTokens, model_file::kTokenizer}) {
     add_if_present(names, name, layout);

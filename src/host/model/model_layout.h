@@ -32,6 +32,8 @@ struct FileChoice {
 // for the adapter. kUnsupported if `subfolder` or `gguf_file` is not a safe relative path.
 Result<FileChoice> file_choice(const pb::ModelOptions& options, FileSet set = FileSet::kModel);
 
+inline constexpr char kChatTemplateFile[] = "chat_template.jinja";
+
 enum class WeightFormat { kNone, kSafetensors, kPickle, kGguf };
 
 // The files that transformers would read, by their names in FileChoice::folder.

@@ -8,6 +8,7 @@
 #include "eval/model_name.h"
 #include "host/model/model_directory.h"
 #include "io/hub/hub_download.h"
+#include "io/hub/parallel_download.h"
 
 namespace muster::io {
 namespace {
@@ -80,6 +81,7 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
   if (!tree) return fail(tree.error());
   MUSTER_TRY(const HubListing listing, client_.listing_of(at, *tree, wanted.choice));
   MUSTER_TRY_STATUS(download_all(wanted, listing, fetch));
+  download_extras(wanted, listing, worker_call(fetch, max_wait));
   cache_.keep_tree(at, wanted.choice.folder, *tree);
   record_revision(wanted, worker_call(fetch, std::chrono::minutes(0)));
   return cache_.snapshot(at);
@@ -89,22 +91,31 @@ Result<Path> Hub::obtain_snapshot(const Wanted& wanted, const Fetch& fetch) {
 Status Hub::download_all(const Wanted& wanted, const HubListing& listing, const Fetch& fetch) {
   FetchReport report(fetch);
   const DownloadProgress progress = [&](uint64_t bytes) { report.update(bytes); };
-  const auto download = [&](const std::vector<std::string>& names) -> Status {
-    for (const std::string& name : names) report.expect(listing.files.at(name).bytes);
-    for (const std::string& name : names) {
-      const HubFile& file = listing.files.at(name);
-      MUSTER_TRY_STATUS(download_file(client_, cache_, wanted.at, file, progress,
-                                      worker_call(fetch, kMaxRateLimitWait)));
-      report.finish_file(file.bytes);
-    }
-    return {};
+  const auto download = [&](const HubFile& file, const DownloadProgress& count, const Fetch& own) {
+    return download_file(client_, cache_, wanted.at, file, count,
+                         worker_call(own, kMaxRateLimitWait));
   };
-  const std::vector<std::string>& files = listing.layout.files;
-  MUSTER_TRY_STATUS(download({files.begin(), files.end() - 1}));
-  auto rest = used_shards(cache_.snapshot(wanted.at) / wanted.choice.folder, listing.layout);
-  if (!rest) return fail(rest.error().in(wanted.at.name));
-  rest->push_back(files.back());
-  return download(*rest);
+  const std::vector<std::string>& names = listing.layout.files;
+  for (const std::string& name : names) report.expect(listing.files.at(name).bytes);
+  for (size_t i = 0; i + 1 < names.size(); ++i) {
+    MUSTER_TRY_STATUS(download(listing.files.at(names[i]), progress, fetch));
+    report.finish_file(listing.files.at(names[i]).bytes);
+  }
+  const auto used = used_shards(cache_.snapshot(wanted.at) / wanted.choice.folder, listing.layout);
+  if (!used) return fail(used.error().in(wanted.at.name));
+  std::vector<HubFile> shards;
+  for (const std::string& name : *used)
+    report.expect(shards.emplace_back(listing.files.at(name)).bytes);
+  MUSTER_TRY_STATUS(download_in_parallel(shards, download, progress, fetch));
+  for (const HubFile& shard : shards) report.finish_file(shard.bytes);
+  return download(listing.files.at(names.back()), progress, fetch);
+}
+
+// A failure is ignored, because this job does not need the files and the cache may be read-only.
+void Hub::download_extras(const Wanted& wanted, const HubListing& listing, const HubCall& call) {
+  for (const HubFile& file : listing.extras)
+    (void)download_file(
+        client_, cache_, wanted.at, file, [](uint64_t) {}, call);
 }
 
 // Whether the Hub's listing was kept, and the snapshot has every file of it that is wanted.

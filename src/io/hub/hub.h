@@ -15,9 +15,10 @@ namespace muster::io {
 
 // Models, tokenizers and adapters on the Hugging Face Hub, kept in the Hub's own cache layout.
 //
-// Only the files of host/model/model_layout.h are fetched. The size and the hash of each are
-// checked, also if it was in the cache before. Names, revisions, commits and subfolders are checked
-// before they become part of a path, regardless of their source. Only pin() is thread-safe.
+// Only the files of host/model/model_layout.h and HubListing::extras are fetched. The size and the
+// hash of each are checked, also if it was in the cache before. Names, revisions, commits and
+// subfolders are checked before they become part of a path, regardless of their source. Only pin()
+// is thread-safe.
 class Hub final : public ModelSource {
  public:
   explicit Hub(const HubSettings& settings)
@@ -55,6 +56,7 @@ class Hub final : public ModelSource {
   Status check_offline(const Wanted& wanted, const Fetch& fetch);
   bool is_complete(const Wanted& wanted, const Fetch& fetch);
   Status download_all(const Wanted& wanted, const HubListing& listing, const Fetch& fetch);
+  void download_extras(const Wanted& wanted, const HubListing& listing, const HubCall& call);
   void record_revision(const Wanted& wanted, const HubCall& call) const;
 
   const bool offline_;

@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 
 #include "base/digest.h"
 #include "base/disk/file_digest.h"
@@ -18,6 +20,18 @@ void write_if_possible(const Path& path, const std::string& text) {
   std::error_code error;
   std::filesystem::create_directories(path.parent_path(), error);
   if (!error) (void)write_file_atomically(path, text, FileAccess::kUmask);
+}
+
+std::error_code copy_reporting(const Path& from, const Path& to, const Fetch& fetch) {
+  std::error_code error, missing;
+  auto copy = std::async(std::launch::async, [&] { std::filesystem::copy_file(from, to, error); });
+  FileProgress progress("copying a file into the snapshot", fetch);
+  while (copy.wait_for(std::chrono::seconds(1)) == std::future_status::timeout) {
+    const uint64_t bytes = std::filesystem::file_size(to, missing);
+    if (!missing) (void)progress.at(bytes);
+  }
+  copy.get();
+  return error;
 }
 
 }  // namespace
@@ -112,14 +126,14 @@ Status HubCache::prepare(const HubCommit& at, const HubFile& file) const {
   return {};
 }
 
-Status HubCache::link(const HubCommit& at, const HubFile& file) const {
+Status HubCache::link(const HubCommit& at, const HubFile& file, const Fetch& fetch) const {
   const Path path = snapshot(at) / file.path, target = blob(at.name, file);
   const Path beside = path.parent_path() / (random_suffix() + ".part");
   std::error_code error;
   if (!no_links_) {
     std::filesystem::create_symlink(target.lexically_relative(path.parent_path()), beside, error);
   }
-  if (no_links_ || error) std::filesystem::copy_file(target, beside, error);
+  if (no_links_ || error) error = copy_reporting(target, beside, fetch);
   if (!error) std::filesystem::rename(beside, path, error);
   if (!error) return {};
   std::error_code ignored;
@@ -132,8 +146,9 @@ bool HubCache::has_content(const Path& path, const HubFile& file, const Fetch& f
   if (::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return false;
   if (static_cast<uint64_t>(status.st_size) != file.bytes) return false;
   const std::string state = file.hash + " " + file_state(status);
-  if (verified_.contains(state)) return true;
+  if (const std::lock_guard lock(mutex_); verified_.contains(state)) return true;
   if (hub_hash_of(path, file, fetch) != file.hash) return false;
+  const std::lock_guard lock(mutex_);
   verified_.insert(state);
   return true;
 }

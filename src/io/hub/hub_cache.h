@@ -1,5 +1,6 @@
 #pragma once
 
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,7 +30,7 @@ std::string random_suffix();
 // muster adds models--ORG--NAME/.muster/, which keeps the listing of each snapshot that was found
 // complete. A snapshot from another tool may be partial.
 //
-// The const methods are thread-safe. Refs and listings are conveniences, so a failure to write them
+// All methods are thread-safe. Refs and listings are conveniences, so a failure to write them
 // is no error: a complete cache need not be writable.
 class HubCache {
  public:
@@ -52,7 +53,7 @@ class HubCache {
   // Creates the folders for a file's blob, link and lock.
   [[nodiscard]] Status prepare(const HubCommit& at, const HubFile& file) const;
   // Points the snapshot's entry at the blob. Copies it on a file system without links.
-  [[nodiscard]] Status link(const HubCommit& at, const HubFile& file) const;
+  [[nodiscard]] Status link(const HubCommit& at, const HubFile& file, const Fetch& fetch) const;
 
   // Whether `path` has the file's size and hash. Reads it once for each state that it is seen in,
   // and reports progress on a large one. False once `fetch.stopped` is true.
@@ -65,6 +66,7 @@ class HubCache {
   Path root_;
   bool no_links_;
   RepositoryType type_;
+  std::mutex mutex_;                // Guards `verified_`.
   std::set<std::string> verified_;  // Hash and state of the files whose bytes were right.
 };
 

@@ -81,7 +81,11 @@ Result<HttpHead> HubClient::get(const Request& request, const HubCall& call) con
       context.token_rejection = printable(head.value("x-error-message"), 150);
       continue;
     }
-    if (head.status != 429) return fail(hub_refusal(head, request.what, context));
+    if (head.status != 429) {
+      const Error refusal = hub_refusal(head, request.what, context);
+      const bool has_expired = refusal.code == Code::kPermission && settings_.has_expired_token();
+      return fail(has_expired ? expired_token_error(request.what) : refusal);
+    }
     const std::chrono::seconds delay = rate_limit_delay(head);
     if (std::chrono::steady_clock::now() + delay > call.wait_until) {
       return fail(
@@ -130,6 +134,7 @@ Result<HubListing> HubClient::listing_of(const HubCommit& at, const Json& tree,
   auto listing = read_hub_tree(at.name, tree, choice);
   const bool is_gated = !listing && listing.error().code == Code::kPermission;
   if (!is_gated || settings_.current_token().empty()) return listing;
+  if (settings_.has_expired_token()) return fail(expired_token_error(at.name));
   return fail(gated_despite_token_error(at.name));
 }
 

@@ -65,7 +65,7 @@ struct BlobDownload {
   }
 
   // One request for the bytes that are missing.
-  Status request_rest(PartialBlob& partial) const {
+  Status request_rest(PartialBlob& partial, const HubCall& attempt) const {
     const auto write = [&](uint64_t offset, std::string_view piece) -> Status {
       if (offset + piece.size() > file.bytes) {
         return fail(bad_response("the Hub sent more bytes than it listed"));
@@ -74,18 +74,21 @@ struct BlobDownload {
       progress(partial.size());
       return {};
     };
-    MUSTER_TRY_STATUS(client.download(at, file.path, partial.size(), write, call));
+    MUSTER_TRY_STATUS(client.download(at, file.path, partial.size(), write, attempt));
     if (partial.size() == file.bytes) return {};
     return fail(bad_response("the Hub sent fewer bytes than it listed"));
   }
 
   Status complete(PartialBlob& partial) const {
     uint64_t furthest = partial.size();
+    HubCall renewed = call;  // Progress renews the time for waiting out rate limits.
+    const auto max_wait = call.wait_until - std::chrono::steady_clock::now();
     for (int fruitless = 0; partial.size() < file.bytes;) {
-      Status attempt = request_rest(partial);
+      Status attempt = request_rest(partial, renewed);
       if (attempt || attempt.error().code != Code::kTryLater) return attempt;
       if (attempt.error().retry_after_s > 0) return attempt;  // Too long to wait out.
       fruitless = partial.size() > furthest ? 0 : fruitless + 1;
+      if (fruitless == 0) renewed.wait_until = std::chrono::steady_clock::now() + max_wait;
       furthest = std::max(furthest, partial.size());
       if (fruitless == kMaxFruitlessAttempts) {
         return furthest == 0 && file.bytes > kMaxHttpFileBytes ? fail(too_large()) : attempt;
@@ -141,7 +144,7 @@ Status download_file(const HubClient& client, HubCache& cache, const HubCommit& 
   MUSTER_TRY_STATUS(cache.prepare(at, file));
   const BlobDownload download{client, cache, at, file, progress, call};
   MUSTER_TRY_STATUS(download.run());
-  return cache.link(at, file);
+  return cache.link(at, file, call.fetch);
 }
 
 }  // namespace muster::io

@@ -11,6 +11,7 @@ namespace muster::io {
 namespace {
 
 constexpr int64_t kMostFileBytes = int64_t{1} << 40;  // Whose sums stay far below 2^64.
+constexpr uint64_t kMaxExtraFileBytes = 10'000'000;
 
 // The name of an entry that is a file directly in the chosen folder; otherwise empty.
 std::string name_in_folder(const Json& entry, const host::FileChoice& choice) {
@@ -72,6 +73,11 @@ Result<HubListing> read_hub_tree(const std::string& model, const Json& tree,
     for (const std::string& name : *some) {
       MUSTER_TRY(listing.files[name], read_file_entry(model, choice.path_of(name), *entries[name]));
     }
+  }
+  for (const char* name : {host::kChatTemplateFile, host::kGenerationConfig}) {
+    if (!entries.contains(name)) continue;
+    const auto file = read_file_entry(model, choice.path_of(name), *entries[name]);
+    if (file && file->bytes <= kMaxExtraFileBytes) listing.extras.push_back(*file);
   }
   if (const auto entry = entries.find(host::kGenerationConfig); entry != entries.end()) {
     const auto file = read_file_entry(model, entry->first, *entry->second);

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/json.h"
 #include "base/result.h"
@@ -44,7 +45,9 @@ struct HubRevision {
 // What a job uses of one folder of a repository.
 struct HubListing {
   host::ModelLayout layout;
-  std::map<std::string, HubFile> files;             // By name: every file and shard of the layout.
+  std::map<std::string, HubFile> files;  // By name: every file and shard of the layout.
+  // The chat template and the generation settings. No engine reads them, but an offline run does.
+  std::vector<HubFile> extras;
   std::optional<uint64_t> generation_config_bytes;  // As in host::ModelReader.
 };
 

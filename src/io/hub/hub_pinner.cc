@@ -65,7 +65,7 @@ Result<HubPinner::Found> HubPinner::find_in_cache(const HubCommit& at,
                                                   const host::FileChoice& choice) const {
   MUSTER_TRY(const auto reader, host::open_directory(cache_.snapshot(at), choice));
   MUSTER_TRY(auto summary, summarize_set(reader, choice.set));
-  // Workers do not fetch generation_config.json, so only the listing shows whether there is one.
+  // A snapshot may lack generation_config.json, so only the listing shows whether there is one.
   const std::optional<Json> tree = cache_.kept_tree(at, choice.folder);
   if (tree && !reader.generation_config_bytes && choice.gguf.empty()) {
     const auto listing = read_hub_tree(at.name, *tree, choice);

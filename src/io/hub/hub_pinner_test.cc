@@ -159,6 +159,7 @@ TEST_F(HubRepositories, OneGgufFileOfSeveral) {
 TEST_F(HubRepositories, GenerationSettingsComeFromTheSubfolder) {
   publish("a/model", {{"generation_config.json", R"({"top_k":1})"},
                       {"x/generation_config.json", R"({"top_k":2})"},
+                      {"x/chat_template.jinja", "template"},
                       {"x/config.json", kLargeLlama},
                       {"x/tokenizer.json", "{}"},
                       {"x/model.safetensors", "weights"}});
@@ -166,19 +167,41 @@ TEST_F(HubRepositories, GenerationSettingsComeFromTheSubfolder) {
   const pb::ModelPin model = pin("a/model").value();
   EXPECT_EQ(model.generation().top_k(), 2u);
 
-  // A worker's snapshot lacks the file. Offline, config.json must not silently take its place.
   const Path snapshot = hub.obtain(model, fetch).value();
   Hub offline(HubSettings{.cache = root, .offline = true});
+  EXPECT_EQ(offline.pin(request, fetch.stopped).value().generation().top_k(), 2u);
+  EXPECT_EQ(read_file(snapshot / "x/chat_template.jinja", 100), "template");
+  // If the snapshot lacks the file, config.json must not silently take its place.
+  std::filesystem::remove(snapshot / "x/generation_config.json");
   EXPECT_THAT(offline.pin(request, fetch.stopped).value().generation_obstacle(),
               HasSubstr("not in the coordinator's cache"));
-  ASSERT_TRUE(write_file_atomically(snapshot / "x/generation_config.json", R"({"top_k":2})"));
-  EXPECT_EQ(offline.pin(request, fetch.stopped).value().generation().top_k(), 2u);
 
   {
     const std::lock_guard lock(mutex);
     pages.erase(std::string("/a/model/resolve/") + kCommit + "/x/generation_config.json");
   }
   EXPECT_THAT(pin("a/model").value().generation_obstacle(), HasSubstr("could not be read"));
+}
+
+TEST_F(HubRepositories, ARefusalSaysWhenTheLoginHasExpired) {
+  const Listener refusing([](int socket) {
+    (void)Listener::read_to(socket, "\r\n\r\n");
+    Listener::say(socket, "HTTP/1.1 401 X\r\nContent-Length: 0\r\n\r\n");
+  });
+  std::filesystem::create_directories(root);
+  ASSERT_TRUE(
+      write_file_atomically(root / "stored_tokens",
+                            "[a]\nhf_token = old\nexpires_at = 1000\n\n[b]\nhf_token = lasting\n\n"
+                            "[c]\nexpires_at = 99999999999\nhf_token = new\n"));
+  Hub gated(HubSettings{.endpoint = "http://127.0.0.1:" + std::to_string(refusing.port),
+                        .token_file = root / "token",
+                        .cache = root});
+  request.set_model("a/model");
+  for (const auto& [token, text] :
+       {std::pair{"old", "has expired"}, {"lasting", "rejects"}, {"new", "rejects"}}) {
+    ASSERT_TRUE(write_file_atomically(root / "token", token));
+    EXPECT_THAT(gated.pin(request, fetch.stopped).error().message, HasSubstr(text));
+  }
 }
 
 TEST_F(HubRepositories, ALocalPickledAdapterMarksThePin) {

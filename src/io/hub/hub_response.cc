@@ -82,6 +82,14 @@ Error gated_despite_token_error(const std::string& what) {
               "access is granted"};
 }
 
+Error expired_token_error(const std::string& what) {
+  return {Code::kPermission,
+          what +
+              ": the token from 'hf auth login' has expired, and without one the model is gated, "
+              "private or missing; log in again on the pool's machines, or set HF_TOKEN to a token "
+              "that does not expire"};
+}
+
 Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalContext& context) {
   if (context.is_data_set) return data_set_refusal(head, what);
   const std::string code = head.value("x-error-code"), status = std::to_string(head.status);

@@ -37,5 +37,7 @@ Error hub_refusal(const HttpHead& head, const std::string& what, const RefusalCo
 // The errors for a gated repository to which this machine has no access, without and with a token.
 Error gated_error(const std::string& what);
 Error gated_despite_token_error(const std::string& what);
+// Replaces any kPermission error while HubSettings::has_expired_token() is true.
+Error expired_token_error(const std::string& what);
 
 }  // namespace muster::io

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <ctime>
+#include <map>
+#include <sstream>
 
 namespace muster::io {
 namespace {
@@ -96,6 +99,25 @@ std::string HubSettings::current_token() const {
   if (token_file.empty()) return token;
   const std::string renewed = token_in(token_file);
   return is_plain_token(renewed) ? renewed : "";
+}
+
+// stored_tokens is an INI file with one section per token.
+bool HubSettings::has_expired_token() const {
+  constexpr size_t kMaxStoredTokensBytes = 1U << 20;
+  const std::string current = current_token();
+  if (token_file.empty() || current.empty()) return false;
+  std::istringstream lines(
+      read_file(token_file.parent_path() / "stored_tokens", kMaxStoredTokensBytes).value_or(""));
+  std::map<std::string, std::string> section;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with('[')) section.clear();
+    const size_t equals = line.find('=');
+    if (equals == std::string::npos) continue;
+    section[stripped(line.substr(0, equals))] = stripped(line.substr(equals + 1));
+    const auto expires_at = std::strtoll(section["expires_at"].c_str(), nullptr, 10);
+    if (section["hf_token"] == current && expires_at > 0) return expires_at <= std::time(nullptr);
+  }
+  return false;
 }
 
 Result<HubSettings> HubSettings::from_environment() {

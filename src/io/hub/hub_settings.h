@@ -31,6 +31,8 @@ struct HubSettings {
 
   // The token to send now. Reads `token_file`, if that is set.
   [[nodiscard]] std::string current_token() const;
+  // Whether that token came from `hf auth login` and is past the expiry recorded beside its file.
+  [[nodiscard]] bool has_expired_token() const;
 
   // kInvalidArgument names a variable that cannot be what it should be.
   static Result<HubSettings> from_environment();

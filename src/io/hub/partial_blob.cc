@@ -19,6 +19,8 @@ namespace {
 constexpr char kIncompleteSuffix[] = ".incomplete", kPausedSuffix[] = ".paused";
 // A file that has not been written for this long has no live writer.
 constexpr std::chrono::hours kAbandonedAfter{1};
+// One sync of many gigabytes could take minutes, during which no progress is reported.
+constexpr uint64_t kBlobSyncBytes = uint64_t{512} << 20;
 
 // By size, largest first.
 std::multimap<uint64_t, Path, std::greater<>> partial_files(const Path& blob) {
@@ -104,7 +106,7 @@ Status PartialBlob::write(uint64_t offset, std::string_view piece) {
     piece.remove_prefix(static_cast<size_t>(written));
     size_ += static_cast<uint64_t>(written);
   }
-  return {};
+  return offset / kBlobSyncBytes == size_ / kBlobSyncBytes ? Status() : sync();
 }
 
 Status PartialBlob::sync() { return ::fsync(fd_) == 0 ? Status() : fail(blob_error(path_)); }
