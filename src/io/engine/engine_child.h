@@ -44,6 +44,7 @@ class EngineChild {
   [[nodiscard]] Status check_memory() const;
   // Whether it has low priority, and other programs have kept it from running since the last call.
   bool is_starved() { return limits_.low_priority && probe_.is_starved(); }
+  bool has_load_advanced() { return load_probe_.has_advanced(); }
 
   // For a poll() that returns when receive() has something to do.
   [[nodiscard]] pollfd poll_request() const;
@@ -53,13 +54,15 @@ class EngineChild {
       : socket_(std::move(socket)),
         process_(std::move(process)),
         limits_(limits),
-        probe_(process_.pid()) {}
+        probe_(process_.pid()),
+        load_probe_(process_.pid()) {}
   void flush();
 
   const Descriptor socket_;
   ChildProcess process_;
   const Limits limits_;
   StarvationProbe probe_;
+  LoadProbe load_probe_;
   std::string unsent_;
 };
 

@@ -16,7 +16,9 @@ namespace muster::io {
 namespace {
 
 constexpr std::chrono::milliseconds kWatchInterval{1000};
-constexpr std::chrono::minutes kLongestLoad{30};
+// Compiling kernels reads almost nothing and can take many minutes.
+constexpr std::chrono::minutes kMaxLoadStall{30};
+constexpr std::chrono::seconds kLoadProbeInterval{10};
 constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
 constexpr size_t kMaxPausedTexts = 4096;
 constexpr int kMaxCardFaults = 3, kMaxItemFaultsOnGpus = 2;
@@ -165,7 +167,8 @@ Status EngineGroup::start(Copy& copy) {
   if (settings_.kv_cache_bytes > 0) message["kv_cache_bytes"] = settings_.kv_cache_bytes;
   if (settings_.safetensors_only) message["safetensors_only"] = true;
   copy.child->send(message);
-  copy.load_deadline = Clock::now() + kLongestLoad;
+  copy.load_probed_at = Clock::now();
+  copy.load_deadline = copy.load_probed_at + kMaxLoadStall;
   return {};
 }
 
@@ -309,8 +312,12 @@ Status EngineGroup::watch(Copy& copy, Clock::duration elapsed) {
     copy.load_deadline += elapsed;
     copy.progress_at = watched_at_;
   }
+  if (!copy.is_ready && watched_at_ - copy.load_probed_at >= kLoadProbeInterval) {
+    copy.load_probed_at = watched_at_;
+    if (copy.child->has_load_advanced()) copy.load_deadline = watched_at_ + kMaxLoadStall;
+  }
   if (!copy.is_ready && watched_at_ > copy.load_deadline) {
-    return fail(Code::kFailed, "the engine did not load the model within 30 minutes");
+    return fail(Code::kFailed, "the engine made no progress loading the model for 30 minutes");
   }
   if (!std::exchange(copy.has_worked, false) && !starves && copy.is_ready && is_loaded_) return {};
   std::set<uint64_t> leases;

@@ -109,7 +109,7 @@ class EngineGroup {
     bool has_worked = false;  // Since the last watch().
     bool is_hung = false;
     int faults = 0;  // Since its last answer.
-    Clock::time_point load_deadline, progress_at;
+    Clock::time_point load_deadline, load_probed_at, progress_at;
     double tolerance = 0;
     uint64_t room_tokens = 0;      // 0: the model's whole context.
     uint64_t computed_tokens = 0;  // The child's total.

@@ -25,15 +25,30 @@ constexpr size_t kMaxProcFileBytes = 4096;
 
 Path proc_folder(int pid) { return Path("/proc") / std::to_string(pid); }
 
-std::vector<int> thread_ids(int pid) {
+std::vector<int> ids_in(const Path& folder) {
   std::vector<int> ids;
   std::error_code error;
-  std::filesystem::directory_iterator entry(proc_folder(pid) / "task", error);
+  std::filesystem::directory_iterator entry(folder, error);
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
     const long id = std::strtol(entry->path().filename().c_str(), nullptr, 10);
     if (id > 0) ids.push_back(static_cast<int>(id));
   }
   return ids;
+}
+
+std::vector<int> thread_ids(int pid) { return ids_in(proc_folder(pid) / "task"); }
+
+// Reading a mapped file shows only in read_bytes, or in the resident size if it was cached.
+uint64_t read_and_resident_bytes(int pid) {
+  std::istringstream pages(read_file(proc_folder(pid) / "statm", kMaxProcFileBytes).value_or(""));
+  uint64_t mapped = 0, resident = 0, value = 0;
+  pages >> mapped >> resident;
+  uint64_t bytes = resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  std::istringstream counters(read_file(proc_folder(pid) / "io", kMaxProcFileBytes).value_or(""));
+  for (std::string name; counters >> name >> value;) {
+    if (name == "rchar:" || name == "read_bytes:") bytes += value;
+  }
+  return bytes;
 }
 
 void lower_thread_priority(int thread) {
@@ -85,6 +100,18 @@ uint64_t private_memory(int pid) {
   uint64_t mapped = 0, resident = 0, shared = 0;
   if (!(pages >> mapped >> resident >> shared) || resident < shared) return 0;
   return (resident - shared) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+bool LoadProbe::has_advanced() {
+  constexpr uint64_t kMinAdvanceBytes = 32'000'000;
+  uint64_t bytes = 0;
+  for (const int pid : ids_in("/proc")) {
+    if (::getpgid(pid) == group_) bytes += read_and_resident_bytes(pid);
+  }
+  bytes_ = std::min(bytes_, bytes);  // A finished shard is unmapped.
+  if (bytes - bytes_ < kMinAdvanceBytes) return false;
+  bytes_ = bytes;
+  return true;
 }
 
 StarvationProbe::StarvationProbe(int pid)

@@ -15,6 +15,20 @@ void lower_priority(int pid);
 // The resident memory of a process that is not backed by a file; 0 if it is unknown.
 uint64_t private_memory(int pid);
 
+// Tells a process group that is loading a large model from one that hangs. Engines report nothing
+// during a load, so the probe watches what the processes read and how their memory grows.
+class LoadProbe {
+ public:
+  explicit LoadProbe(int group) : group_(group) {}
+
+  // Whether those bytes have grown by 32 MB since it last returned true. It lists all processes.
+  bool has_advanced();
+
+ private:
+  const int group_;
+  uint64_t bytes_ = 0;
+};
+
 // Tells a process that waits for a busy machine from one that hangs.
 class StarvationProbe {
  public:

@@ -3,10 +3,12 @@
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
+#include <cstring>
 #include <thread>
 
 namespace muster::io {
@@ -55,6 +57,30 @@ TEST(ProcessControl, AProcessThatWaitsForItsCoreIsStarvedAndAStoppedOneIsNot) {
   ::kill(engine.pid(), SIGSTOP);
   ::waitpid(engine.pid(), nullptr, WUNTRACED);
   EXPECT_FALSE(probe.is_starved());
+}
+
+TEST(ProcessControl, ALoadAdvancesOnlyWhileItTakesInBytes) {
+  constexpr size_t kBytes = 64'000'000;
+  const int child = ::fork();
+  ASSERT_GE(child, 0);
+  if (child == 0) {
+    ::setpgid(0, 0);
+    (void)::raise(SIGSTOP);
+    std::memset(::mmap(nullptr, kBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0),
+                1, kBytes);
+    (void)::raise(SIGSTOP);
+    ::_exit(0);
+  }
+  ::waitpid(child, nullptr, WUNTRACED);
+  LoadProbe probe(child);
+  probe.has_advanced();
+  EXPECT_FALSE(probe.has_advanced());
+  ::kill(child, SIGCONT);
+  ::waitpid(child, nullptr, WUNTRACED);
+  EXPECT_TRUE(probe.has_advanced());
+  EXPECT_FALSE(probe.has_advanced());
+  ::kill(child, SIGKILL);
+  ::waitpid(child, nullptr, 0);
 }
 
 }  // namespace
