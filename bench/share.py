@@ -85,7 +85,7 @@ def proc_number(daemon: Process, file: str, field: str) -> int:
 
 
 def has_model(worker: Process) -> bool:
-    return Path(vars(worker)["state"], "shared-weights/model/model.safetensors").exists()
+    return any(Path(vars(worker)["state"]).glob("shared-weights/*/model/model.safetensors"))
 
 
 def wait_for_downloads(workers: list[Process], run: Process) -> int:

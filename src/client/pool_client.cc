@@ -508,11 +508,18 @@ Result<pb::BeginUploadReply> PoolClient::begin_upload(const pb::BeginUpload& ask
   return call<pb::BeginUploadReply>(send, kTries);
 }
 
-Result<pb::UploadChunkReply> PoolClient::upload(const pb::UploadChunk& chunk) {
-  const auto send = [&](auto&, auto* context, auto* out) {
-    return pb::Weights::NewStub(line_->channel)->Upload(context, chunk, out);
+std::future<Result<pb::UploadChunkReply>> PoolClient::upload(pb::UploadChunk chunk) {
+  auto send = [this, channel = line_->channel,
+               chunk = std::move(chunk)]() -> Result<pb::UploadChunkReply> {
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + kCallWait);
+    pb::UploadChunkReply reply;
+    const grpc::Status status = pb::Weights::NewStub(channel)->Upload(&context, chunk, &reply);
+    if (!status.ok()) return fail(refused_by_transport(status, line_->address));
+    if (reply.has_failure()) return fail(wire::to_error(reply.failure()));
+    return reply;
   };
-  return call<pb::UploadChunkReply>(send, kTries);
+  return std::async(std::launch::async, std::move(send));
 }
 
 template <typename Reply, typename Call>

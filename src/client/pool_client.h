@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 
@@ -79,7 +80,9 @@ class PoolClient {
 
   // The calls of an upload (weights.proto). kUnsupported: the server is too old to have them.
   Result<pb::BeginUploadReply> begin_upload(const pb::BeginUpload& asked);
-  Result<pb::UploadChunkReply> upload(const pb::UploadChunk& chunk);
+  // Starts the call on the connection of begin_upload(), which must have succeeded, and does not
+  // repeat it. The future must not outlive the client.
+  std::future<Result<pb::UploadChunkReply>> upload(pb::UploadChunk chunk);
 
   // The calls of pages.proto; job_pages.h is built on them. kUnsupported: the server is too old.
   Result<pb::MissingPagesReply> missing_pages(const pb::MissingPages& asked);

@@ -167,7 +167,8 @@ Result<pb::JobRequest> share_weights(PoolClient& pool, pb::JobRequest request,
   MUSTER_TRY_STATUS(pool.check_job(request));
 
   const UploadPorts ports{[&pool](const auto& begin) { return pool.begin_upload(begin); },
-                          [&pool](const auto& chunk) { return pool.upload(chunk); }, options.say};
+                          [&pool](pb::UploadChunk chunk) { return pool.upload(std::move(chunk)); },
+                          options.say};
   MUSTER_TRY_STATUS(upload_weights(request, list.paths(), ports));
   return request;
 }

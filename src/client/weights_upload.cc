@@ -1,11 +1,13 @@
 #include "client/weights_upload.h"
 
 #include <algorithm>
+#include <deque>
 #include <fstream>
 #include <set>
 #include <thread>
 
 #include "base/byte_size.h"
+#include "wire/model/chunk_window.h"
 #include "wire/model/shared_weights.h"
 
 namespace muster::client {
@@ -32,7 +34,7 @@ class WeightsUpload {
     // Complete files, such as a tokenizer, may be there from another model's upload.
     if (progress_[next_file()].received() > 0) ports_.say("resuming the upload at " + position());
     while (next_file() < files_.size()) {
-      const Status stepped = Clock::now() >= renew_at_ ? reserve() : send_chunk(next_file());
+      const Status stepped = Clock::now() >= renew_at_ ? reserve() : send_chunks(next_file());
       if (!stepped) MUSTER_TRY_STATUS(recover(stepped.error()));
     }
     ports_.say("uploaded " + format_bytes(total_));
@@ -73,11 +75,11 @@ class WeightsUpload {
                                  "no longer being written"};
   }
 
-  Result<pb::UploadChunk> read_chunk(int index) const {
+  Result<pb::UploadChunk> read_chunk(int index, uint64_t offset) const {
     pb::UploadChunk chunk;
     *chunk.mutable_file() = files_[index];
     const uint64_t size = files_[index].bytes();
-    chunk.set_offset(std::min(progress_[index].received(), size));
+    chunk.set_offset(std::min(offset, size));
     std::string& data = *chunk.mutable_data();
     data.resize(std::min<uint64_t>(size - chunk.offset(), wire::kSharedChunkBytes));
     std::ifstream file(paths_[index], std::ios::binary);
@@ -88,17 +90,58 @@ class WeightsUpload {
     return chunk;
   }
 
-  Status send_chunk(int index) {
-    MUSTER_TRY(const auto chunk, read_chunk(index));
-    const auto reply = ports_.send(chunk);
-    if (!reply && reply.error().code == Code::kDataLoss) {
-      // The fault may be in what the server had before, so the file gets one fresh start.
-      if (!restarted_.insert(index).second) return fail(changed(index));
-      progress_[index].Clear();
-      return {};
+  struct SentChunk {
+    uint64_t end = 0;
+    Clock::time_point at;
+    std::future<Result<pb::UploadChunkReply>> reply;
+  };
+
+  // Continues a file until its end, a setback or the next renewal. No call is in flight afterwards.
+  Status send_chunks(int index) {
+    std::deque<SentChunk> sent;
+    Status status = stream(index, sent);
+    for (SentChunk& chunk : sent) {
+      Status later = take_reply(index, chunk);
+      if (!later && later.error().code == Code::kDataLoss) status = std::move(later);
     }
-    if (!reply) return fail(reply.error());
-    progress_[index] = reply->progress();
+    if (status || status.error().code != Code::kDataLoss) return status;
+    // The fault may be in what the server had before, so the file gets one fresh start.
+    if (!restarted_.insert(index).second) return fail(changed(index));
+    return reserve();
+  }
+
+  // Once all earlier calls have ended, some reply has counted a chunk unless the server dropped it.
+  Status stream(int index, std::deque<SentChunk>& sent) {
+    uint64_t offset = progress_[index].received();
+    for (bool has_more = true; has_more || !sent.empty();) {
+      while (has_more && sent.size() < window_.size()) {
+        MUSTER_TRY(auto chunk, read_chunk(index, offset));
+        offset = chunk.offset() + chunk.data().size();
+        sent.push_back({offset, Clock::now(), ports_.send(std::move(chunk))});
+        has_more = offset < files_[index].bytes() && Clock::now() < renew_at_;
+      }
+      SentChunk oldest = std::move(sent.front());
+      sent.pop_front();
+      Status taken = take_reply(index, oldest);
+      if (!taken || progress_[index].received() < oldest.end) {
+        const bool were_too_many =
+            !taken && taken.error().code == Code::kTryLater && window_.size() > 1;
+        window_.on_setback();
+        return were_too_many ? Status() : taken;
+      }
+      window_.on_success(Clock::now() - oldest.at);
+      if (progress_[index].received() > offset) break;  // Another command uploads the same file.
+    }
+    return {};
+  }
+
+  Status take_reply(int index, SentChunk& chunk) {
+    MUSTER_TRY(const auto reply, chunk.reply.get());
+    pb::UploadProgress& known = progress_[index];
+    // Replies overtake each other, but a call begun after `known` arrived has the newer state.
+    if (chunk.at > progressed_at_ || reply.progress().verified() ||
+        reply.progress().received() > known.received())
+      known = reply.progress();
     progressed_at_ = Clock::now();
     if (progressed_at_ >= report_at_) {
       report_at_ = progressed_at_ + kReportEvery;
@@ -126,6 +169,7 @@ class WeightsUpload {
   uint64_t total_ = 0;
   std::vector<pb::UploadProgress> progress_;  // By file.
   std::set<int> restarted_;
+  wire::ChunkWindow window_;
   Clock::time_point renew_at_, report_at_, progressed_at_ = Clock::now();
 };
 

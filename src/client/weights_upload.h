@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <functional>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,8 @@ namespace muster::client {
 // What an upload talks to.
 struct UploadPorts {
   std::function<Result<pb::BeginUploadReply>(const pb::BeginUpload&)> begin;
-  std::function<Result<pb::UploadChunkReply>(const pb::UploadChunk&)> send;
+  // Starts a call. Several may be in flight, but none during `begin`.
+  std::function<std::future<Result<pb::UploadChunkReply>>(pb::UploadChunk)> send;
   std::function<void(const std::string&)> say;  // A line of progress, at most every 5 s.
 };
 

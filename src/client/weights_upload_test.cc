@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <deque>
+#include <set>
 
 #include "wire/model/shared_weights_for_test.h"
 
@@ -17,8 +19,10 @@ using testing::HasSubstr;
 // Uploads one file of two and a half chunks to a server in memory.
 class WeightsUploadTest : public testing::Test {
  protected:
-  WeightsUploadTest() {
-    for (size_t i = 0; i < 5 * wire::kSharedChunkBytes / 2; ++i) content_ += char('a' + i % 23);
+  WeightsUploadTest() { make_file(5 * wire::kSharedChunkBytes / 2); }
+  void make_file(size_t bytes) {
+    while (content_.size() < bytes) content_ += "abcdefghijklmnopqrstuvw";
+    content_.resize(bytes);
     EXPECT_TRUE(write_file_atomically(path_, content_));
     *request_.mutable_directory_pin() = wire::shared_pin_for_test({{"model/a.txt", content_}});
   }
@@ -31,21 +35,30 @@ class WeightsUploadTest : public testing::Test {
     return progress;
   }
   Result<pb::UploadChunkReply> receive(const pb::UploadChunk& chunk) {
+    pb::UploadChunkReply reply;
+    *reply.mutable_progress() = progress();
+    if (chunk.offset() != stored_.size() || dropped_.erase(chunk.offset()) > 0) return reply;
     if (chunk.offset() > 0 && !failures_.empty()) {
       const Code code = failures_.front();
       failures_.pop_front();
       return fail(code, "trouble");
     }
-    EXPECT_EQ(chunk.offset(), stored_.size());
     stored_ += chunk.data();
     bytes_sent_ += chunk.data().size();
     if (stored_.size() == content_.size() && stored_ != content_) {
       stored_.clear();
       return fail(Code::kDataLoss, "another digest");
     }
-    pb::UploadChunkReply reply;
     *reply.mutable_progress() = progress();
     return reply;
+  }
+  std::future<Result<pb::UploadChunkReply>> send(const pb::UploadChunk& chunk) {
+    ++calls_;
+    most_in_flight_ = std::max(most_in_flight_, ++in_flight_);
+    return std::async(std::launch::deferred, [this, chunk] {
+      --in_flight_;
+      return receive(chunk);
+    });
   }
   Status upload(std::chrono::milliseconds patience = 1h) {
     const UploadPorts ports{[this](const pb::BeginUpload&) -> Result<pb::BeginUploadReply> {
@@ -53,7 +66,7 @@ class WeightsUploadTest : public testing::Test {
                               *reply.add_files() = progress();
                               return reply;
                             },
-                            [this](const pb::UploadChunk& chunk) { return receive(chunk); },
+                            [this](const pb::UploadChunk& chunk) { return send(chunk); },
                             [](const std::string&) {}};
     return upload_weights(request_, {path_}, ports, {patience, 0ms});
   }
@@ -61,8 +74,9 @@ class WeightsUploadTest : public testing::Test {
   const Path path_ = testing::TempDir() + "upload-" + std::to_string(getpid());
   pb::JobRequest request_;
   std::string content_, stored_;
-  std::deque<Code> failures_;  // For the chunks after the first.
-  size_t bytes_sent_ = 0;
+  std::deque<Code> failures_;   // For the chunks after the first.
+  std::set<uint64_t> dropped_;  // Offsets of chunks that are ignored once.
+  size_t bytes_sent_ = 0, calls_ = 0, in_flight_ = 0, most_in_flight_ = 0;
 };
 
 TEST_F(WeightsUploadTest, WaitsOutTroubleAndSendsEachByteOnce) {
@@ -80,6 +94,16 @@ TEST_F(WeightsUploadTest, ACutUploadSaysHowFarItGotAndResumes) {
   EXPECT_THAT(cut.error().message, HasSubstr("stopped at 1.0 MB of 2.6 MB"));
   EXPECT_TRUE(upload());
   EXPECT_EQ(bytes_sent_, content_.size());
+}
+
+TEST_F(WeightsUploadTest, KeepsSeveralChunksInFlightAndRepeatsThoseThatWereIgnored) {
+  make_file(12 * wire::kSharedChunkBytes);
+  dropped_ = {6 * wire::kSharedChunkBytes};
+  EXPECT_TRUE(upload());
+  EXPECT_TRUE(stored_ == content_);
+  EXPECT_GT(most_in_flight_, 1u);
+  EXPECT_LE(calls_, 12 + most_in_flight_);
+  EXPECT_EQ(in_flight_, 0u);
 }
 
 TEST_F(WeightsUploadTest, ARefusalEndsIt) {

@@ -155,7 +155,7 @@ void Driver::execute(pb::Role name, const roles::Command& command) {
                  [&](const roles::FreezeRequests& freeze) { ports_.compute->freeze(name, freeze); },
                  [&](const roles::Evaluate& work) { ports_.compute->evaluate(name, work); },
                  [&](const roles::LoadModel& load) { ports_.engine->load(name, load); },
-                 [&](const roles::UnloadModel&) { ports_.engine->unload(); },
+                 [&](const roles::UnloadModel& unload) { ports_.engine->unload(unload.model); },
                  [&](const roles::SpillTexts& texts) { ports_.compute->spill(texts); },
                  [&](const roles::PrefetchModel& next) {
                    if (ports_.prefetcher != nullptr) ports_.prefetcher->prefetch(next.model);

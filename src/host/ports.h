@@ -51,7 +51,7 @@ class Engine {
  public:
   virtual ~Engine() = default;
   virtual void load(pb::Role owner, const roles::LoadModel& load) = 0;  // ModelLoading, ModelLoaded
-  virtual void unload() = 0;
+  virtual void unload(const pb::ModelPin& model) = 0;
   virtual void score(pb::Role owner, const roles::ScoreItems& score) = 0;  // Scoring, ItemScored
   virtual void stop_scoring(const roles::StopScoring& stop) = 0;
   // What the machine can run now: a new object after each change, and null before the first.

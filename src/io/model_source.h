@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -28,7 +29,11 @@ class ModelSource {
                                    const Fetch& /*fetch*/) {
     return fail(Code::kUnsupported, "this source has no separate tokenizers or adapters");
   }
-  // The model is no longer in use: files that were shared for its job are deleted.
+  // Deletes the shared files of models other than `model` until at most `max_bytes` of them are
+  // left. Returns the bytes that are left.
+  virtual uint64_t trim_shared(const pb::ModelPin& /*model*/, uint64_t /*max_bytes*/) { return 0; }
+  // Deletes the files that were shared for this model. It may be called from within Fetch::say
+  // while another model is being obtained.
   virtual void release(const pb::ModelPin& /*model*/) {}
   // Whether `place`, which obtain() gave for `model`, has it still: a folder of somebody's may be
   // written anew while it is in use. What the Hub keeps never is. Cheap unless it was.

@@ -65,8 +65,10 @@ struct SpillTexts {
 struct LoadModel {
   pb::ModelPin model;
 };
-// Drop the loaded model, and delete its files if they were shared for one job. Not answered.
-struct UnloadModel {};
+// Deletes a model's shared files, and drops the loaded model if it uses them. Not answered.
+struct UnloadModel {
+  pb::ModelPin model;
+};
 // Obtains a model's files in the background, so that a later LoadModel is quick. It has no answer.
 struct PrefetchModel {
   pb::ModelPin model;

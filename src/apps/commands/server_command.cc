@@ -41,7 +41,7 @@ struct ServerOptions {
   uint32_t quarantine_after = 3;
   uint32_t min_release = 1;
   double retain_days = 30;
-  double shared_weights_gb = 50;
+  std::optional<double> shared_weights_gb;
   std::vector<std::string> coordinators;
   roles::server::LimitOptions limits;
   PoolStateFlags state;
@@ -215,8 +215,10 @@ Status serve_pool(const ServerOptions& options) {
   const io::StopSignal::Ending ending_database(signal, "the database");
   MUSTER_TRY(const auto pool, identity::fingerprint(authority.certificate()));
   const LocalTokens tokens(pool);
-  io::WeightStore weights(daemon->folder() / "shared-weights",
-                          {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb * 1e9)});
+  io::WeightStore weights(
+      daemon->folder() / "shared-weights",
+      {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb.value_or(50) * 1e9),
+       .is_quota_soft = !options.shared_weights_gb});
   io::PageArchive pages(
       address_of_database,
       {.retain = std::chrono::ceil<std::chrono::milliseconds>(retention_of(options, *database)),
@@ -224,7 +226,7 @@ Status serve_pool(const ServerOptions& options) {
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
   mesh.submit_settings = submit_settings(options);
-  if (options.shared_weights_gb > 0) mesh.weights = &weights;
+  if (options.shared_weights_gb != 0.0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "open connections");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };
   mesh.on_refusal = [&](const std::string& machine, const std::string& why) {
@@ -332,11 +334,10 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
                    "'EleutherAI/*'. Can be repeated (default: every model)")
       ->check(cli::line_of_text(cli::kMostModelBytes));
   command
-      ->add_option(
-          "--shared_weights_gb", options->shared_weights_gb,
-          "Disk space for weights from 'muster run --share_weights', in GB; 0 disables sharing")
-      ->check(cli::number_between(0, 1'000'000))
-      ->capture_default_str();
+      ->add_option("--shared_weights_gb", options->shared_weights_gb,
+                   "Disk space for weights from 'muster run --share_weights', in GB; 0 disables "
+                   "sharing (default: 50, and more for running jobs if the disk has room)")
+      ->check(cli::number_between(0, 1'000'000));
   command
       ->add_option(
           "--redundancy", options->redundancy,

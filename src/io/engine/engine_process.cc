@@ -10,6 +10,7 @@
 #include "base/printable.h"
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/shared_weights.h"
 #include "wire/yielding.h"
 
 namespace muster::io {
@@ -63,16 +64,20 @@ void EngineProcess::load(pb::Role owner, const roles::LoadModel& load) {
   std::lock_guard lock(mutex_);
   owner_ = owner;
   next_model_ = load.model;
+  shared_files_ = wire::shared_files_id(load.model);
   is_lent_ = true;
   drop_items();
   wake();
 }
 
-void EngineProcess::unload() {
+void EngineProcess::unload(const pb::ModelPin& model) {
   std::lock_guard lock(mutex_);
-  next_model_.reset();
-  must_unload_ = true;
-  drop_items();
+  released_.push_back(model);
+  if (wire::shared_files_id(model) == shared_files_) {
+    next_model_.reset();
+    must_unload_ = true;
+    drop_items();
+  }
   wake();
 }
 
@@ -116,7 +121,7 @@ void EngineProcess::run() {
     });
     if (!served && group_) give_up(served.error());
   }
-  release_model();
+  group_.reset();
 }
 
 // Carries out a requested load or unload. Returns whether there was one.
@@ -125,9 +130,11 @@ bool EngineProcess::take_model_change() {
   const bool unload = std::exchange(must_unload_, false);
   const auto next = std::exchange(next_model_, std::nullopt);
   lock.unlock();
-  // Another attempt at the same model keeps what has been downloaded.
-  const bool is_retry = next && model_ && wire::load_key(*next) == model_->key;
-  if (unload || (next && !is_retry)) release_model();
+  if (unload || next) {
+    group_.reset();
+    model_.reset();
+  }
+  release_files();
   if (next) do_load(*next);
   return unload || next;
 }
@@ -140,15 +147,17 @@ bool EngineProcess::is_cancelled() {
 
 // ---- Loading.
 
-void EngineProcess::release_model() {
-  group_.reset();
-  if (model_) models_.release(model_->pin);
-  model_.reset();
+// It waits for a pending change of the model, until which the files may be in use.
+void EngineProcess::release_files() {
+  std::unique_lock lock(mutex_);
+  if (must_unload_ || next_model_) return;
+  const auto released = std::exchange(released_, {});
+  lock.unlock();
+  for (const pb::ModelPin& model : released) models_.release(model);
 }
 
 // Each model gets new processes, which is the only sure way to free a GPU's memory.
 void EngineProcess::do_load(const pb::ModelPin& pin) {
-  group_.reset();
   model_ = Model{.pin = pin, .key = wire::load_key(pin)};
   const auto check_abilities = [&]() -> Status {
     while (!abilities_.refresh()) {
@@ -178,6 +187,7 @@ void EngineProcess::do_load(const pb::ModelPin& pin) {
 Status EngineProcess::obtain_files() {
   const Fetch fetch{[&](const std::string& what) {
                       inbox_.post(owner_, roles::ModelLoading{model_->key, printable(what)});
+                      release_files();  // This download may take hours.
                     },
                     [this] { return is_cancelled() || !options_.check_available(); }};
   const pb::ModelPin& pin = model_->pin;

@@ -28,8 +28,8 @@ namespace muster::io {
 // change of the engine or the cards is reported by another ModelLoaded, before the next answer. A
 // slow reload is reported by ModelLoading, and its end by ModelLoaded.
 //
-// Another load or an unload cancels a load without an answer and drops all items. At most
-// kMostWaiting items per copy of the model are pending; further ones fail with kTryLater.
+// Another load, or an unload of its files, cancels a load without an answer and drops all items. At
+// most kMostWaiting items per copy of the model are pending; further ones fail with kTryLater.
 //
 // Yielding to the machine's owner (wire/yielding.h): the children exit when they have been idle for
 // `unload_after`, and whenever the machine is not available. Each is reported by a failed
@@ -55,7 +55,7 @@ class EngineProcess final : public host::Engine {
   ~EngineProcess() override;
 
   void load(pb::Role owner, const roles::LoadModel& load) override;
-  void unload() override;
+  void unload(const pb::ModelPin& model) override;
   void score(pb::Role owner, const roles::ScoreItems& score) override;
   void stop_scoring(const roles::StopScoring& stop) override;
   std::shared_ptr<const pb::Abilities> changed_abilities() override { return abilities_.changed(); }
@@ -86,7 +86,7 @@ class EngineProcess final : public host::Engine {
   void start_group();
   void fall_back();
   void give_up(const Error& error);
-  void release_model();
+  void release_files();
   Status check_files();
 
   void serve();
@@ -113,6 +113,8 @@ class EngineProcess final : public host::Engine {
 
   std::mutex mutex_;  // Guards the members below.
   std::optional<pb::ModelPin> next_model_;
+  std::string shared_files_;            // The shared_files_id() of the latest load.
+  std::vector<pb::ModelPin> released_;  // Their files are still to be deleted.
   bool must_unload_ = false, stopped_ = false, is_lent_ = false;
   std::set<uint64_t> pending_;
   // The group has not seen these yet.

@@ -335,14 +335,20 @@ TEST_F(EngineProcessTest, AModelThatDoesNotFitIsRefusedWithBothNumbers) {
             "this machine needs 2.7 GB of memory and has 2.0 GB");
 }
 
-TEST_F(EngineProcessTest, FilesAreReleasedOnUnloadButNotOnARetry) {
+TEST_F(EngineProcessTest, FilesStayUntilTheirUnloadWhichSparesAnotherModel) {
+  pin.mutable_shared()->add_files();
   load_first();
-  load_first();
+  const pb::ModelPin shared = pin;
+  pin.clear_shared();
+  load("second");
+  ASSERT_TRUE(wait<roles::ModelLoaded>().numeric_class);
   EXPECT_EQ(source.released, 0);
-  engine->unload();
-  load_first();
-  EXPECT_EQ(source.released, 1);
-  engine.reset();
+  engine->unload(shared);
+  score(1);
+  EXPECT_TRUE(wait<roles::ItemScored>().scores);
+  engine->unload(pin);
+  score(2);
+  EXPECT_FALSE(wait<roles::ItemScored>().scores);
   EXPECT_EQ(source.released, 2);
 }
 

@@ -45,14 +45,6 @@ std::vector<Path> caches_newest_first(const Path& folder) {
   return caches;
 }
 
-uint64_t shared_bytes_of(const pb::ModelPin& model) {
-  uint64_t bytes = 0;
-  for (const pb::SharedFile& file : model.shared().files()) {
-    bytes += std::min(file.bytes(), UINT64_MAX - bytes);
-  }
-  return bytes;
-}
-
 }  // namespace
 
 DiskBudget::DiskBudget(uint64_t max_bytes, Path folder, HubSettings hub, ModelSource& others,
@@ -62,16 +54,16 @@ DiskBudget::DiskBudget(uint64_t max_bytes, Path folder, HubSettings hub, ModelSo
       hub_(std::move(hub)),
       others_(others),
       directories_(directories) {
-  (void)make_room(0, {});  // The limit may be lower than it was.
+  (void)make_room(0, {}, {});  // The limit may be lower than it was.
 }
 
 Result<Path> DiskBudget::obtain(const pb::ModelPin& model, const Fetch& fetch) {
   if (model.has_shared()) {
     if (auto local = directories_.obtain(model, fetch)) return local;
-    MUSTER_TRY_STATUS(make_room(shared_bytes_of(model), {}));
+    MUSTER_TRY_STATUS(make_room(wire::shared_bytes_of(model), {}, model));
   }
   if (!model.path().empty() || hub_.offline) return others_.obtain(model, fetch);
-  MUSTER_TRY_STATUS(make_room(model.bytes(), cache_of(model)));
+  MUSTER_TRY_STATUS(make_room(model.bytes(), cache_of(model), model));
   return account(model, Hub(hub_for(model)).obtain(model, fetch));
 }
 
@@ -82,8 +74,8 @@ Result<Path> DiskBudget::obtain_part(const pb::ModelPin& model, Part part, const
     return account(model, Hub(hub_for(model)).obtain_part(model, part, fetch));
   }
   if (auto local = directories_.obtain_part(model, part, fetch)) return local;
-  MUSTER_TRY_STATUS(
-      make_room(shared_bytes_of(model) + bytes_in_tree(cache_of(model)), cache_of(model)));
+  MUSTER_TRY_STATUS(make_room(wire::shared_bytes_of(model) + bytes_in_tree(cache_of(model)),
+                              cache_of(model), model));
   return others_.obtain_part(model, part, fetch);
 }
 
@@ -101,13 +93,14 @@ HubSettings DiskBudget::hub_for(const pb::ModelPin& model) const {
   return settings;
 }
 
-// `bytes` includes whatever is in `kept`.
-Status DiskBudget::make_room(uint64_t bytes, const Path& kept) const {
+// `bytes` includes whatever is in `kept`, and the shared files of `model`.
+Status DiskBudget::make_room(uint64_t bytes, const Path& kept, const pb::ModelPin& model) const {
   if (bytes > max_bytes_) {
     return fail(Code::kDisk, "the model needs " + format_bytes(bytes) +
                                  " of disk space, and this machine lends " +
                                  format_bytes(max_bytes_) + " (--disk)");
   }
+  bytes += others_.trim_shared(model, max_bytes_ - bytes);
   for (const Path& cache : caches_newest_first(folder_)) {
     if (cache == kept) continue;
     bytes += bytes_in_tree(cache);
@@ -122,7 +115,7 @@ Result<Path> DiskBudget::account(const pb::ModelPin& model, Result<Path> obtaine
   const Path cache = cache_of(model);
   std::error_code ignored;
   std::filesystem::last_write_time(cache, std::filesystem::file_time_type::clock::now(), ignored);
-  const Status fits = make_room(bytes_in_tree(cache) + shared_bytes_of(model), cache);
+  const Status fits = make_room(bytes_in_tree(cache) + wire::shared_bytes_of(model), cache, model);
   if (fits) return obtained;
   std::filesystem::remove_all(cache, ignored);
   return fail(fits.error());

@@ -11,8 +11,9 @@ namespace muster::io {
 //
 // Hub models go into `folder` instead of the user's Hub cache, which is therefore never changed.
 // Each model has a subfolder, and the least recently used ones are deleted to make room for the
-// next model or for shared weights. A model that cannot fit fails with kDisk. Tokenizers, adapters
-// and configuration files are counted once they have arrived. For one thread.
+// next model or for shared weights. Shared weights of other live jobs go last. A model that cannot
+// fit fails with kDisk. Tokenizers, adapters and configuration files are counted once they have
+// arrived. For one thread.
 class DiskBudget final : public ModelSource {
  public:
   // `others` provides everything but Hub downloads. `directories` is the part of it that downloads
@@ -30,7 +31,7 @@ class DiskBudget final : public ModelSource {
  private:
   [[nodiscard]] Path cache_of(const pb::ModelPin& model) const;
   [[nodiscard]] HubSettings hub_for(const pb::ModelPin& model) const;
-  [[nodiscard]] Status make_room(uint64_t bytes, const Path& kept) const;
+  [[nodiscard]] Status make_room(uint64_t bytes, const Path& kept, const pb::ModelPin& model) const;
   [[nodiscard]] Result<Path> account(const pb::ModelPin& model, Result<Path> obtained) const;
 
   const uint64_t max_bytes_;

@@ -7,6 +7,7 @@
 #include "dial/dialer.h"
 #include "identity/access.h"
 #include "io/weights/shared_models.h"
+#include "wire/model/chunk_window.h"
 
 namespace grpc {
 class ChannelCredentials;
@@ -36,7 +37,8 @@ class NodeCredentials {
 
 // A worker's side of the Weights service. It downloads over a connection of its own, with the
 // node's certificate and proxy, so that no heartbeat or lease waits behind a chunk. The connection
-// is opened on demand and replaced after a failure. For one thread.
+// is opened on demand and replaced after a failure. read() requests the following chunks ahead. For
+// one thread.
 class WeightsClient final : public ChunkSource {
  public:
   // `credentials` outlives the object.
@@ -52,13 +54,14 @@ class WeightsClient final : public ChunkSource {
  private:
   struct Connection;
   Status connect();
-  Result<std::string> call(const pb::SharedFile& file, uint64_t offset, bool report_damage,
-                           const Fetch& fetch);
+  void request(const pb::SharedFile& file, uint64_t offset, bool report_damage);
+  Result<std::string> take_reply(const Fetch& fetch);
 
   const std::string address_, machine_;
   const NodeCredentials& credentials_;
   dial::Dialer dialer_;
   std::unique_ptr<Connection> connection_;
+  wire::ChunkWindow window_;
 };
 
 }  // namespace muster::io

@@ -19,7 +19,7 @@ namespace muster::io {
 // or user. A caller beyond that is told to try again.
 class WeightsService final : public pb::Weights::CallbackService {
  public:
-  static constexpr size_t kMaxChunks = 64, kMaxChunksOfOne = 4;
+  static constexpr size_t kMaxChunks = 64, kMaxChunksOfOne = 8;
 
   // `store`: null if sharing is disabled. `lines` and `store` outlive the object, which outlives
   // the gRPC server. `secure`: callers have certificates.

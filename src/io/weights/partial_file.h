@@ -23,6 +23,7 @@ class PartialFile {
   PartialFile(Path path, pb::SharedFile file);
 
   [[nodiscard]] uint64_t received() const { return received_; }
+  [[nodiscard]] uint64_t hashed() const { return hashed_; }
   [[nodiscard]] bool is_whole() const { return received_ == file_.bytes(); }
 
   // Hashes up to 64 MiB of the bytes that were on disk at the start. Returns whether all of them

@@ -7,6 +7,8 @@
 #include <thread>
 
 #include "base/byte_size.h"
+#include "io/hub/file_progress.h"
+#include "io/hub/hub_cache.h"
 #include "io/weights/partial_file.h"
 #include "wire/model/shared_weights.h"
 
@@ -73,7 +75,12 @@ SharedModels::SharedModels(ModelSource& others, ChunkSource& server, Path folder
 }
 
 Result<Path> SharedModels::obtain(const pb::ModelPin& model, const Fetch& fetch) {
-  if (!model.has_shared()) return others_.obtain(model, fetch);
+  if (!model.has_shared()) {
+    auto obtained = others_.obtain(model, fetch);
+    if (obtained || obtained.error().code != Code::kDisk || downloads_.empty()) return obtained;
+    trim_shared(model, 0);  // The kept weights may have filled the disk.
+    return others_.obtain(model, fetch);
+  }
   MUSTER_TRY_STATUS(wire::check_shared(model));
   if (auto local = others_.obtain(model, fetch)) return local;
   MUSTER_TRY(const Path folder, download(model, wire::kSharedModel, fetch));
@@ -98,62 +105,90 @@ Result<Path> SharedModels::obtain_part(const pb::ModelPin& model, Part part, con
 
 void SharedModels::release(const pb::ModelPin& model) {
   others_.release(model);
-  clear();
+  const auto download = downloads_.extract(wire::shared_files_id(model));
+  std::error_code ignored;
+  if (!download.empty()) std::filesystem::remove_all(download.mapped().folder, ignored);
+  if (downloads_.empty()) clear();
+}
+
+uint64_t SharedModels::trim_shared(const pb::ModelPin& model, uint64_t max_bytes) {
+  const std::string spared = wire::shared_files_id(model);
+  uint64_t left = 0;
+  std::erase_if(downloads_, [&](const auto& entry) {
+    if (entry.first == spared) return false;
+    if (entry.second.bytes <= max_bytes - left) {
+      left += entry.second.bytes;
+      return false;
+    }
+    std::error_code ignored;
+    std::filesystem::remove_all(entry.second.folder, ignored);
+    return true;
+  });
+  return left;
 }
 
 void SharedModels::clear() {
   std::error_code ignored;
   std::filesystem::remove_all(folder_, ignored);
-  listing_.clear();
 }
 
-Status SharedModels::prepare_folder(const pb::ModelPin& model) {
-  std::string listing = model.shared().SerializeAsString();
-  if (listing != listing_) clear();
+// The name is random, because another job could otherwise give it as the path of its model.
+Result<Path> SharedModels::prepare_folder(const pb::ModelPin& model) {
   if (::mkdir(folder_.c_str(), 0700) != 0 && errno != EEXIST) {
     return fail(worker_disk_error(std::strerror(errno)));
   }
-  listing_ = std::move(listing);
-  return {};
+  const Download fresh{folder_ / random_suffix(), wire::shared_bytes_of(model)};
+  return downloads_.try_emplace(wire::shared_files_id(model), fresh).first->second.folder;
+}
+
+Status SharedModels::make_room(const pb::ModelPin& model, uint64_t bytes) {
+  for (uint64_t kept = trim_shared(model, UINT64_MAX);; kept = trim_shared(model, kept - 1)) {
+    std::error_code error;
+    const uint64_t available = std::filesystem::space(folder_, error).available;
+    if (error || bytes <= available) return {};
+    if (bytes - available <= kept) continue;
+    return fail(worker_disk_error("they need " + format_bytes(bytes) +
+                                  " of disk space, and it has " + format_bytes(available + kept)));
+  }
 }
 
 Result<Path> SharedModels::download(const pb::ModelPin& model, std::string_view part,
                                     const Fetch& fetch) {
-  MUSTER_TRY_STATUS(prepare_folder(model));
+  MUSTER_TRY(const Path folder, prepare_folder(model));
   uint64_t done = 0, total = 0;
   for (const pb::SharedFile& file : model.shared().files()) {
     if (!wire::is_in_part(file, part)) continue;
-    const Path target = folder_ / file.name();
+    const Path target = folder / file.name();
     total += file.bytes();
     done += std::min(file.bytes(), size_or_zero(target) + size_or_zero(partial_path(target)));
   }
-  std::error_code error;
-  const uint64_t available = std::filesystem::space(folder_, error).available;
-  if (!error && total - done > available) {
-    return fail(worker_disk_error("they need " + format_bytes(total - done) +
-                                  " of disk space, and it has " + format_bytes(available)));
-  }
+  MUSTER_TRY_STATUS(make_room(model, total - done));
   Meter meter(fetch, done, total);
   Status downloaded;
   for (const pb::SharedFile& file : model.shared().files()) {
-    if (downloaded && wire::is_in_part(file, part)) downloaded = download_file(file, meter, fetch);
+    if (downloaded && wire::is_in_part(file, part))
+      downloaded = download_file(folder, file, meter, fetch);
   }
   server_.close();
   MUSTER_TRY_STATUS(downloaded);
-  return std::filesystem::absolute(folder_ / part, error);
+  std::error_code error;
+  return std::filesystem::absolute(folder / part, error);
 }
 
-Status SharedModels::download_file(const pb::SharedFile& file, Meter& meter, const Fetch& fetch) {
-  const Path target = folder_ / file.name();
+Status SharedModels::download_file(const Path& folder, const pb::SharedFile& file, Meter& meter,
+                                   const Fetch& fetch) {
+  const Path target = folder / file.name();
   std::error_code error;
   if (std::filesystem::exists(target, error)) return {};
   std::filesystem::create_directories(target.parent_path(), error);
   if (error) return fail(worker_disk_error(error.message()));
   PartialFile partial(partial_path(target), file);
+  FileProgress resuming("resuming a download", fetch);
   for (bool is_hashed = false; !is_hashed;) {
     if (fetch.stopped()) return fail(download_interrupted());
     const auto caught_up = partial.catch_up();
     if (!caught_up) return fail(worker_disk_error(caught_up.error().message));
+    MUSTER_TRY_STATUS(resuming.at(partial.hashed()));
     is_hashed = *caught_up;
   }
   while (!partial.is_whole()) {

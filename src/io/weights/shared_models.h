@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -26,8 +27,8 @@ class ChunkSource {
 // `others`. So does one with it, first: a directory that this machine has already is not
 // downloaded.
 //
-// Downloads go below `folder` (0700), one model at a time. They resume after a failure, are
-// verified against the pin, and are deleted by release(). For one thread.
+// Downloads go below `folder` (0700). They resume after a failure and are verified against the
+// pin. They stay until release(), unless another model needs their space. For one thread.
 class SharedModels final : public ModelSource {
  public:
   struct Retry {
@@ -39,9 +40,11 @@ class SharedModels final : public ModelSource {
 
   // Deletes what an earlier process left in `folder`. The sources outlive the object.
   SharedModels(ModelSource& others, ChunkSource& server, Path folder, Retry retry);
+  ~SharedModels() override { clear(); }
 
   Result<Path> obtain(const pb::ModelPin& model, const Fetch& fetch) override;
   Result<Path> obtain_part(const pb::ModelPin& model, Part part, const Fetch& fetch) override;
+  uint64_t trim_shared(const pb::ModelPin& model, uint64_t max_bytes) override;
   void release(const pb::ModelPin& model) override;
   bool still_has(const Path& place, const pb::ModelPin& model) override {
     return others_.still_has(place, model);
@@ -50,8 +53,10 @@ class SharedModels final : public ModelSource {
  private:
   class Meter;
   Result<Path> download(const pb::ModelPin& model, std::string_view part, const Fetch& fetch);
-  Status prepare_folder(const pb::ModelPin& model);
-  Status download_file(const pb::SharedFile& file, Meter& meter, const Fetch& fetch);
+  Result<Path> prepare_folder(const pb::ModelPin& model);
+  Status make_room(const pb::ModelPin& model, uint64_t bytes);
+  Status download_file(const Path& folder, const pb::SharedFile& file, Meter& meter,
+                       const Fetch& fetch);
   Result<std::string> read_patiently(const pb::SharedFile& file, uint64_t offset,
                                      const Fetch& fetch);
   void clear();
@@ -60,7 +65,11 @@ class SharedModels final : public ModelSource {
   ChunkSource& server_;
   const Path folder_;
   const Retry retry_;
-  std::string listing_;  // The serialized SharedWeights whose files are in the folder.
+  struct Download {
+    Path folder;
+    uint64_t bytes = 0;  // When it is complete.
+  };
+  std::map<std::string, Download> downloads_;  // By wire::shared_files_id().
 };
 
 }  // namespace muster::io

@@ -9,6 +9,7 @@
 #include "base/byte_size.h"
 #include "base/cause.h"
 #include "base/hex.h"
+#include "wire/model/chunk_window.h"
 #include "wire/model/shared_weights.h"
 
 namespace muster::io {
@@ -90,19 +91,22 @@ Result<WeightStore::Keys> WeightStore::choose_victims(const Sizes& wanted, const
       candidates.emplace_back(entry.used_at, key);
     }
   }
-  if (wanted_bytes > limits_.quota_bytes) {
+  if (wanted_bytes > limits_.quota_bytes && !limits_.is_quota_soft) {
     return fail(Code::kUnsupported, "the model's files have " + format_bytes(wanted_bytes) +
                                         ", and the server's quota for shared weights is " +
                                         format_bytes(limits_.quota_bytes) +
                                         "; ask the operator to raise --shared_weights_gb");
   }
   const uint64_t disk = std::max(stored + free_bytes, limits_.spare_disk_bytes);
-  const uint64_t limit = std::min(limits_.quota_bytes, disk - limits_.spare_disk_bytes);
+  const uint64_t quota = limits_.is_quota_soft
+                             ? std::max(disk / 2, limits_.quota_bytes + wanted_bytes)
+                             : limits_.quota_bytes;
+  const uint64_t limit = std::min(quota, disk - limits_.spare_disk_bytes);
   const auto fits = [&] { return wanted_bytes + kept + evictable <= limit && files <= kMaxFiles; };
   std::sort(candidates.begin(), candidates.end());
   Keys victims;
   for (const auto& [used_at, key] : candidates) {
-    if (fits()) break;
+    if (fits() && evictable <= limits_.quota_bytes) break;
     victims.insert(key);
     evictable -= entries_.at(key).received;
     --files;
@@ -112,7 +116,7 @@ Result<WeightStore::Keys> WeightStore::choose_victims(const Sizes& wanted, const
     return fail(Code::kTryLater, "the server holds 8192 shared files already; try again later",
                 Cause::kPoolFull);
   }
-  const char* bound = limit < limits_.quota_bytes ? "disk" : "quota";
+  const char* bound = limit < quota ? "disk" : "quota";
   return fail(Code::kTryLater,
               "the model's files have " + format_bytes(wanted_bytes) + ", and the server's " +
                   bound + " has room for " + format_bytes(limit - std::min(limit, kept)) +
@@ -165,6 +169,7 @@ void WeightStore::sweep(Time now) {
 void WeightStore::remove_files(const Keys& keys) {
   for (const std::string& key : keys) {
     writing_.erase(key);
+    std::erase_if(early_, [&](const EarlyChunk& chunk) { return chunk.key == key; });
     std::error_code ignored;
     for (const bool is_complete : {false, true}) {
       std::filesystem::remove(path_of(key, is_complete), ignored);
@@ -209,10 +214,31 @@ Result<WeightStore::Progress> WeightStore::advance(const std::string& key, Parti
                                                    std::string_view data) {
   if (is_complete && !file.is_whole()) return fail(Code::kDataLoss, "the stored copy was damaged");
   MUSTER_TRY(const bool is_hashed, file.catch_up());
-  if (is_hashed && offset == file.received()) MUSTER_TRY_STATUS(file.append(data));
+  if (is_hashed) MUSTER_TRY_STATUS(append_in_order(key, file, offset, data));
   if (!is_hashed || !file.is_whole()) return Progress{file.received(), false};
   MUSTER_TRY_STATUS(file.finish(path_of(key, true)));
   return Progress{file.received(), true};
+}
+
+// The client sends a dropped chunk again, because no reply counts it as received.
+Status WeightStore::append_in_order(const std::string& key, PartialFile& file, uint64_t offset,
+                                    std::string_view data) {
+  constexpr uint64_t kMaxGapBytes = wire::ChunkWindow::kMaxSize * wire::kSharedChunkBytes;
+  if (offset < file.received() || offset - file.received() > kMaxGapBytes) return {};
+  if (offset > file.received()) {
+    if (early_.size() == kMaxEarlyChunks) early_.pop_front();
+    early_.push_back({key, offset, std::string(data)});
+    return {};
+  }
+  MUSTER_TRY_STATUS(file.append(data));
+  while (true) {
+    const auto next = std::ranges::find_if(early_, [&](const EarlyChunk& chunk) {
+      return chunk.key == key && chunk.offset <= file.received();
+    });
+    if (next == early_.end()) return {};
+    if (next->offset == file.received()) MUSTER_TRY_STATUS(file.append(next->data));
+    early_.erase(next);
+  }
 }
 
 // ---- Jobs.

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -34,11 +35,13 @@ class WeightStore {
   using Keys = std::set<std::string>;
   static constexpr std::chrono::minutes kReservation{2};
   static constexpr std::chrono::hours kKeepPartial{24};
-  static constexpr size_t kMaxFiles = 8192, kMaxReservations = 256;
+  static constexpr size_t kMaxFiles = 8192, kMaxReservations = 256, kMaxEarlyChunks = 64;
 
   struct Limits {
     uint64_t quota_bytes = 0;
     uint64_t spare_disk_bytes = 1'000'000'000;  // Left free for the database.
+    // Files in use may exceed the quota: up to half of the available disk, or by one model.
+    bool is_quota_soft = false;
   };
   struct Progress {
     uint64_t received = 0;
@@ -61,8 +64,9 @@ class WeightStore {
                                         Time now);
 
   // Appends a chunk if `offset` is where the file ends, and keeps the file once it is whole and
-  // verified. The caller continues at the returned offset until then. kTryLater: the file is not
-  // reserved. kDataLoss, kUnsupported: it had another digest or format and was deleted.
+  // verified. A chunk that has overtaken others within a wire::ChunkWindow waits in memory. The
+  // caller continues at the returned offset until then. kTryLater: the file is not reserved.
+  // kDataLoss, kUnsupported: it had another digest or format and was deleted.
   Result<Progress> write(const std::string& researcher, const pb::SharedFile& file, uint64_t offset,
                          std::string_view data, Time now);
 
@@ -93,6 +97,8 @@ class WeightStore {
   Result<uint64_t> free_disk_bytes() const;
   Result<Progress> advance(const std::string& key, PartialFile& file, bool is_complete,
                            uint64_t offset, std::string_view data);
+  Status append_in_order(const std::string& key, PartialFile& file, uint64_t offset,
+                         std::string_view data);
   void remove_files(const Keys& keys);
 
   // These require the lock.
@@ -103,7 +109,13 @@ class WeightStore {
   const Path folder_;
   const Limits limits_;
   std::map<std::string, std::unique_ptr<PartialFile>> writing_;  // Of the writing thread.
-  std::mutex mutex_;  // Guards what follows. Never held while the disk is used.
+  struct EarlyChunk {
+    std::string key;
+    uint64_t offset = 0;
+    std::string data;
+  };
+  std::deque<EarlyChunk> early_;  // Of the writing thread, oldest first.
+  std::mutex mutex_;              // Guards what follows. Never held while the disk is used.
   std::map<std::string, Entry> entries_;
   std::map<Sizes, Time> reservations_;  // With the time at which each ends.
 };

@@ -84,6 +84,27 @@ TEST_F(WeightStoreTest, ResumesAnUploadAfterARestart) {
   EXPECT_EQ(fs::status(folder_).permissions(), fs::perms::owner_all);
 }
 
+TEST_F(WeightStoreTest, PutsChunksThatOvertookOthersInOrder) {
+  ASSERT_TRUE(reserve("abcdef"));
+  EXPECT_EQ(write("abcdef", 4, "ef"), (Progress{0, false}));
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(write("abcdef", 2, "cd"), (Progress{0, false}));
+  EXPECT_EQ(write("abcdef", 0, "ab"), (Progress{6, true}));
+}
+
+TEST_F(WeightStoreTest, ASoftQuotaLimitsOnlyTheFilesThatNoJobNeeds) {
+  store_ = std::make_unique<WeightStore>(folder_, WeightStore::Limits{100, 0, true});
+  const std::string large(280, 'x');
+  upload_and_submit(large);
+  EXPECT_TRUE(reserve(a_, {key_of(large)}));
+  EXPECT_TRUE(has(large));
+  EXPECT_TRUE(reserve(b_));
+  EXPECT_FALSE(has(large));
+  pb::SharedWeights huge = list_of(c_);
+  huge.mutable_files(0)->set_bytes(uint64_t{1} << 60);
+  EXPECT_THAT(store_->reserve("ada", huge, {{}, now_}, now_).error().message,
+              HasSubstr("disk has room for"));
+}
+
 TEST_F(WeightStoreTest, KeepsAnEmptyFile) {
   upload_and_submit("");
   EXPECT_TRUE(has(""));
@@ -197,12 +218,28 @@ class SharedModelsTest : public FolderTest {
 };
 
 TEST_F(SharedModelsTest, DownloadsPrivatelyAndDeletesOnRelease) {
-  ASSERT_EQ(models_.obtain(pin_, fetch_), folder_ / "model");
-  EXPECT_EQ(read_file(folder_ / "model/tokenizer.json", 100), "{ }");
+  const Path place = models_.obtain(pin_, fetch_).value();
+  EXPECT_EQ(read_file(place / "tokenizer.json", 100), "{ }");
   EXPECT_EQ(fs::status(folder_).permissions(), fs::perms::owner_all);
-  EXPECT_TRUE(models_.still_has(folder_ / "model", pin_));
+  EXPECT_TRUE(models_.still_has(place, pin_));
   models_.release(pin_);
   EXPECT_FALSE(fs::exists(folder_));
+}
+
+TEST_F(SharedModelsTest, KeepsEachModelUntilItIsReleasedOrItsSpaceIsNeeded) {
+  const Path first = models_.obtain(pin_, fetch_).value();
+  server_.files["model/model.safetensors"].back() = '!';
+  const pb::ModelPin other = wire::shared_pin_for_test(server_.files);
+  const Path second = models_.obtain(other, fetch_).value();
+  EXPECT_EQ(models_.obtain(pin_, fetch_), first);
+  EXPECT_EQ(server_.bytes_sent, 2 * FakeChunks::kAllBytes);
+  models_.release(other);
+  EXPECT_FALSE(fs::exists(second));
+  EXPECT_EQ(models_.trim_shared(pin_, 0), 0u);
+  EXPECT_EQ(models_.trim_shared(other, FakeChunks::kAllBytes), FakeChunks::kAllBytes);
+  EXPECT_TRUE(fs::exists(first));
+  EXPECT_EQ(models_.trim_shared(other, FakeChunks::kAllBytes - 1), 0u);
+  EXPECT_FALSE(fs::exists(first));
 }
 
 TEST_F(SharedModelsTest, DeletesLeftoversAtTheStart) {
@@ -212,8 +249,7 @@ TEST_F(SharedModelsTest, DeletesLeftoversAtTheStart) {
 }
 
 TEST_F(SharedModelsTest, UsesADirectoryThatIsHereAlready) {
-  ASSERT_TRUE(models_.obtain(pin_, fetch_));
-  fs::rename(folder_ / "model", top_ / "own");
+  fs::rename(models_.obtain(pin_, fetch_).value(), top_ / "own");
   pin_.set_path((top_ / "own").string());
   EXPECT_EQ(models_.obtain(pin_, fetch_), top_ / "own");
   models_.release(pin_);
@@ -242,7 +278,7 @@ TEST_F(SharedModelsTest, RefusesAndReportsOtherBytes) {
   server_.files["model/model.safetensors"].back() = '!';
   EXPECT_EQ(models_.obtain(pin_, fetch_).error().code, Code::kDataLoss);
   EXPECT_EQ(server_.damaged, "model/model.safetensors");
-  EXPECT_FALSE(fs::exists(folder_ / "model/model.safetensors"));
+  EXPECT_FALSE(fs::exists(fs::directory_iterator(folder_)->path() / "model/model.safetensors"));
 }
 
 TEST_F(SharedModelsTest, RefusesWhatADishonestServerLetThrough) {

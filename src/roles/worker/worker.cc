@@ -12,6 +12,7 @@
 #include "wire/failure.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/placement.h"
+#include "wire/model/shared_weights.h"
 #include "wire/pages/item_requests.h"
 #include "wire/records/record.h"
 #include "wire/records/run_key.h"
@@ -136,21 +137,22 @@ void Worker::on_pool_state(const pb::PoolState& state, Effects& effects) {
   outbox_.set_view(state.view());
   next_model_ = state.has_next_model() ? std::optional(state.next_model()) : std::nullopt;
   sign_answers();
-  auto is_live = [&](const pb::JobKey& key) {
+  auto is_live = [&](const RunKey& key) {
     return std::any_of(state.live().begin(), state.live().end(), [&](const pb::LiveJob& live) {
-      return live.job() == key.job() && live.run() == key.run();
+      return live.job() == key.job && live.run() == key.run;
     });
   };
   const bool other_pool = !pool_.empty() && pool_ != state.pool();
   pool_ = state.pool();
   std::erase_if(waiting_answers_, [&](const auto& entry) {
-    if (is_live(entry.second.key) && !other_pool) return false;
+    if (is_live(run_key(entry.second.key)) && !other_pool) return false;
     outbox_.drop(entry.first);
     return true;
   });
-  if (job_ && (other_pool || !is_live(*job_))) end_job("has ended", effects);
-  if (model_run_ && (other_pool || !is_live(*model_run_))) unload_if_shared(effects);
+  if (job_ && (other_pool || !is_live(run_key(*job_)))) end_job("has ended", effects);
+  if (other_pool) release_shared([](const RunKey&) { return false; }, effects);
   state.lent_known() ? on_lent(state, effects) : say_holding(effects);
+  release_shared(is_live, effects);
 }
 
 // The server has not known this machine on this line: what it works for goes on unless it says no.
@@ -170,10 +172,20 @@ void Worker::end_job(const char* why, Effects& effects) {
 }
 
 // Shared weights stay only while their run is live, since that run may borrow the machine again.
-void Worker::unload_if_shared(Effects& effects) {
-  model_run_.reset();
-  if (!model_.has_shared()) return;
-  effects.run.push_back(UnloadModel{});
+void Worker::release_shared(const std::function<bool(const RunKey&)>& is_live, Effects& effects) {
+  std::map<std::string, pb::ModelPin> unused;  // By shared_files_id().
+  std::erase_if(shared_, [&](const auto& entry) {
+    if (is_live(entry.first)) return false;
+    unused[shared_files_id(entry.second)] = entry.second;
+    return true;
+  });
+  if (unused.empty()) return;
+  for (const auto& [run, model] : shared_) unused.erase(shared_files_id(model));
+  for (auto& [id, model] : unused) effects.run.push_back(UnloadModel{std::move(model)});
+  if (unused.contains(shared_files_id(model_))) forget_loaded_model();
+}
+
+void Worker::forget_loaded_model() {
   model_.Clear();
   wanted_commit_.clear();
   loaded_commit_.clear();
@@ -193,8 +205,10 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
   }
   const bool goes_on = job_ && same_run(*job_, state.lent());
   coordinator_ = state.coordinator();
-  if (model_run_ && !same_run(*model_run_, state.lent())) unload_if_shared(effects);
-  model_run_ = state.lent();
+  // A job that only names the digest of shared weights must not get to use them.
+  if (model_.has_shared() && shared_files_id(model_) != shared_files_id(state.model()))
+    forget_loaded_model();
+  if (state.model().has_shared()) shared_.try_emplace(run_key(state.lent()), state.model());
   // The same files may lie elsewhere now, and be written anew where they were loaded from.
   if (state.model().path() != model_.path()) loaded_commit_.clear();
   if (depends_on_generation_ && generates(state.model()) != generates(model_))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -12,6 +13,7 @@
 #include "roles/unsigned_records.h"
 #include "wire/lease_id.h"
 #include "wire/records/keys.h"
+#include "wire/records/run_key.h"
 
 namespace muster::roles::worker {
 
@@ -87,7 +89,8 @@ class Worker final : public Role {
   void drop_lease(const LeaseId& id, Effects& effects);
   void drop_leases(Effects& effects);
   void recall_leases(Effects& effects);
-  void unload_if_shared(Effects& effects);
+  void release_shared(const std::function<bool(const RunKey&)>& is_live, Effects& effects);
+  void forget_loaded_model();
   void score_next(Effects& effects);
   void sign_answers();
   void prefetch(Effects& effects);
@@ -115,9 +118,9 @@ class Worker final : public Role {
   std::string pool_;               // Another one knows nothing of what was done for this.
   std::optional<pb::JobKey> job_;  // Lent to.
   std::string coordinator_;
-  pb::ModelPin model_;                   // Of the job.
-  std::optional<pb::JobKey> model_run_;  // The run that `model_` is of, lent to it or not.
-  std::string wanted_commit_;            // The load_key() of the job's model; empty before Prepare.
+  pb::ModelPin model_;                     // Of the job.
+  std::map<RunKey, pb::ModelPin> shared_;  // Of the live runs that have borrowed this machine.
+  std::string wanted_commit_;  // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
   std::string note_;      // On the model that is loaded; empty: none.
   std::string fallback_;  // These three are as in ModelLoaded.

@@ -296,6 +296,30 @@ TEST_F(WorkerTest, UnloadsOnlySharedWeightsWhenTheJobEnds) {
   EXPECT_TRUE(runs<LoadModel>(prepare("coordinator", 4)));
 }
 
+TEST_F(WorkerTest, KeepsSharedWeightsButDoesNotLetAnotherJobUseThem) {
+  more_of_model.mutable_shared()->add_files();
+  lend(1, 4);
+  load();
+  pb::Envelope envelope, ask;
+  pb::PoolState& state = *envelope.mutable_pool_state();
+  state.set_revision(2);
+  state.set_lent_known(true);
+  state.set_coordinator("coordinator");
+  state.mutable_model()->set_commit("commit");
+  state.mutable_lent()->set_job("other");
+  state.add_live()->set_job("other");
+  state.add_live()->set_job("job");
+  state.mutable_live(1)->set_run(1);
+  EXPECT_FALSE(runs<UnloadModel>(worker.step(Instant(), Received{envelope})));
+  ask.mutable_from()->set_machine("coordinator");
+  *ask.mutable_prepare()->mutable_key() = state.lent();
+  EXPECT_TRUE(runs<LoadModel>(worker.step(Instant(), Received{ask})));
+  state.set_revision(3);
+  state.mutable_live()->RemoveLast();
+  EXPECT_TRUE(runs<UnloadModel>(worker.step(Instant(), Received{envelope})));
+  EXPECT_FALSE(runs<LoadModel>(worker.step(Instant(), Received{ask})));
+}
+
 TEST_F(WorkerTest, LoadsTheModelAgainWhenTheNativeEngineCannotServeTheJob) {
   lend(1, 4);
   load();

@@ -16,7 +16,9 @@ class NodeEngine final : public host::Engine {
   NodeEngine(World& world, Node& node) : world_(world), node_(node) {}
 
   void load(pb::Role owner, const roles::LoadModel& load) override;
-  void unload() override { model_.Clear(); }
+  void unload(const pb::ModelPin& model) override {
+    if (model.commit() == model_.commit()) model_.Clear();
+  }
   void score(pb::Role owner, const roles::ScoreItems& score) override;
   void stop_scoring(const roles::StopScoring& stop) override;
 

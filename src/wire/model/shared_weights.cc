@@ -154,6 +154,23 @@ std::string shared_part_digest(const pb::SharedWeights& shared, std::string_view
   return to_hex(hasher.finish());
 }
 
+uint64_t shared_bytes_of(const pb::ModelPin& model) {
+  uint64_t bytes = 0;
+  for (const pb::SharedFile& file : model.shared().files()) {
+    bytes += std::min(file.bytes(), UINT64_MAX - bytes);
+  }
+  return bytes;
+}
+
+std::string shared_files_id(const pb::ModelPin& model) {
+  Hasher hasher;
+  for (const pb::SharedFile& file : model.shared().files()) {
+    hasher.add_field(file.name());
+    hasher.add_field(file.digest());
+  }
+  return to_hex(hasher.finish());
+}
+
 std::string shared_file_key(const std::string& researcher, const pb::SharedFile& file) {
   Hasher hasher;
   hasher.add_field(researcher.empty() ? "operator" : "researcher " + muster::key_of(researcher));

@@ -39,6 +39,12 @@ bool is_in_part(const pb::SharedFile& file, std::string_view part);
 // computes it. The files' digests must be in hex (checked).
 std::string shared_part_digest(const pb::SharedWeights& shared, std::string_view part);
 
+// The size of all its shared files.
+uint64_t shared_bytes_of(const pb::ModelPin& model);
+
+// Equal for pins that share the same files, whatever their dtype or their owners.
+std::string shared_files_id(const pb::ModelPin& model);
+
 // The name under which the server stores a file: 64 hex digits. It depends on who uploaded the
 // file (JobRow.researcher), so a job that names another user's digests finds nothing.
 std::string shared_file_key(const std::string& researcher, const pb::SharedFile& file);
