@@ -696,7 +696,7 @@ await test('uploads: reported metrics are marked as not checked', 'user=lender',
 });
 await test('uploads: a page says why it has no text', '', async (page) => {
   await shown(page, run(kOwnFile));
-  await page.getByText('Only its submitter and operators can see its prompts').waitFor();
+  await page.getByText('The text of an upload is for its submitter').waitFor();
   assert.equal(await page.getByRole('searchbox', { name: 'Search prompts' }).count(), 0);
   assert.equal(await page.getByRole('link', { name: /^samples_/ }).count(), 0);
   await shown(page, `${run(kDropped)}/items/gsm8k/2`);

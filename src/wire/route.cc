@@ -34,7 +34,7 @@ Route route_of(const pb::JobRow& run) {
 // A client joins the results of built-in tasks and of files under the request of the former.
 Route route_of(const pb::JobRequest& request, const pb::TaskResult& task) {
   Route route = derive_route(request, task.uploaded(), task.reported());
-  route.read_by = route.is_upload() || task.gated() ? ReadBy::kOwner : ReadBy::kEveryone;
+  if (!route.is_upload()) route.read_by = task.gated() ? ReadBy::kGatedReaders : ReadBy::kEveryone;
   return route;
 }
 

@@ -26,6 +26,7 @@ enum class ReadBy : uint8_t {
   kEveryone,
   kEveryoneUnlessGated,  // It depends on each task's data set.
   kOwner,                // And operators.
+  kGatedReaders,  // Operators, and the users whom they name. Submitting the job gives no right.
 };
 
 // The path that a job takes from its tasks to its scores. ARCHITECTURE.md lists the routes. Ask

@@ -44,7 +44,7 @@ TEST(Route, ATaskDecidesWhoReadsIt) {
       "request { lm_eval {} } result { tasks {} tasks { gated: true } tasks { uploaded: true } }");
   const auto of_task = [&](int i) { return route_of(row.request(), row.result().tasks(i)); };
   EXPECT_EQ(of_task(0).read_by, ReadBy::kEveryone);
-  EXPECT_EQ(of_task(1).read_by, ReadBy::kOwner);
+  EXPECT_EQ(of_task(1).read_by, ReadBy::kGatedReaders);
   EXPECT_TRUE(of_task(1).is_rankable);
   EXPECT_EQ(of_task(2), upload(ScoredBy::kPool, true, false));
 }

@@ -2506,7 +2506,7 @@ export interface components {
          */
         ItemKind: "multiple_choice" | "loglikelihood" | "rolling" | "generate";
         /**
-         * @description Whether prompts, documents and targets are included. private: the job is another user's and is an upload or has gated data, and generated text is withheld too. dropped: they are no longer stored. not_built: the run's requests have not been built. other_release: another release of muster built different requests.
+         * @description Whether prompts, documents and targets are included. private: the job is another user's upload or has gated data that the caller may not read, and generated text is withheld too. dropped: they are no longer stored. not_built: the run's requests have not been built. other_release: another release of muster built different requests.
          * @enum {string}
          */
         TextStatus: "shown" | "private" | "dropped" | "not_built" | "other_release";

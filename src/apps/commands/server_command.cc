@@ -31,7 +31,7 @@ namespace muster::apps {
 namespace {
 
 constexpr int kServerPort = 30000;
-constexpr size_t kMaxWebsiteUrlBytes = 500;
+constexpr size_t kMaxWebsiteUrlBytes = 500, kMaxReaderNameBytes = 256;
 
 struct ServerOptions {
   DaemonFlags daemon;
@@ -42,7 +42,7 @@ struct ServerOptions {
   uint32_t min_release = 1;
   double retain_days = 30;
   std::optional<double> shared_weights_gb;
-  std::vector<std::string> coordinators;
+  std::vector<std::string> coordinators, gated_readers;
   roles::server::LimitOptions limits;
   PoolStateFlags state;
   std::string token_dir, operator_dir;
@@ -142,6 +142,9 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
                                           const io::ServerDatabase& database,
                                           const LocalTokens& tokens,
                                           const identity::Authority& authority) {
+  std::vector<std::string> gated_readers = options.gated_readers;
+  // That token is the operator's own, and no account can have its name.
+  if (!options.token_dir.empty()) gated_readers.emplace_back(kLocalResearcher);
   return {.storage_nodes = options.storage_nodes,
           .release = {MUSTER_VERSION, wire::kRelease, options.min_release},
           .quarantine_after = options.quarantine_after,
@@ -152,7 +155,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           .local_tokens = tokens.known(),
           .limits = options.limits,
           // Every server of the pool has this key, also after a restore or a takeover.
-          .pool_secret = sha256("muster records " + authority.credentials().key).hex()};
+          .pool_secret = sha256("muster records " + authority.credentials().key).hex(),
+          .gated_readers = std::move(gated_readers)};
 }
 
 io::SubmitSettings submit_settings(const ServerOptions& options) {
@@ -352,6 +356,12 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
       ->check(cli::line_of_text(kMaxWebsiteUrlBytes));
   command->add_flag("--no_reuse", options->no_reuse,
                     "Compute every item of every job, even if an earlier job has answered it");
+  command
+      ->add_option("--gated_reader", options->gated_readers,
+                   "A user who may read the prompts and answers of gated data sets, or '*' for all "
+                   "users. Can be repeated (default: only operators)")
+      ->type_name("NAME")
+      ->check(cli::line_of_text(kMaxReaderNameBytes));
   command->add_flag("--private_runs", options->private_runs,
                     "Make every new run private, so that only its owner and operators see it");
   command->add_flag("--idle_after_takeover", options->idle_after_takeover,

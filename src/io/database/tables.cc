@@ -166,6 +166,7 @@ Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& fin
   MUSTER_TRY(auto kept, read_chunks(connection_.session(), row.job(), row.run(), find.task,
                                     find.from, find.from + 1));
   if (!kept.empty()) found.chunk = std::move(kept.front().chunk);
+  gated_.withhold(connection_.session(), find.viewer, row, found.chunk);
   return found;
 }
 

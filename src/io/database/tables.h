@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/database/connection/connection.h"
+#include "io/database/jobs/gated_text.h"
 #include "io/database/schema/rows.h"
 #include "roles/database.h"
 #include "roles/server/server_state.h"
@@ -72,6 +73,7 @@ class ServerTables {
 
   Connection& connection_;
   long long epoch_ = 0;
+  GatedText gated_;
 };
 
 }  // namespace muster::io

@@ -5,6 +5,7 @@
 #include "base/name_key.h"
 #include "wire/pool_role.h"
 #include "wire/route.h"
+#include "wire/visibility.h"
 
 namespace muster::roles::server {
 namespace {
@@ -78,8 +79,7 @@ Status may_cancel(const pb::Holder& holder, const pb::JobRow& job) {
 
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job) {
   const bool may = wire::route_of(job).read_by != wire::ReadBy::kOwner ||
-                   holder.role() == pb::POOL_ROLE_COORDINATOR ||
-                   may_cancel(holder, job).has_value();
+                   wire::may_read_restricted(wire::job_viewer_of(holder), job, {});
   if (may) return {};
   return fail(Code::kPermission, "job " + job.job() +
                                      " is another user's upload; only its owner or an operator may "

@@ -19,7 +19,7 @@ pb::Holder acting_holder(const pb::Envelope& call);
 // Whether he may end this job: it is his, or he is an operator.
 Status may_cancel(const pb::Holder& holder, const pb::JobRow& job);
 // Whether the holder may read the job's requests and answers. Those of an upload are only for its
-// owner, operators and coordinators. kPermission.
+// owner, operators and coordinators. kPermission. io::GatedText guards the text of gated tasks.
 Status may_read_items(const pb::Holder& holder, const pb::JobRow& job);
 
 }  // namespace muster::roles::server

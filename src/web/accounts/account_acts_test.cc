@@ -306,6 +306,9 @@ TEST_P(AccountActsTest, WhoeverIsSignedInIsToldWhoseARunIs) {
 }
 
 TEST_P(AccountActsTest, WhereAModelLiesStrangersAreNotTold) {
+  pb::PoolRow pool;
+  pool.set_pool("9be1");
+  io::write_row(writer_->session(), pool);
   for (const char* name : {"Ada", "Bob"}) add(name);
   add("Olga", io::PersonRole::kOperator);
   pb::JobRow run;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "io/database/schema/person_keys.h"
 #include "web/accounts/accounts.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
@@ -106,10 +105,12 @@ tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources
   return sources.accounts.who(request);
 }
 
-Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run) {
-  const bool may_know = caller && (caller->person.role == io::PersonRole::kOperator ||
-                                   io::is_same_name(run.researcher(), caller->person.name));
-  return may_know ? Viewer::kOwnerOrOperator : Viewer::kPublic;
+Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
+                         const pb::JobRow& run) {
+  if (!caller) return Viewer::kPublic;
+  MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
+  return wire::may_read_restricted(job_viewer(caller), run, pool) ? Viewer::kReader
+                                                                  : Viewer::kPublic;
 }
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
@@ -118,7 +119,7 @@ void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
 }
 
 void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
-  if (viewer_of(caller, run) == Viewer::kOwnerOrOperator) return;
+  if (wire::may_see_paths(job_viewer(caller), run)) return;
   wire::hide_paths(run);
   if (run.model().shared().owners().empty()) return;
   // The names of lenders are not public either.
@@ -129,7 +130,8 @@ void hide_path(const std::optional<Caller>& caller, pb::JobRow& run) {
 tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::JobRow& run,
                                          const std::string& task,
                                          const std::optional<Caller>& caller) {
-  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer_of(caller, run)));
+  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, run));
+  MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
   if (!found->is_kept && run.state() == pb::JOB_STATE_DONE) {
     return problem(

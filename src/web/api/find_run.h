@@ -51,7 +51,8 @@ tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources
                                                        const Request& request,
                                                        const pb::JobRow& run);
 
-Viewer viewer_of(const std::optional<Caller>& caller, const pb::JobRow& run);
+Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
+                         const pb::JobRow& run);
 
 // Tags the reply. For such a run it also forbids caching, because the reply depends on who asks.
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply);

@@ -103,8 +103,8 @@ Json matching(const ItemQuery& query, const RunTask& task) {
 
 tl::unexpected<Problem> text_is_private() {
   return problem(ProblemKind::kForbidden,
-                 "The text of an uploaded job or a gated data set is available only to the job's "
-                 "submitter and to operators.");
+                 "The text of an uploaded job is available only to the job's submitter and to "
+                 "operators. For that of a gated data set, ask an operator.");
 }
 
 // The task that the path names, as the caller may see it.
@@ -231,7 +231,7 @@ Result<Json> task_configs(const ApiSources& sources, const pb::JobRow& run, View
   Json configs = Json::object();
   MUSTER_TRY(const auto outlines, read_outlines(sources.archive, run));
   for (const TaskOutline& task : outlines) {
-    if (task.is_restricted && viewer != Viewer::kOwnerOrOperator) continue;
+    if (task.is_restricted && viewer != Viewer::kReader) continue;
     if (auto config = parse_json(task.config, task.config.size())) {
       configs[task.task] = *std::move(config);
     }
@@ -245,7 +245,8 @@ Answer tell_results(const ApiSources& sources, const Request& request, const Cap
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
   MUSTER_ANSWER(JobNow job, find_with_files(sources, captured, request));
   hide_path(caller, job.row);
-  MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer_of(caller, job.row)));
+  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, job.row));
+  MUSTER_ANSWER(const Json configs, task_configs(sources, job.row, viewer));
   const std::string text =
       results::results_json(job.row, results::typed_names(job.row), configs).dump(2) + "\n";
   Reply reply{.type = "application/json", .body = std::make_shared<const std::string>(text)};

@@ -25,7 +25,7 @@ constexpr size_t kMostReasons = 1000;
 // Whose it is, for whoever is signed in.
 void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json& job) {
   const std::string& owner = row.researcher();
-  if (viewer_of(caller, row) == Viewer::kOwnerOrOperator) {
+  if (wire::may_see_paths(job_viewer(caller), row)) {
     job["reason"] = row.reason();
     if (!row.model().path().empty()) job["model"]["label"] = wire::public_model_name(row.model());
   }
@@ -250,7 +250,8 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
-  if (viewer_of(caller, job.row) == Viewer::kOwnerOrOperator) json["is_readable"] = true;
+  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, job.row));
+  if (viewer == Viewer::kReader) json["is_readable"] = true;
   if (wire::route_of(job.row).is_upload()) {
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
     if (report) json["report"] = report_json(report->report, report->at_ms);

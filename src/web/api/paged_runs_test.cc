@@ -12,6 +12,7 @@
 #include "eval/tasks/task_group.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/schema/rows.h"
 #include "results/item_scores.h"
 #include "web/accounts_stage_for_test.h"
 #include "web/api/run_task.h"
@@ -631,6 +632,11 @@ TEST_P(ChatRunsTest, VisitorsSeeNoGatedTextAndNoPrivateSystemPrompt) {
                                           run(kThird),
                                           run(kThird) + "/files/results.json",
                                           comparison(kFirst, kThird)};
+  for (size_t i = 0; i < 6; ++i)
+    EXPECT_THAT(get(paths[i], ada).body, Not(HasSubstr("secret"))) << "Ada submitted " << paths[i];
+  pb::PoolRow pool = io::read_pool_row(writer_->session());
+  pool.add_gated_readers("ada");
+  io::write_row(writer_->session(), pool);
   for (const std::string& path : paths) {
     EXPECT_THAT(get(path, ada).body, HasSubstr("secret")) << path;
     EXPECT_THAT(get(path, ada).head, HasSubstr("Cache-Control: private, no-store")) << path;

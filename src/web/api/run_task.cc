@@ -80,7 +80,7 @@ Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::Job
     const int64_t items = std::clamp<int64_t>(out.outline.items, 0, kMaxOpenItems);
     out.marks.assign(static_cast<size_t>(items), wire::kOpenItem);
   }
-  const bool is_private = out.outline.is_restricted && viewer != Viewer::kOwnerOrOperator;
+  const bool is_private = out.outline.is_restricted && viewer != Viewer::kReader;
   out.text =
       is_private ? TaskText(TextStatus::kPrivate) : TaskText(archive, run, out.outline, kept);
   return std::optional(std::move(out));

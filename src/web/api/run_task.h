@@ -26,8 +26,8 @@ struct RunTask {
   [[nodiscard]] const std::string& name() const { return outline.task; }
 };
 
-// Who looks at a run. Restricted text is only for its owner and for operators.
-enum class Viewer : uint8_t { kPublic, kOwnerOrOperator };
+// Who looks at a run. Restricted text is for those whom wire::may_read_restricted() admits.
+enum class Viewer : uint8_t { kPublic, kReader };
 
 // None: the run has no such task. kUnavailable and others: as Archive.
 Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::JobRow& run,

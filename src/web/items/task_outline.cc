@@ -45,7 +45,7 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
   out.result = wire::with_item_metrics(result);
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
   const wire::Route route = wire::route_of(request, result);
-  out.is_restricted = route.read_by == wire::ReadBy::kOwner;
+  out.is_restricted = route.read_by != wire::ReadBy::kEveryone;
   if (!out.scoring.metrics.empty()) return;
   if (route.uses_lm_eval || route.is_reported) {
     out.scoring.external = output_of(result);
@@ -66,7 +66,7 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   if (route.is_reported && !scoring->external) scoring->external = out.scoring.external;
   out.scoring = std::move(*scoring);
   out.samples = std::max(out.samples, samples_asked(request, out.scoring));
-  out.is_restricted = route.read_by == wire::ReadBy::kOwner || listed.gated();
+  out.is_restricted = route.read_by != wire::ReadBy::kEveryone || listed.gated();
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.stored_samples = wire::samples_of(listed);

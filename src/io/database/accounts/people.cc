@@ -8,6 +8,7 @@
 #include "io/database/accounts/mail_rows.h"
 #include "io/database/accounts/person_rows.h"
 #include "io/database/schema/person_keys.h"
+#include "io/database/schema/rows.h"
 
 namespace muster::io {
 namespace {
@@ -89,6 +90,9 @@ std::set<std::string> read_owners(soci::session& sql) {
        soci::into(owner));
   owners.execute();
   while (owners.fetch()) keys.insert(owner);
+  // Otherwise a stranger could register under a reader's name.
+  const pb::PoolRow pool = read_pool_row(sql);
+  for (const std::string& reader : pool.gated_readers()) keys.insert(key_of(reader));
   return keys;
 }
 

@@ -142,17 +142,6 @@ Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
                                       "'; only a finished job takes a report");
 }
 
-// Operators' uploads have the same key as the pages of built-in tasks, which every researcher may
-// read. A page of the pool is therefore served only through a run that lists it.
-Status check_page_is_listed(soci::session& sql, const pb::JobRow& row, const std::string& digest) {
-  if (digest == row.manifest()) return {};
-  MUSTER_TRY(const auto listed, wire::list_pages(row.manifest(), [&](const std::string& page) {
-               return read_page(sql, wire::page_owner(row), page);
-             }));
-  if (std::ranges::count(listed, digest) > 0) return {};
-  return fail(Code::kPermission, "that page does not belong to job " + row.job());
-}
-
 // The next runs after `last` that are running or ended at `cutoff_ms` or later.
 Result<std::vector<pb::JobRow>> recent_runs_after(soci::session& sql, const pb::JobRow& last,
                                                   int64_t cutoff_ms) {
@@ -247,9 +236,7 @@ Result<pb::GetPageReply> PageArchive::get(const pb::Holder& caller, const pb::Ge
     if (wire::manifest_of(row).empty()) {
       return fail(Code::kNotFound, "job " + row.job() + " has no pages");
     }
-    if (caller.role() == pb::POOL_ROLE_RESEARCHER && !wire::route_of(row).is_upload()) {
-      MUSTER_TRY_STATUS(check_page_is_listed(sql, row, asked.digest()));
-    }
+    MUSTER_TRY_STATUS(gated_.check_page(sql, wire::job_viewer_of(caller), row, asked.digest()));
     pb::GetPageReply reply;
     MUSTER_TRY(*reply.mutable_packed(), read_page(sql, wire::page_owner(row), asked.digest()));
     return reply;

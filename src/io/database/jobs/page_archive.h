@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "io/database/jobs/gated_text.h"
 #include "io/database/schema/shared_connection.h"
 #include "io/tasks/page_store.h"
 #include "io/unix_time.h"
@@ -48,6 +49,7 @@ class PageArchive final : public PageStore {
 
   const Options options_;
   SharedConnection writer_, reader_;
+  GatedText gated_;  // Guarded by reader_'s lock.
 };
 
 }  // namespace muster::io

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/cause.h"
 #include "base/digest.h"
 #include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/answer_rows.h"
@@ -137,6 +138,53 @@ TEST_P(PageArchiveTest, KnowingADigestGivesNoAccess) {
   EXPECT_TRUE(get(ada, "cc", built.manifest));
   EXPECT_TRUE(get(ada, "cc", built.pages[0].digest));
   EXPECT_EQ(get(ada, "cc", secret.pages[0].digest).error().code, Code::kPermission);
+}
+
+TEST_P(PageArchiveTest, GatedTextIsForOperatorsAndNamedReaders) {
+  eval::TaskData hidden{.task = "gated", .gated = true}, shown{.task = "open"};
+  hidden.items.emplace_back().requests = {{"context", "secret"}};
+  shown.items.emplace_back().requests = {{"context", "public"}};
+  const wire::PackedJob job = wire::pack_pages({hidden, shown}).value();
+  ASSERT_TRUE(upload(coordinator, job));
+  pb::JobRow row = save_upload("aa", job);
+  row.mutable_request()->clear_manifest();
+  row.mutable_request()->mutable_lm_eval();
+  row.set_manifest(job.manifest);
+  const auto reads_answer = [&](const pb::Holder& caller, const std::string& task) {
+    pb::ItemChunk chunk;
+    chunk.set_task(task);
+    pb::ItemResult& result = *chunk.add_results();
+    result.add_values(1);
+    result.add_answers("secret");
+    result.add_responses()->set_text("secret");
+    result.mutable_responses(0)->add_token_ids(7);
+    GatedText().withhold(connection->session(), wire::job_viewer_of(caller), row, chunk);
+    EXPECT_EQ(result.values_size(), 1);
+    return result.answers_size() > 0 || result.responses(0).ByteSizeLong() > 0;
+  };
+  const auto reads = [&](const pb::Holder& caller) {
+    EXPECT_TRUE(get(caller, "aa", job.pages[1].digest) && reads_answer(caller, "open"));
+    const auto page = get(caller, "aa", job.pages[0].digest);
+    EXPECT_TRUE(page || page.error().cause == Cause::kGatedData);
+    EXPECT_EQ(reads_answer(caller, "gated"), page.has_value());
+    return page.has_value();
+  };
+  for (const pb::JobState state : {pb::JOB_STATE_RUNNING, pb::JOB_STATE_FAILED}) {
+    row.set_state(state);
+    save(row);
+    EXPECT_TRUE(reads(an_operator) && reads(coordinator));
+    for (const std::string reader : {"*", "Eve", "bob"}) {
+      pb::PoolRow pool;
+      pool.add_gated_readers(reader);
+      write_row(connection->session(), pool);
+      EXPECT_EQ(reads(ada), reader == "*") << "she submitted it";
+      EXPECT_EQ(reads(eve), reader != "bob");
+    }
+  }
+  connection->session() << "DELETE FROM pages";
+  EXPECT_FALSE(reads_answer(ada, "gated"));
+  row.mutable_result()->add_tasks()->set_task("open");
+  EXPECT_TRUE(reads_answer(ada, "open"));
 }
 
 TEST_P(PageArchiveTest, ABadPageOrOneOverTheQuotaIsNotStored) {

@@ -200,6 +200,14 @@ void write_owner(soci::session& sql, const pb::MachineRow& row) {
       soci::use(machine), soci::use(owner);
 }
 
+pb::PoolRow read_pool_row(soci::session& sql) {
+  std::string text;
+  sql << "SELECT row FROM identity", soci::into(text);
+  pb::PoolRow row;
+  if (!from_text(text, row)) row.Clear();
+  return row;
+}
+
 void write_row(soci::session& sql, const pb::PoolRow& row) {
   const std::string text = to_text(row);
   sql << "INSERT INTO identity (id, row) VALUES (1, :row) "

@@ -19,6 +19,8 @@ void write_owner(soci::session& sql, const pb::MachineRow& row);  // If it says 
 void write_row(soci::session& sql, const pb::Reason& reason);
 void write_row(soci::session& sql, const pb::TokenRow& row);
 void write_row(soci::session& sql, const pb::PoolRow& row);
+// An empty row if there is no readable one.
+pb::PoolRow read_pool_row(soci::session& sql);
 
 // Rows of jobs, many in a statement: to PostgreSQL a statement is more work than its row, and a
 // round trip. Once flushed it is as if each had been written when it was added. Inside a

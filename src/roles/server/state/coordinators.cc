@@ -7,10 +7,14 @@
 namespace muster::roles::server {
 
 Coordinators::Coordinators(Instant started, const std::vector<std::string>& named, pb::PoolRow row,
-                           WriteIds& ids)
+                           WriteIds& ids, const std::vector<std::string>& gated_readers)
     : row_(std::move(row)), pending_(ids) {
-  if (named.empty()) return;
-  row_.clear_coordinators();
+  auto& readers = *row_.mutable_gated_readers();
+  if (named.empty() &&
+      std::equal(readers.begin(), readers.end(), gated_readers.begin(), gated_readers.end()))
+    return;
+  readers.Assign(gated_readers.begin(), gated_readers.end());
+  if (!named.empty()) row_.clear_coordinators();
   for (const std::string& machine : named) row_.add_coordinators(machine);
   pending_.put_off(started, row_);
 }
