@@ -1,6 +1,5 @@
 #include "host/scores/lm_eval_scorer.h"
 
-#include <chrono>
 #include <utility>
 
 #include "host/lm_eval/lm_eval.h"
@@ -9,16 +8,6 @@
 
 namespace muster::host {
 namespace {
-
-// A task may run each generated text as a program, or simplify it with SymPy.
-std::chrono::seconds scoring_timeout(const std::vector<AnsweredTask>& tasks) {
-  std::chrono::seconds timeout = kStepTimeout;
-  for (const AnsweredTask& task : tasks) {
-    if (task.data->scoring.external == eval::Output::kGenerate)
-      timeout += std::chrono::seconds(3) * std::ssize(task.answers);
-  }
-  return timeout;
-}
 
 Json answered_round(const eval::Item& item, const std::vector<eval::Response>& answers) {
   Json round = Json::array();
@@ -52,7 +41,7 @@ Scorer lm_eval_scorer(const LmEvalSettings& settings, const pb::JobRow& job) {
     MUSTER_TRY(const auto process, TaskProcess::prepare());
     const auto write = [&](const Sink& sink) { return write_answer_lines(tasks, sink); };
     MUSTER_TRY_STATUS(write_file_atomically(process.file("answers.jsonl"), write));
-    MUSTER_TRY(const Json reply, process.run(settings, "score", request, scoring_timeout(tasks)));
+    MUSTER_TRY(const Json reply, process.run(settings, "score", request));
     MUSTER_TRY(ScoreReport report, read_score_report(reply));
     MUSTER_TRY_STATUS(
         check_lm_eval_version(job, report.source.substr(report.source.rfind(' ') + 1)));
