@@ -46,6 +46,8 @@ void Simulation::build() {
     node.engine.objects_to_model = planned.objects_to_model;
     node.engine.objects_to_items = planned.objects_to_items;
     node.engine.crashes_on_some = plan_.some_items_crash;
+    node.engine.refuses_some = plan_.some_items_are_impossible;
+    node.engine.failing = planned.always_crashes;
     node.disk.latency = planned.disk_latency;
     node.clock_drift_ppm = planned.clock_drift_ppm;
     if (planned.agreed > 0) {
@@ -211,7 +213,8 @@ bool Simulation::may_fail() const {
   const bool crashes = std::any_of(plan_.faults.begin(), plan_.faults.end(), [](const Fault& f) {
     return f.kind == FaultKind::kEngineFails;
   });
-  return plan_.some_items_crash || crashes || (lies && !plan_.no_excuse);
+  return plan_.some_items_crash || plan_.some_items_are_impossible || crashes ||
+         (lies && !plan_.no_excuse);
 }
 
 // One machine's word is enough where it is alone for as long as the job waits.

@@ -133,7 +133,8 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
     begin_child();
     return fail(Code::kFailed, "the engine crashed");
   }
-  if (node_.engine.objects_to_items && question % 2 == 0) {
+  if ((node_.engine.objects_to_items && question % 2 == 0) ||
+      (node_.engine.refuses_some && question % 16 == 3)) {
     return fail(Code::kUnsupported, "the request is longer than the model's context");
   }
   const uint64_t draw = world_.rng.next();

@@ -103,7 +103,8 @@ void draw_objector(Rng rng, Plan& plan) {
   if (objector == plan.nodes.end() || !one_in(rng, 3)) return;
   (one_in(rng, 2) ? objector->objects_to_model : objector->objects_to_items) = true;
   for (JobPlan& job : plan.jobs) {
-    job.redundancy = std::max(job.redundancy, 2u);  // Else its word would be enough.
+    // With one vote, one machine is believed about the model.
+    if (objector->objects_to_model) job.redundancy = std::max(job.redundancy, 2u);
     job.quorum_wait_ms = 30'000;
   }
 }
@@ -523,6 +524,21 @@ static void bring_a_long_text_liar(Rng& rng, Plan& plan) {
   if (has_long_texts(plan)) bring_a_text_liar(rng, plan, Lie);
 }
 
+// Some items are impossible, and one owner's two machines claim that others fail too.
+static void poison_items(Rng& rng, Plan& plan) {
+  if (plan.no_excuse || plan.jobs.front().items > 1000) return;
+  plan.some_items_are_impossible = true;
+  for (const char* name : {"x-refuser-1", "x-refuser-2"}) {
+    NodePlan liar = one_more(rng, name, plan);
+    liar.owner = "refuser";
+    (one_in(rng, 4) ? liar.always_crashes : liar.objects_to_items) = true;
+    plan.nodes.push_back(liar);
+  }
+  for (JobPlan& job : plan.jobs) {
+    if (!job.adaptive && one_in(rng, 2)) job.redundancy = 1;
+  }
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -547,6 +563,7 @@ constexpr NatureDraw kNatures[] = {
     {"guessing checker", 60, bring_a_long_text_liar<kGuessesLogprobs>},
     {"no logprobs", 60, bring_a_long_text_liar<kOmitsLogprobs>},
     {"false repairs", 60, bring_a_long_text_liar<kRepairsFalsely>},
+    {"poison items", 12, poison_items},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -622,6 +639,7 @@ std::string describe(const Plan& plan) {
         "  building requests takes up to " + std::to_string(plan.freezing.count() / 1000) + " ms\n";
   }
   if (plan.noise > 0) text += "  the models' noise is " + std::to_string(plan.noise) + "\n";
+  if (plan.some_items_are_impossible) text += "  some items are impossible\n";
   if (plan.some_items_crash) text += "  some items crash every honest engine\n";
   text += "  lost " + std::to_string(plan.weather.lost_per_mille) + ", repeated " +
           std::to_string(plan.weather.repeated_per_mille) + ", late " +

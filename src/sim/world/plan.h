@@ -18,6 +18,7 @@ struct NodePlan {
   int64_t clock_drift_ppm = 0;
   std::string lie;                                          // Not empty: a liar, for good.
   bool objects_to_model = false, objects_to_items = false;  // Says that they cannot work anywhere.
+  bool always_crashes = false;
   uint64_t agreed = 0;  // Items in a row on which it agreed with others before the first job.
   Instant joins{};
   bool healthy = false;   // Of the core that is left in peace in the end.
@@ -90,14 +91,15 @@ struct Plan {
   std::vector<NodePlan> nodes;  // The server and the coordinators too.
   std::vector<JobPlan> jobs;
   std::vector<Fault> faults;
-  bool some_items_crash = false;  // Every honest engine: jobs that have one fail.
-  bool no_excuse = false;         // The one liar there is outvoted: no job may fail.
-  double noise = 0;               // Of the models, as in ModelClass.
-  Duration freezing{};            // Building requests takes up to so much.
-  bool take_overs = false;        // Most faults strike coordinators, of which there are two.
-  Duration retain{};              // For which records of runs that are over are kept.
-  Weather weather;                // While it hurts; afterwards nothing is lost.
-  Instant healed{};               // From here on nothing goes wrong any more.
+  bool some_items_crash = false;           // Every honest engine: jobs that have one fail.
+  bool some_items_are_impossible = false;  // Every engine refuses them.
+  bool no_excuse = false;                  // The one liar there is outvoted: no job may fail.
+  double noise = 0;                        // Of the models, as in ModelClass.
+  Duration freezing{};                     // Building requests takes up to so much.
+  bool take_overs = false;  // Most faults strike coordinators, of which there are two.
+  Duration retain{};        // For which records of runs that are over are kept.
+  Weather weather;          // While it hurts; afterwards nothing is lost.
+  Instant healed{};         // From here on nothing goes wrong any more.
 };
 
 // `only`: the name of a fault, a nature or an act. Then nothing else ails the pool, and that one

@@ -30,6 +30,7 @@ struct EngineTraits {
   std::string lie;               // Not empty: answers are wrong; equal lies agree.
   bool failing = false;          // Every item ends in a crash.
   bool crashes_on_some = false;  // One item in 32 does; a liar answers it.
+  bool refuses_some = false;     // One item in 16 is impossible.
   bool missing_model = false;
   bool objects_to_model = false;  // Broken: says of each that it cannot work anywhere.
   bool objects_to_items = false;  // The same of every other item.
