@@ -4,6 +4,7 @@ MUSTER_RELEASED_BIN is the folder of the released programs. With MUSTER_REWRITE=
 tests/data/released_pool.json.gz, which tests/system/pool/released_database_test.py opens without those programs.
 """
 
+import contextlib
 import gzip
 import json
 import os
@@ -16,7 +17,9 @@ from tests.support.programs import MUSTER, ROOT
 from tests.support.released import MODEL, PASSWORD, USER, ReleasedTest
 
 RELEASED = os.path.join(os.path.abspath(os.environ["MUSTER_RELEASED_BIN"]), "muster")
-IS_FIRST_RELEASE = subprocess.check_output([RELEASED, "--version"], text=True).startswith("muster 0.1.")
+VERSION = subprocess.check_output([RELEASED, "--version"], text=True)
+IS_FIRST_RELEASE = VERSION.startswith("muster 0.1.")
+HAS_REUSABLE_ANSWERS = not VERSION.startswith(("muster 0.1.", "muster 0.2."))
 SHORT_JOB = ("--tasks", "tinyMMLU,tinyHellaswag", "--num_fewshot", "0", "--limit", "3")
 LONG_JOB = ("--tasks", "tinyMMLU", "--limit", "40")
 NODES = {
@@ -134,6 +137,50 @@ class Upgrade(ReleasedTest):
 
     def test_released_workers_alone_serve_a_released_client(self):
         self.run_with_released("compute-1", "compute-2", "client")
+
+    def generate(self, *flags, task="texts"):
+        """A short text and one that gets a row of its own. Returns them, and whether each was reused."""
+        request = {"kind": "generate_until", "context": "Once", "suppress_tokens": [0]}
+        items = [{"task": task, "doc_id": n, "requests": [{**request, "max_tokens": n}]} for n in (8, 1900)]
+        lines = self.command_lines("ask", "--llm_name", MODEL, "--json", *flags,
+                                   typed="".join(json.dumps(item) + "\n" for item in items))
+        answers = [line for line in lines if "responses" in line]
+        return [answer["responses"] for answer in answers], [answer["reused"] for answer in answers]
+
+    def upgrade_texts(self, database, restore_into):
+        if not HAS_REUSABLE_ANSWERS:
+            self.skipTest("the answers of this release are not reused")
+        self.reuse, self.program = True, RELEASED
+        self.open_pool(self.path("server"), database)
+        self.start_nodes()
+        texts, _ = self.generate()
+        self.command_lines("backup", self.path("backup"), "--state_dir", self.path("server"), "--json")
+        self.program = MUSTER
+        self.command_lines("restore", self.path("backup"), "--state_dir", self.path("restored"),
+                           "--database", restore_into, "--pool_key", self.key, "--json")
+        for state, address in (("server", database), ("restored", restore_into)):
+            self.forget_daemons()
+            self.open_pool(self.path(state), address)
+            self.start_nodes(skip="compute")
+            self.assert_kept([texts, [False, False]], list(self.generate()), "the released run")
+            self.assert_kept([texts, [True, True]], list(self.generate(task=state)))
+        with contextlib.closing(sqlite3.connect(self.path("pool.db"))) as stored:
+            self.assertEqual(stored.execute("SELECT COUNT(*) FROM texts").fetchall(), [(1,)])
+            self.assertEqual(stored.execute("SELECT DISTINCT typeof(data) FROM pages").fetchall(), [("blob",)])
+
+    def test_texts_in_sqlite(self):
+        self.upgrade_texts(self.path("pool.db"), restore_into=self.postgres.url())
+
+    def test_texts_in_postgresql(self):
+        self.upgrade_texts(self.postgres.url(), restore_into=self.path("pool.db"))
+
+    def test_a_released_coordinator_gets_no_answer_with_one_vote(self):
+        self.reuse = True
+        self.run_with_released("coordinator")
+        for limit in ("5", "6"):
+            done = self.run_job("--tasks", "tinyMMLU", "--num_fewshot", "0", "--limit", limit, "--redundancy", "1",
+                                model=MODEL)[-1]
+            self.assertEqual(done["results"]["muster"]["reused"]["tinyMMLU"], 0 if IS_FIRST_RELEASE else 3)
 
     def test_sqlite(self):
         self.upgrade(self.path("pool.db"), restore_into=self.postgres.url())

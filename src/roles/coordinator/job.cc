@@ -90,6 +90,7 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
            : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
   reusable_ = frozen.reusable;
+  settling_.take_reusable(reusable_);
   items_.freeze(tasks_, rng_);
   // Whoever was quarantined before there were items: their votes do not count either.
   for (const std::string& machine : standings_.quarantined()) {
@@ -207,7 +208,8 @@ void Job::advance(Instant now, Effects& effects) {
   if (has_stores_to_watch && machines_.is_line_up()) journal_.name_silent(now, effects);
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
-  if (phase_ == Phase::kRunning) run(now, effects);
+  if (phase_ == Phase::kRunning && !reusable_.empty()) reuse(now, effects);
+  if (phase_ == Phase::kRunning && reusable_.empty()) run(now, effects);
   for (const std::string& machine : leases_.take_changed_machines()) {
     timeline_.set_busy(now, machine, !leases_.of(machine).empty());
   }
@@ -334,15 +336,16 @@ void Job::begin_running(Instant now, Effects& effects) {
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
-  reuse(effects);
 }
 
-void Job::reuse(Effects& effects) {
+// One batch per step, so that the host can move its texts to disk before the next.
+void Job::reuse(Instant now, Effects& effects) {
   const ReuseRules rules{.votes = redundancy(), .distinct_owners = owners_.are_many()};
-  const size_t reused = reuse_answers(std::exchange(reusable_, {}), rules, standings_, items_);
-  if (reused == 0) return;
+  reused_ += reuse_answers(reusable_.take_batch(TextStore::kBatchBytes), rules, standings_, items_);
+  if (!reusable_.empty()) return effects.wake_by(now);
+  if (reused_ == 0) return;
   effects.note("job " + short_id(key_.job()) + ": reusing the answers to " +
-                   std::to_string(reused) + " of " + std::to_string(items_.size()) + " items",
+                   std::to_string(reused_) + " of " + std::to_string(items_.size()) + " items",
                {.job = key_.job()});
 }
 

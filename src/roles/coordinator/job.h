@@ -106,7 +106,7 @@ class Job {
   [[nodiscard]] bool classes_are_known(Instant now, Effects& effects);
   void on_class_committed(Instant now, const pb::ClassCommitted& committed, Effects& effects);
   void run(Instant now, Effects& effects);
-  void reuse(Effects& effects);
+  void reuse(Instant now, Effects& effects);
   void begin_evaluating(Instant now, Effects& effects);
   void ask_compute(Effects& effects) const;
   void on_compute_failed(Instant now, const Error& error, Effects& effects);
@@ -140,9 +140,10 @@ class Job {
   bool has_plain_answers_ = false;
 
   std::shared_ptr<const FrozenTasks> tasks_;
-  ReusableAnswers reusable_;  // Until the job runs.
-  Retry retry_;               // Of FreezeRequests or Evaluate.
-  pb::Finish finish_;         // While evaluating: complete but for the metrics.
+  ReusableAnswers reusable_;  // Until the first lease.
+  size_t reused_ = 0;
+  Retry retry_;        // Of FreezeRequests or Evaluate.
+  pb::Finish finish_;  // While evaluating: complete but for the metrics.
 
   Items items_;
   ItemChunks chunks_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "roles/server/disk_problems.h"
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
@@ -188,8 +189,10 @@ void Runs::on_commit_items(Instant now, const std::string& from, const pb::Commi
   items_.write(job->row, commit, start_.unix_ms(now), effects);
 }
 
-void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgress& progress,
+void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgress& reported,
                        Effects& effects) {
+  const pb::JobProgress progress = with_disk_problem(reported, items_.failure(reported.key().job()),
+                                                     parts_.nodes, parts_.view.view());
   const JobTable::Job* job = parts_.jobs.current(progress.key(), from);
   if (job == nullptr) return;
   const pb::JobRow& row = job->row;
@@ -296,6 +299,7 @@ bool Runs::on_committed(Instant now, const JobTable::Settled& settled, Effects& 
     return node == nullptr ? std::string() : node->holder.owner();
   };
   parts_.standings.add_tallies(settled.change.tallies, owner_of, effects);
+  if (settled.is_new_run || over) items_.forget_failure(id);
   if (settled.is_new_run) {
     effects.note("job " + short_id(id) + " accepted: " + row.model().name(), {.job = id});
     parts_.loans.begin_run(id);

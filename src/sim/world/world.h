@@ -141,7 +141,8 @@ class World {
   std::function<Result<std::shared_ptr<const roles::FrozenTasks>>(const pb::JobRequest&)> freeze;
   roles::server::ServerOptions server_options{.release = {"test", wire::kRelease},
                                               .pool_secret = kPoolSecret};
-  Duration freezing{};  // Building a job's requests takes up to so much.
+  Duration freezing{};              // Building a job's requests takes up to so much.
+  roles::ReusableAnswers reusable;  // What every job finds from earlier ones.
   // Each role is looked through after each step (it costs time).
   bool roles_are_checked = false;
   // Whoever measures what processes cost: gets each of their steps, and does it.

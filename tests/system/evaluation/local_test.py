@@ -1,9 +1,11 @@
 """`muster run --local` and `muster ask --local`: a pool that lives as long as one command."""
 
+import contextlib
 import glob
 import json
 import os
 import signal
+import sqlite3
 import unittest
 from pathlib import Path
 
@@ -73,6 +75,17 @@ class Local(PoolTest):
         self.assertTrue(json.loads(second.printed[0])["attached"])
         second.kill()
         self.assert_nothing_runs()
+
+    def test_a_failed_command_does_not_compute_its_other_items_again(self):
+        requests = [{"kind": "loglikelihood", "context": "a", "continuation": " b" * n} for n in (1, 2, 20_000)]
+        items = "".join(json.dumps({"task": "t", "doc_id": i, "requests": [r]}) + "\n" for i, r in enumerate(requests))
+        for _ in range(2):
+            self.assertNotEqual(self.muster("ask", "--local", "--llm_name", NEOX, typed=items).returncode, 0)
+        (folder,) = self.folders()
+        with contextlib.closing(sqlite3.connect(Path(folder, "server", "server.db"))) as database:
+            first, second = database.execute("SELECT marks FROM item_marks ORDER BY run")
+            self.assertEqual(first, second)
+            self.assertEqual(database.execute("SELECT run, items FROM machine_shares").fetchall(), [(1, 2)])
 
     def test_a_part_that_dies_ends_the_run(self):
         run = self.begin_run("--local", *LONG_JOB)

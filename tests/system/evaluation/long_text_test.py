@@ -89,6 +89,14 @@ class LongTextTest(PoolTest):
 
         self.assertEqual(self.answer_of(self.begin(40_000, task="again")), {**undisturbed, "reused": True})
 
+    def test_a_text_with_one_vote_is_only_checked_by_a_later_job(self) -> None:
+        self.serve(8192)
+        code, printed, complaints = self.begin(4200, "--redundancy", "1").end(seconds=800)
+        self.assertEqual(code, 0, complaints)
+        first = json.loads(printed.splitlines()[-2])["responses"][0]
+        self.assertEqual(self.answer_of(self.begin(4200))["token_ids"], first["token_ids"])
+        self.assertEqual(self.leases(), 4, "each job leases each of the two segments once")
+
     def test_the_context_ends_a_text_and_never_cuts_its_prompt(self) -> None:
         self.serve(context=5000)
         answer = self.answer_of(self.begin(32_768, think_end_token="e"))

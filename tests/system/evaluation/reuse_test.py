@@ -1,7 +1,10 @@
 """Settled answers are reused by later jobs, and only by those who may see them."""
 
+import contextlib
 import json
+import sqlite3
 import unittest
+from pathlib import Path
 
 from tests.support import test_cases
 from tests.support.programs import NEOX
@@ -35,6 +38,19 @@ class Reuse(test_cases.HubPoolTest):
         for worker in self.workers[2:]:
             worker.stop()
         self.assertEqual(self.job(first, "lab/tiny", 5)[0], 5, "no machine is needed for known answers")
+
+    def test_an_answer_with_one_vote_is_its_researchers_first_vote(self):
+        self.start_hub_pool()
+        first, second = self.researcher("first"), self.researcher("second")
+        self.job(first, "lab/tiny", 2, "--redundancy", "1")
+        self.assertEqual(self.job(second, "lab/tiny", 1, "--redundancy", "1")[0], 0)
+        reused, accuracy = self.job(first, "lab/tiny", 3, "--redundancy", "1")
+        self.assertEqual(reused, 2)
+        self.assertEqual(self.job(first, "lab/tiny", 3, "--redundancy", "2"), (0, accuracy))
+        with contextlib.closing(sqlite3.connect(Path(self.server.state, "server.db"))) as database:
+            computed = database.execute("SELECT SUM(items) FROM machine_shares GROUP BY job ORDER BY MIN(at_ms)")
+            self.assertEqual([items for (items,) in computed], [2, 1, 1, 3])
+        self.assertEqual(self.job(second, "lab/tiny", 2, "--redundancy", "2")[0], 2, "now they serve everyone")
 
 
 if __name__ == "__main__":

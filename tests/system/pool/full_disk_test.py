@@ -7,7 +7,8 @@ import subprocess
 import unittest
 
 from tests.support.processes import files_up_to
-from tests.support.programs import NEOX
+from tests.support.programs import MUSTER, NEOX
+from tests.support.stand_in_engine import StandInEngine
 from tests.support.test_cases import PoolTest
 
 
@@ -36,18 +37,53 @@ class FullDisk(PoolTest):
         self.assertEqual(status["copies"], 1)
         self.assertEqual([m["state"] for m in status["machines"] if "cannot store" in m["reason"]], ["idle"])
 
-    def test_a_full_disk_under_the_database_refuses_jobs_until_there_is_room(self):
+    def small_disk(self, size="8m"):
         state = self.path("small")
         os.mkdir(state)
-        if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "muster-test", state], capture_output=True).returncode != 0:
+        if subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "muster-test", state], capture_output=True).returncode != 0:
             self.skipTest("no small disk can be mounted here")
         self.addCleanup(subprocess.run, ["umount", "--lazy", state], check=True)
-        self.server = self.start("server", state=state)
-        self.server.wait_for("serving on")
-        self.start("coordinator").wait_for("connected to")
+        return state
+
+    def fill(self, state):
         with self.assertRaises(OSError), open(os.path.join(state, "filler"), "wb", buffering=0) as filler:
             while True:
                 filler.write(bytes(4096))
+
+    def pause_a_job(self, full, reason):
+        small = self.small_disk("80m")  # A storage node returns only after a large test write.
+        self.server = self.start("server", state=small if full == "server" else None)
+        self.server.wait_for("serving on")
+        self.start("worker", "--role", "storage", state=small if full == "store" else None)
+        self.start("coordinator").wait_for("connected to")
+        os.mkdir(self.path("bin"))
+        StandInEngine.install(self.path("bin"))
+        engine = StandInEngine(self.path("engine"))
+        engine.say_progress()
+        engine.scores.close()
+        worker = self.start("worker", "--role", "compute", program=shutil.copy2(MUSTER, self.path("bin")), env=engine.env)
+        run = self.begin_run("--llm_name", NEOX, "--tasks", "tinyMMLU", "--limit", "20", "--redundancy", "1", "--json")
+        worker.wait_for("lease 1")
+        self.fill(small)
+        engine.scores.open()
+        run.wait_until(lambda: any(reason in line and "disk is full" in line for line in list(run.printed)), reason)
+        os.remove(os.path.join(small, "filler"))
+        code, printed, complaints = run.end()
+        self.assertEqual(code, 0, complaints)
+        self.assertEqual(json.loads(printed.splitlines()[-1])["results"]["n-samples"]["tinyMMLU"]["effective"], 20)
+
+    def test_a_job_waits_for_room_under_the_database(self):
+        self.pause_a_job("server", "database cannot be written")
+
+    def test_a_job_waits_for_room_under_its_only_storage_node(self):
+        self.pause_a_job("store", "no storage node can write")
+
+    def test_a_full_disk_under_the_database_refuses_jobs_until_there_is_room(self):
+        state = self.small_disk()
+        self.server = self.start("server", state=state)
+        self.server.wait_for("serving on")
+        self.start("coordinator").wait_for("connected to")
+        self.fill(state)
         self.assert_fails(self.muster("run", "--llm_name", NEOX, "--limit", "1"), 75, "the database cannot be written")
         self.server.wait_for("could not be committed: .*disk is full")
         os.remove(os.path.join(state, "filler"))
