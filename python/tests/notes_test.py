@@ -13,7 +13,7 @@ from worker import Worker
 
 from muster.engine import cli
 from muster.engine.base.errors import EngineError
-from muster.engine.base.requests import Loglikelihood, parse_protocol_request
+from muster.engine.base.requests import Loglikelihood, parse_protocol_request, parse_protocol_requests
 from muster.engine.lease import Lease
 
 MODULE = "model.layers.0.mlp.up_proj"
@@ -127,6 +127,11 @@ def test_a_prompt_is_cut_from_one_token_too_many(native, llama):
     while not lease.is_finished:
         cut |= {answer.item for answer in lease.step(engine) if answer.is_cut}
     assert cut == {1, 4}
+
+
+def test_a_null_context_is_that_of_the_previous_pair() -> None:
+    parsed = parse_protocol_requests([["a", "1"], [None, "2"], ["b", "3"], [None, "4"]])
+    assert parsed == [Loglikelihood(*pair) for pair in ("a1", "a2", "b3", "b4")]
 
 
 def test_suppressed_tokens_give_the_text_of_transformers(native, llama):

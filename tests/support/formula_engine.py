@@ -2,6 +2,7 @@
 """A stand-in for the transformers engine that serves every kind of request. Each answer is a function of its request,
 so a test can give the same answers to lm-eval. A worker finds it through MUSTER_TRANSFORMERS_ENGINE."""
 
+import itertools
 import json
 import os
 import socket
@@ -48,6 +49,9 @@ def serve(answer):
         if message["type"] == "load":
             send(worker, {**ready, "id": message["id"], "kinds": ["loglikelihood", "rolling", "generate"]})
         for item in message.get("items", []):
+            for previous, request in itertools.pairwise(item["requests"]):
+                if isinstance(request, list) and request[0] is None:
+                    request[0] = previous[0]
             results = [answer(request) for request in item["requests"]]
             send(worker, {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results})
 
