@@ -10,8 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "wire/results/partial_result.h"
-
 namespace muster::wire {
 namespace {
 
@@ -73,7 +71,8 @@ pb::JobRow abridged(const pb::JobRow& row) {
   pb::JobRow copy = without_tasks(row);
   const int tasks = row.request().tasks_size();
   copy.mutable_abridged()->set_tasks(static_cast<uint32_t>(tasks));
-  copy.mutable_abridged()->set_scored_tasks(static_cast<uint32_t>(scores_of(row).tasks_size()));
+  const int scored = std::max(row.result().tasks_size(), row.partial().tasks_size());
+  copy.mutable_abridged()->set_scored_tasks(static_cast<uint32_t>(scored));
   pb::JobRequest& request = *copy.mutable_request();
   *request.mutable_groups() = first_few(row.request().groups());
   *request.mutable_tasks() = first_few(row.request().tasks());

@@ -21,8 +21,8 @@ def _is_right(task: str) -> int:
 
 def _metrics(tasks: list[str]) -> list[dict[str, Any]]:
     value = sum(map(_is_right, tasks)) / len(tasks)
-    names = ("acc", "acc_norm", "exact_match", "f1")
-    return [{"metric": name, "value": value, "stderr": 0.1, "is_mean": True, "is_main": name == "acc"} for name in names]
+    keys = ("acc", "acc_norm", "exact_match", "f1")
+    return [{"metric": key, "value": value, "stderr": 0.1, "is_mean": True, "is_main": key == "acc"} for key in keys]
 
 
 def _reply_to(step: str, root: str, folder: Path) -> dict[str, Any]:
