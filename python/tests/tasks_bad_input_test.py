@@ -157,7 +157,7 @@ def test_a_coordinator_checks_the_size_of_data_before_it_downloads(child):
 import datasets, shutil, types
 from muster.tasks import downloads
 load = datasets.load_dataset
-datasets.load_dataset = lambda *_, **__: load("json", data_files={{"test": "{child.hub.url}/rows.jsonl"}})
+datasets.load_dataset = lambda *_, **__: load("json", data_files={{"test": "http://localhost:{child.hub.server_port}/rows.jsonl"}})
 """
     request = {"tasks": ["aime25"], "data_dir": "", "stock_only": True}
     small_limit = "downloads.MAX_DOWNLOAD_BYTES = 1000"

@@ -12,6 +12,7 @@
     ...Object.fromEntries(kPromptTexts.map(({ key, label }) => [label, settings[key]])),
     'End of thinking': settings.think_end_token,
     'Generation': pairs(settings.gen_kwargs),
+    'Metadata': pairs(settings.metadata),
     'Samples per document': settings.repeats,
     'Few-shot seed': settings.fewshot_seed,
     'Sampling seed': settings.sampling_seed,
