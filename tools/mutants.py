@@ -4,7 +4,8 @@
 A mutant is a patch of src/ whose first lines, before the diff, say what a good engineer might have got
 wrong. Each is applied to a copy of the tree, built, and run; prints one line a mutant and closes with
 'N passed, N failed', a mutant that survives having failed. One whose words say "Seen in the rates of N items" makes
-no run wrong by itself, and is held against `muster sim --liars N`. --check only sees that the patches apply."""
+no run wrong by itself, and is held against `muster sim --liars N`. With "Seen in the script NAME", that interaction
+script must fail. --check only sees that the patches apply."""
 import argparse
 import os
 import re
@@ -49,14 +50,13 @@ def patch(name, *flags):
     return subprocess.run(["patch", "--quiet", "-p1", *flags, "-i", path], cwd=COPY, capture_output=True, text=True)
 
 
-def build():
+def build(target: str):
     if not os.path.lexists(f"{COPY}/build/deps"):  # It has the bundle.
         os.makedirs(f"{COPY}/build", exist_ok=True)
         os.symlink(os.path.abspath("build/deps"), f"{COPY}/build/deps")
-    if not os.path.exists(f"{COPY}/build/release/build.ninja"):
-        subprocess.run(["cmake", "--preset", "release", "-DMUSTER_SIM_ONLY=ON", "-DCMAKE_UNITY_BUILD=OFF"], cwd=COPY, check=True,
-                       stdout=subprocess.DEVNULL)
-    return subprocess.run(["cmake", "--build", "--preset", "release", "--target", "sim_seeds", "--", "--quiet"],
+    options = ["-DMUSTER_SIM_ONLY=ON", "-DMUSTER_ALL_TESTS=ON", "-DCMAKE_UNITY_BUILD=OFF"]
+    subprocess.run(["cmake", "--preset", "release", *options], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    return subprocess.run(["cmake", "--build", "--preset", "release", "--target", target, "--", "--quiet"],
                           cwd=COPY, capture_output=True, text=True)
 
 
@@ -86,6 +86,19 @@ def verdict_of_rates(items):
     return True, f"caught by the rates  {(odd or ['CRASHED'])[0][:90]}"
 
 
+def script_of(name: str) -> str:
+    """The interaction script that shows this mutant, or an empty string."""
+    with open(os.path.join(PATCHES, name)) as file:
+        found = re.search(r"Seen in the script (\w+)", file.read())
+    return found[1] if found else ""
+
+
+def verdict_of_script(script: str) -> tuple[bool, str]:
+    done = subprocess.run([f"{COPY}/build/release/bin/interaction_test", f"--gtest_filter=*/{script}"], capture_output=True)
+    caught = done.returncode != 0
+    return caught, f"{'caught by' if caught else 'SURVIVES'} the script {script}"
+
+
 def verdict_of_seeds():
     seeds, said = seeds_until_caught()
     caught = seeds is not None
@@ -111,12 +124,13 @@ def plant(name):
         print(f"{name:44} does not apply: {done.stdout.strip()}", flush=True)
         return False
     try:
-        built = build()
+        script = script_of(name)
+        built = build("interaction_test" if script else "sim_seeds")
         if built.returncode != 0:
             print(f"{name:44} does not build:\n{built.stdout[-2000:]}", flush=True)
             return False
         items = rates_of(name)
-        caught, verdict = verdict_of_rates(items) if items else verdict_of_seeds()
+        caught, verdict = verdict_of_script(script) if script else verdict_of_rates(items) if items else verdict_of_seeds()
     finally:
         patch(name, "-R")
     print(f"{name:44} {verdict}", flush=True)
