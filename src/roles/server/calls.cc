@@ -28,6 +28,7 @@
 namespace muster::roles::server {
 namespace {
 
+constexpr const char* kBeingUpdated = "that job is being updated; try again";
 constexpr uint32_t kDefaultRedundancy = 2;
 
 // The call of a submission whose model is known: it needs no look-up any more.
@@ -185,6 +186,12 @@ void Calls::on_revoked(const std::string& token, const std::string& why, Effects
 
 void Calls::expire(Instant now, Effects& effects) {
   submissions_.expire(now, effects);
+  const auto find = [this](const std::string& id) {
+    const JobTable::Job* job = parts_.jobs.find(id);
+    return job == nullptr ? Cancellations::Run() : Cancellations::Run{&job->row, job->is_writing};
+  };
+  for (const pb::Envelope& call : parts_.jobs.cancellations().take_ready(now, find, effects))
+    cancel(now, call, effects);
   for (const pb::Envelope& call : searches_.expire(now, effects)) {
     answer(now, call, fail(Code::kTryLater, "it did not respond within 6 s; try again"), effects);
   }
@@ -400,11 +407,30 @@ void Calls::on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* fo
   if (const Status may = may_cancel(acting_holder(call), job->row); !may) {
     return refuse(may.error().code, may.error().message);
   }
-  if (job->is_writing) return refuse(Code::kTryLater, "that job is being updated; try again");
+  if (job->is_changing) return refuse(Code::kTryLater, kBeingUpdated);
   if (run != 0 && run != job->row.run()) {
     return refuse(Code::kFailed, "run " + std::to_string(job->row.run()) +
                                      " of that job is running now, not run " + std::to_string(run));
   }
+  pb::Envelope exact = call;
+  exact.mutable_cancel_job()->set_job(job->row.job());
+  exact.mutable_cancel_job()->set_run(job->row.run());
+  const Nodes::Node* coordinator = pool_.nodes.find(job->row.coordinator());
+  const bool can_flush =
+      coordinator != nullptr && !job->row.frozen_digest().empty() &&
+      supports(coordinator->hello.capabilities(), needs_of(pb::FEATURE_PARTIAL_RESULTS));
+  if (!can_flush) return cancel(now, exact, effects);
+  if (!parts_.jobs.cancellations().add(now, std::move(exact)))
+    refuse(Code::kTryLater, kBeingUpdated);
+}
+
+// The call is permitted and names its run, which may have ended while the call waited.
+void Calls::cancel(Instant now, const pb::Envelope& call, Effects& effects) {
+  const JobTable::Job* job = parts_.jobs.find(call.cancel_job().job());
+  if (job == nullptr || job->row.run() != call.cancel_job().run())
+    return on_cancel(now, call, nullptr, effects);
+  if (job->is_writing)
+    return effects.send.push_back({failed(call, {Code::kTryLater, kBeingUpdated})});
   pb::JobRow row = ended(job->row, pb::JOB_STATE_CANCELLED, "cancelled", start_.unix_ms(now));
   parts_.jobs.write({std::move(row), {cancelled(call)}, failed(call, cannot_write()), {}}, effects);
 }

@@ -67,7 +67,8 @@ class Calls {
   void excuse(Instant now) { searches_.excuse(now); }
   // Those that wait, or watch.
   [[nodiscard]] size_t size() const {
-    return submissions_.size() + searches_.size() + parts_.watchers.size();
+    return submissions_.size() + searches_.size() + parts_.watchers.size() +
+           parts_.jobs.cancellations().size();
   }
 
   // How full the disk is that the server's state is on, for whoever asks how the pool is.
@@ -93,6 +94,7 @@ class Calls {
               Effects& effects);
   void on_watch(Instant now, const pb::Envelope& call, const FoundJobs* found, Effects& effects);
   void on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* found, Effects& effects);
+  void cancel(Instant now, const pb::Envelope& call, Effects& effects);
   void on_get_items(Instant now, const pb::Envelope& call, const FoundJobs* found,
                     Effects& effects);
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "wire/envelope.h"
+#include "wire/model/hidden_paths.h"
 #include "wire/short_id.h"
 
 namespace muster::roles::server {
@@ -39,6 +40,9 @@ void ItemWrites::write(const pb::JobRow& run, const pb::CommitItems& commit, int
   SaveItems save{run.job(), run.run(), at_ms, commit.has_begun() ? commit.begun() : commit.chunk(),
                  reuse_scope(run)};
   if (!fits(run, save.chunk) || !has_room(save)) return;
+  for (pb::ItemResult& result : *save.chunk.mutable_results()) {
+    if (!result.failure().empty()) result.set_failure(without_paths(result.failure(), run.model()));
+  }
   pb::Envelope reply = envelope_to(address(pb::ROLE_COORDINATOR, run.coordinator()));
   pb::ItemsCommitted& committed = *reply.mutable_items_committed();
   *committed.mutable_key() = commit.key();

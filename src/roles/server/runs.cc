@@ -7,6 +7,7 @@
 #include "roles/server/lending/least_busy.h"
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
+#include "roles/server/state/partial_scores.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/job_state.h"
@@ -97,6 +98,8 @@ void Runs::say_again(Instant now, const JobTable::Job& job, Effects& effects) {
   if (job.tenure.due() <= now) {
     pb::Envelope envelope = envelope_to(address(pb::ROLE_COORDINATOR, job.row.coordinator()));
     *envelope.mutable_assign()->mutable_row() = job.row;
+    envelope.mutable_assign()->mutable_row()->clear_partial();
+    *envelope.mutable_assign()->mutable_capabilities() = own_capabilities();
     envelope.mutable_assign()->set_run_secret(wire::run_secret(pool_secret_, run_key(job.row)));
     envelope.mutable_assign()->set_revision(parts_.nodes.next_revision());
     effects.send.push_back({std::move(envelope)});
@@ -184,9 +187,22 @@ void Runs::on_commit_class(const std::string& from, const pb::CommitClass& commi
 void Runs::on_commit_items(Instant now, const std::string& from, const pb::CommitItems& commit,
                            Effects& effects) {
   const JobTable::Job* job = parts_.jobs.current(commit.key(), from);
-  if (job == nullptr || job->is_writing) return;
+  if (job == nullptr || job->is_changing) return;
+  parts_.jobs.cancellations().note_items(now, job->row.job());
   parts_.sightings.note_classes(commit.has_begun() ? commit.begun() : commit.chunk());
   items_.write(job->row, commit, start_.unix_ms(now), effects);
+}
+
+void Runs::on_commit_scores(const std::string& from, const pb::CommitScores& commit,
+                            Effects& effects) {
+  const JobTable::Job* job = parts_.jobs.current(commit.key(), from);
+  if (job == nullptr || job->is_writing) return;
+  pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
+  *answer.mutable_scores_committed()->mutable_key() = commit.key();
+  answer.mutable_scores_committed()->set_revision(commit.revision());
+  JobChange change{.row = job->row, .replies = {std::move(answer)}, .only_adds_scores = true};
+  add_partial_scores(commit.scores(), change.row);
+  parts_.jobs.write(std::move(change), effects);
 }
 
 void Runs::on_progress(Instant now, const std::string& from, const pb::JobProgress& reported,
@@ -212,6 +228,11 @@ void Runs::on_finish(Instant now, const std::string& from, const pb::Finish& fin
   *last.mutable_key() = finish.key();
   *last.mutable_events() = finish.events();
   parts_.reasons.note_events(job->row, last, start_.unix_ms(now), effects);
+  if (finish.stopped()) {
+    if (parts_.jobs.cancellations().note_stopped(now, job->row.job())) return;
+    // The cancellation could not be committed, so the run continues.
+    return assign_to(now, *job, from, job->row.epoch() + 1, effects);
+  }
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_finished()->mutable_key() = finish.key();
   parts_.jobs.write({finished(job->row, finish, start_.unix_ms(now)),

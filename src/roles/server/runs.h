@@ -68,6 +68,7 @@ class Runs {
   void on_commit_class(const std::string& from, const pb::CommitClass& commit, Effects& effects);
   void on_commit_items(Instant now, const std::string& from, const pb::CommitItems& commit,
                        Effects& effects);
+  void on_commit_scores(const std::string& from, const pb::CommitScores& commit, Effects& effects);
   void on_progress(Instant now, const std::string& from, const pb::JobProgress& reported,
                    Effects& effects);
   void on_finish(Instant now, const std::string& from, const pb::Finish& finish, Effects& effects);

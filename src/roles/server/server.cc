@@ -191,6 +191,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
       return runs_.on_commit_class(from, envelope.commit_class(), effects);
     case pb::Envelope::kCommitItems:
       return runs_.on_commit_items(now, from, envelope.commit_items(), effects);
+    case pb::Envelope::kCommitScores:
+      return runs_.on_commit_scores(from, envelope.commit_scores(), effects);
     case pb::Envelope::kReportCharge:
       return runs_.on_report_charge(now, from, envelope.report_charge(), effects);
     case pb::Envelope::kWantWorkers:

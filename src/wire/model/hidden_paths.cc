@@ -29,6 +29,24 @@ void hide_pin_paths(pb::ModelPin& model) {
   model.set_typed_name(model.path().empty() ? model.name() : model.path());
 }
 
+void hide_result_paths(const pb::ModelPin& model, pb::JobResult& result) {
+  const auto hide_in_notes = [&](auto& noted) {
+    noted.set_note(without_paths(noted.note(), model));
+    for (pb::Note& note : *noted.mutable_notes()) note.set_text(without_paths(note.text(), model));
+  };
+  const auto hide_in_cause = [&](auto& scored) {
+    if (!scored.has_incomplete()) return;
+    scored.mutable_incomplete()->set_cause(without_paths(scored.incomplete().cause(), model));
+  };
+  hide_in_notes(result);
+  for (pb::TaskResult& task : *result.mutable_tasks()) {
+    hide_in_notes(task);
+    hide_in_cause(task);
+  }
+  for (pb::GroupResult& group : *result.mutable_groups()) hide_in_cause(group);
+  hide_pin_paths(*result.mutable_model());
+}
+
 bool has_paths(const pb::ModelPin& model) {
   return !model.path().empty() || !model.options().adapter().path().empty() ||
          !model.options().tokenizer().path().empty();
@@ -63,17 +81,8 @@ void hide_paths(pb::JobRow& job) {
   }
   if (!has_paths(job.model())) return;
   job.set_reason(without_paths(job.reason(), job.model()));
-  if (job.has_result()) {
-    pb::JobResult& result = *job.mutable_result();
-    const auto hide = [&](auto& noted) {
-      noted.set_note(without_paths(noted.note(), job.model()));
-      for (pb::Note& note : *noted.mutable_notes())
-        note.set_text(without_paths(note.text(), job.model()));
-    };
-    hide(result);
-    for (pb::TaskResult& task : *result.mutable_tasks()) hide(task);
-    hide_pin_paths(*result.mutable_model());
-  }
+  if (job.has_result()) hide_result_paths(job.model(), *job.mutable_result());
+  if (job.has_partial()) hide_result_paths(job.model(), *job.mutable_partial());
   hide_pin_paths(*job.mutable_model());
   pb::JobRequest& request = *job.mutable_request();
   if (request.has_options()) hide_option_paths(*request.mutable_options());

@@ -9,6 +9,7 @@
 #include "base/name_key.h"
 #include "eval/generation_settings.h"
 #include "eval/tasks/task.h"
+#include "roles/server/state/partial_scores.h"
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
@@ -160,6 +161,7 @@ void wait_for_coordinator(pb::JobRow& row) {
 pb::JobRow assigned(pb::JobRow row, const std::string& coordinator, uint64_t epoch) {
   row.set_epoch(epoch);
   row.set_coordinator(coordinator);
+  drop_uncertain_scores(row);
   row.clear_reason();
   row.clear_cause();
   auto* assignment = row.add_assignments();
@@ -179,6 +181,13 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
   if (!finish.has_failure()) {
     *row.mutable_result() = finish.result();
     row.set_settled_items(row.total_items());  // What was last heard is older.
+    row.clear_partial();
+  } else if (finish.has_result()) {
+    *row.mutable_partial() = finish.result();
+    int64_t settled = row.total_items();
+    for (const pb::TaskResult& task : finish.result().tasks())
+      settled -= std::min(settled, std::max<int64_t>(0, task.incomplete().failed_items()));
+    row.set_settled_items(settled);
   }
   return row;
 }

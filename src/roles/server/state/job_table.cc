@@ -97,6 +97,7 @@ void JobTable::write(JobChange change, Effects& effects) {
     if (change.row.request().is_private()) job.row.mutable_request()->set_is_private(true);
   }
   job.is_writing = true;
+  job.is_changing = !change.only_adds_scores;
   pending_.write(std::move(change), effects);
 }
 
@@ -110,7 +111,7 @@ std::optional<JobTable::Settled> JobTable::settle(Instant now, const Stored& sto
   }
   settled.change = std::move(*known->row);
   Job& job = jobs_.at(settled.change.row.job());
-  job.is_writing = false;
+  job.is_writing = job.is_changing = false;
   if (known->outcome == Outcome::kDone) {
     commit(now, job, settled.change.row, settled);
   } else {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/cause.h"
+#include "roles/server/state/cancellations.h"
 #include "roles/server/state/pending.h"
 #include "roles/server/state/tenure.h"
 
@@ -19,6 +20,7 @@ struct JobChange {
   std::vector<pb::Envelope> replies;  // Sent when it is durable.
   pb::Envelope on_failure;            // Sent when it is not; `to` unset: nothing.
   std::vector<pb::Tally> tallies;     // Of a run that ends by this.
+  bool only_adds_scores = false;
 };
 inline SaveJob to_change(const JobChange& change) { return {change.row}; }
 
@@ -38,8 +40,9 @@ class JobTable {
   static constexpr size_t kMost = 1000;
 
   struct Job {
-    pb::JobRow row;           // As committed; progress and coordinator as known.
-    bool is_writing = false;  // A change of the row is under way.
+    pb::JobRow row;            // As committed; progress and coordinator as known.
+    bool is_writing = false;   // A change of the row is under way.
+    bool is_changing = false;  // That change does more than add scores.
     // Why that could not be committed the last time; empty: it could, or was only asked for.
     std::string cannot_write;
     Tenure tenure;
@@ -86,6 +89,7 @@ class JobTable {
   // It left while it was assigned.
   void clear_coordinator(const std::string& id) { jobs_.at(id).row.clear_coordinator(); }
   Tenure& tenure(const std::string& id) { return jobs_.at(id).tenure; }
+  Cancellations& cancellations() { return cancellations_; }
 
   // ---- Changes of rows.
 
@@ -116,6 +120,7 @@ class JobTable {
   std::map<std::string, Job> jobs_;  // kMost, as is live_.
   std::set<std::string> live_;
   Pending<JobChange> pending_;  // One a job.
+  Cancellations cancellations_;
 };
 
 }  // namespace muster::roles::server

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "wire/pb.h"
+
+namespace muster::roles::server {
+
+// Adds the tasks and groups to `row.partial`, replacing those of the same name. Tasks keep the
+// job's order, and a group precedes its children. Tasks of other jobs are ignored.
+void add_partial_scores(const pb::JobResult& scores, pb::JobRow& row);
+
+// Removes the scores that another coordinator may find to be different: the incomplete and
+// provisional ones, and those of their groups.
+void drop_uncertain_scores(pb::JobRow& row);
+
+}  // namespace muster::roles::server
