@@ -13,7 +13,7 @@ pb::ItemChunk kept_items(const pb::ItemChunk& before, const SaveItems& save) {
     const bool was_settled = is_cut_alike && wire::is_settled(before.results(i).marks());
     if (wire::is_settled(result.marks())) {
       result.set_at_ms(was_settled ? before.results(i).at_ms() : save.at_ms);
-    } else if (was_settled) {
+    } else if (was_settled || (is_cut_alike && !wire::is_failed(result.marks()))) {
       result = before.results(i);
     }
   }

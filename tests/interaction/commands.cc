@@ -90,8 +90,13 @@ std::string result_of(const Stage& stage) {
   if (row.state() == pb::JOB_STATE_FAILED) text = "failed: " + row.reason() + "\n";
   if (row.state() == pb::JOB_STATE_CANCELLED) text = "cancelled\n";
   if (row.state() == pb::JOB_STATE_RUNNING) text = "still running\n";
-  for (const auto& task : row.result().tasks()) {
-    text += task.task() + ":";
+  for (const auto& task : (row.has_result() ? row.result() : row.partial()).tasks()) {
+    text += task.task() + (task.provisional() ? ": provisional" : ":");
+    if (task.has_incomplete())
+      text += " failed=" + std::to_string(task.incomplete().failed_items());
+    for (const auto& range : task.incomplete().ranges())
+      text += " " + range.name() + "=" + std::to_string(range.low()) + ".." +
+              std::to_string(range.high());
     for (const auto& metric : task.metrics())
       text += " " + metric.name() + "=" + std::to_string(metric.value());
     text += " votes=" + std::to_string(task.least_votes());

@@ -24,6 +24,10 @@ const pb::JobKey* assignment_of(const pb::Envelope& envelope) {
       return &envelope.class_committed().key();
     case pb::Envelope::kItemsCommitted:
       return &envelope.items_committed().key();
+    case pb::Envelope::kScoresCommitted:
+      return &envelope.scores_committed().key();
+    case pb::Envelope::kStopJob:
+      return &envelope.stop_job().key();
     case pb::Envelope::kChargeNoted:
       return &envelope.charge_noted().key();
     case pb::Envelope::kFinished:
@@ -148,7 +152,9 @@ void Coordinator::on_assign(Instant now, const pb::Assign& assign, Effects& effe
       "job " + short_id(row.job()) + " is assigned to this coordinator: " + row.model().name(),
       {.job = row.job()});
   const Rng rng = rng_.fork(row.job() + std::to_string(row.epoch()));
-  Job& job = jobs_.try_emplace(row.job(), row, keys_, rng, now, assign.run_secret()).first->second;
+  Job& job =
+      jobs_.try_emplace(row.job(), row, keys_, rng, now, assign.run_secret(), assign.capabilities())
+          .first->second;
   assigned_[row.job()] = assign.revision();
   if (is_wary) job.be_wary();
   job.on_pool_state(now, pool_);

@@ -349,6 +349,17 @@ TEST_F(ReusedJob, FinishesOnlyWhenTheServerHasTheScoresOfItsItems) {
   EXPECT_TRUE(says(hear(kept), pb::Envelope::kFinish));
 }
 
+TEST_F(ReusedJob, DoesNotFinishWithAnEarlyEvaluation) {
+  EXPECT_FALSE(
+      says(coordinator.step(now, Evaluated{key, metrics, {}, true}), pb::Envelope::kFinish));
+}
+
+TEST_F(ReusedJob, FailsIfATaskCannotBeScored) {
+  metrics.mutable_tasks(0)->mutable_incomplete()->set_cause("no metric");
+  const Effects effects = coordinator.step(now, Evaluated{key, metrics});
+  EXPECT_TRUE(effects.send.back().envelope.finish().failure().message().ends_with("no metric"));
+}
+
 TEST_F(ReusedJob, AsksForItsMetricsAgainAfterATemporaryFailure) {
   (void)coordinator.step(now, Evaluated{key, fail(Code::kTryLater, "busy")});
   EXPECT_FALSE(asks_for<Evaluate>(wait(Retry::kFirstDelay - milliseconds(1))));
@@ -471,16 +482,15 @@ TEST_F(TwoHaveVoted, TheItemSettles) { EXPECT_TRUE(has_settled); }
 
 TEST_F(OneOfThemIsQuarantined, TheItemDoesNot) { EXPECT_FALSE(has_settled); }
 
-// One of two items is settled; on the other the only machines that there were do not agree.
+// One of two items is settled, and the run ends early.
 class FailedRun : public RunningJob {
  protected:
   explicit FailedRun(bool is_stored = true)
-      : RunningJob(
-            {"",
-             {answer_of("one"), answer_of("two"), answer_of("one", 1), answer_of("two", 1, -500)},
-             2}) {
+      : RunningJob({"", {answer_of("one"), answer_of("two")}, 2}) {
     if (is_stored) keep(wait(kRepeatEvery));
-    failing = wait(seconds(10));  // The quorum wait.
+    pb::Envelope stop;
+    *stop.mutable_stop_job()->mutable_key() = answer.class_committed().key();
+    failing = hear(stop);
   }
   Effects failing;
 };
@@ -503,7 +513,7 @@ TEST_F(FailedBeforeTheStoreAnswered, IsNotReportedBefore) {
   EXPECT_FALSE(says(failing, pb::Envelope::kFinish));
 }
 
-TEST_F(FailedRun, IsReportedInAnyCase) {
+TEST_F(FailedRun, IsReportedInAnyCaseToAnOlderServer) {
   EXPECT_FALSE(says(wait(Job::kNewsWait - milliseconds(1)), pb::Envelope::kFinish));
   EXPECT_TRUE(says(wait(milliseconds(1)), pb::Envelope::kFinish));
 }

@@ -12,19 +12,14 @@ constexpr Duration kQuorumWait = seconds(30);
 class FailingTest : public SituationStage {
  protected:
   FailingTest() : SituationStage({.items = 2}) {}
-  ~FailingTest() override { failing.check(); }
 
   static std::string words_of(const std::optional<Error>& why) { return why ? why->message : ""; }
-  std::string object(const std::string& machine, Objections::Subject to = Objections::kModel) {
-    return words_of(failing.object(machine, to, {Code::kUnsupported, "too large"}));
+  std::string object(const std::string& machine) {
+    return words_of(failing.object(machine, {Code::kUnsupported, "too large"}));
   }
   std::string wait_for_votes(Duration time = {}) {
     now += time;
     return words_of(failing.settle_what_waited(now, effects));
-  }
-  std::string wait_for_attempts(Duration time = {}) {
-    now += time;
-    return words_of(failing.watch_excluded(now, effects));
   }
 
   NoKeys keys;
@@ -61,10 +56,7 @@ TEST_F(FailingTest, WhoeverCouldRefutesThem) {
   vote(0, "c1");
   for (const char* machine : {"a1", "b1"}) {
     EXPECT_EQ(object(machine), "");
-    EXPECT_EQ(object(machine, 0), "");
   }
-  EXPECT_EQ(object("a1", 1), "");
-  EXPECT_EQ(object("b1", 1), "too large") << "nobody has answered that one";
 }
 
 TEST_F(FailingTest, OneIsBelievedWhereNobodyElseCanRun) {
@@ -92,7 +84,7 @@ TEST_F(FailingTest, TheWaitBeginsAnewWhenNobodyCouldCome) {
   arrive({"a1"});
   give_back("a1");
   EXPECT_EQ(wait_for_votes(), "");
-  failing.excuse(now);
+  failing.excuse();
   EXPECT_FALSE(failing.is_stuck());
   EXPECT_EQ(wait_for_votes(kQuorumWait), "");
   EXPECT_NE(wait_for_votes(kQuorumWait), "");
@@ -106,35 +98,6 @@ TEST_F(FailingTest, WhatHasAVoteSettlesWhereNobodyElseCan) {
   EXPECT_FALSE(items[0].is_settled());
   EXPECT_EQ(wait_for_votes(kQuorumWait), "");
   EXPECT_TRUE(items[0].is_settled() && items[1].is_settled());
-}
-
-// ---- Attempts that fail.
-
-TEST_F(FailingTest, AnItemThatEveryMachineFailsOnFailsTheJob) {
-  ready({"a1"});
-  exclude(1, "a1");
-  failing.note_exclusion(now, 1);
-  EXPECT_EQ(wait_for_attempts(kQuorumWait - milliseconds(1)), "");
-  ready({"b1"});
-  EXPECT_EQ(wait_for_attempts(milliseconds(1)), "") << "b1 may try";
-  exclude(1, "b1");
-  EXPECT_EQ(wait_for_attempts(kQuorumWait - milliseconds(1)), "");
-  EXPECT_EQ(
-      wait_for_attempts(milliseconds(1)),
-      "task item 11 failed twice on each of a1, b1 (crashed), and no further machine can try");
-}
-
-TEST_F(FailingTest, TheJobWaitsForAnotherMachineFromTheFirstExclusion) {
-  ready({"a1", "b1"});
-  exclude(1, "a1");
-  failing.note_exclusion(now, 1);
-  EXPECT_EQ(failing.waiting_reason(), "") << "b1 has not tried";
-  exclude(1, "b1");
-  failing.note_exclusion(now + seconds(1), 1);
-  for (const char* machine : {"a1", "b1"}) exclude(0, machine);  // Not watched.
-  EXPECT_EQ(failing.waiting_reason(),
-            "task item 11 failed twice on each of a1, b1 (crashed); waiting for another machine");
-  EXPECT_NE(wait_for_attempts(kQuorumWait), "");
 }
 
 TEST_F(FailingTest, ADirectoryThatNobodyHasFailsTheJobWithinSeconds) {

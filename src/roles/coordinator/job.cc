@@ -21,6 +21,7 @@
 namespace muster::roles::coordinator {
 namespace {
 
+constexpr const char* kItemsNotStored = "waiting for the server to store the item results";
 constexpr size_t kMostTallies = 4096;
 constexpr size_t kMostWanted = 4096;  // Machines at once.
 
@@ -36,11 +37,13 @@ uint64_t life_of(Rng stream, Instant began) {
 
 }  // namespace
 
-Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret)
+Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret,
+         const pb::Capabilities& server)
     : row_(std::move(row)),
       key_(key_of(row_)),
       rng_(rng),
       started_(now),
+      server_keeps_partial_(supports(server, needs_of(pb::FEATURE_PARTIAL_RESULTS))),
       items_(redundancy(),
              [this](const Item& item) { return votes_enough(situation(), item, redundancy()); }),
       chunks_(key_, redundancy()),
@@ -55,9 +58,10 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
                  wire::route_of(row_).is_upload()}),
       classes_(key_),
       failing_(redundancy(), quorum_wait(), situation(), settling_, classes_),
+      item_failures_(key_, quorum_wait(), situation(), items_, settling_),
       supervising_(key_, row_.assignments(),
                    {items_, leases_, machines_, leasing_, owners_, standings_, settling_, journal_,
-                    grants_, failing_, report_}) {
+                    grants_, failing_, item_failures_, report_}) {
   items_.set_classes({row_.numeric_classes().begin(), row_.numeric_classes().end()});
   if (!row_.model().path().empty() && !row_.model().has_shared()) failing_.expect_local_model();
   if (is_taken_over()) machines_.expect_others(now + kServerGrace);
@@ -139,6 +143,10 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
       return on_class_committed(now, envelope.class_committed(), effects);
     case pb::Envelope::kItemsCommitted:
       return chunks_.on_committed(envelope.items_committed());
+    case pb::Envelope::kScoresCommitted:
+      return early_scores_.on_committed(envelope.scores_committed());
+    case pb::Envelope::kStopJob:
+      return stop(now, effects);
     case pb::Envelope::kChargeNoted:
       return standings_.on_noted(envelope.charge_noted());
     case pb::Envelope::kFinished:
@@ -155,8 +163,8 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
       return supervising_.on_progress(now, from, envelope.progress().lease(),
                                       envelope.progress().is_receiving());
     case pb::Envelope::kLeaseFailed:
-      return give_up_if(supervising_.on_lease_failed(now, from, envelope.lease_failed(), effects),
-                        effects);
+      if (phase_ != Phase::kRunning) return;
+      return supervising_.on_lease_failed(now, from, envelope.lease_failed(), effects);
     case pb::Envelope::kPutRefused:
       return on_put_refused(now, from, envelope.put_refused());
     case pb::Envelope::kFeed:
@@ -173,9 +181,14 @@ void Job::on_pool_state(Instant now, const pb::PoolState& state) {
   if (has_plain_answers_) machines_.note_plain_answers(state.view());
 }
 
+void Job::excuse_waits(Instant now) {
+  failing_.excuse();
+  item_failures_.excuse(now);
+}
+
 void Job::on_line(Instant now, bool up) {
   machines_.on_line(now, up);
-  failing_.excuse(now);
+  excuse_waits(now);
   if (!up) return;
   classes_.say_again(items_.rules());
   chunks_.say_again();
@@ -183,7 +196,7 @@ void Job::on_line(Instant now, bool up) {
 }
 
 void Job::on_resumed(Instant now) {
-  failing_.excuse(now);
+  excuse_waits(now);
   journal_.on_resumed(now);
   leases_.excuse(now);
 }
@@ -217,16 +230,19 @@ void Job::advance(Instant now, Effects& effects) {
   if (auto texts = items_.text_store().take_batch(); !texts.empty())
     effects.run.push_back(SpillTexts{std::move(texts)});
   supervising_.tell_refusals(now, effects);
-  if (phase_ == Phase::kRunning || phase_ == Phase::kFailing) {
+  if (phase_ == Phase::kRunning || phase_ == Phase::kFlushing) {
     chunks_.note(items_.take_changed_results());
     chunks_.send_due(now, items_, effects);
   }
-  const bool complete = items_.acknowledged() == items_.size() && chunks_.all_kept() &&
-                        !standings_.has_open_charges();
+  const bool complete = items_.acknowledged() + items_.failed() == items_.size() &&
+                        chunks_.all_kept() && !standings_.has_open_charges();
   if (phase_ == Phase::kRunning && complete) begin_evaluating(now, effects);
-  if (phase_ == Phase::kEvaluating) wait_for_scores(now, effects);
-  if (phase_ == Phase::kFailing) wait_for_news(now, effects);
-  if (phase_ != Phase::kFailing) request_.send_due(now, effects);
+  if (phase_ == Phase::kRunning) early_scores_.evaluate_due(now, situation(), effects);
+  early_scores_.send_due(now, effects);
+  if (phase_ == Phase::kEvaluating && route_of(row_).scored_by == ScoredBy::kLmEval)
+    report(now, effects);  // It can take minutes.
+  if (phase_ == Phase::kFlushing) wait_for_news(now, effects);
+  if (phase_ != Phase::kFlushing) request_.send_due(now, effects);
 }
 
 void Job::check() const {
@@ -237,7 +253,6 @@ void Job::check() const {
   machines_.check();
   standings_.check();
   classes_.check(items_.rules());
-  failing_.check();
   report_.check();
 }
 
@@ -246,7 +261,7 @@ void Job::run(Instant now, Effects& effects) {
   if (now < next_run_) return effects.wake_by(next_run_);
   next_run_ = now + milliseconds(2 * (machines_.lent().size() / 100));
   if (journal_.all_named()) {  // Machines work in vain for now, which is not their fault.
-    failing_.excuse(now);
+    excuse_waits(now);
     leases_.excuse(now);
   }
   // A lease's answers may be among the unread records. New leases wait until those are read.
@@ -260,7 +275,8 @@ void Job::run(Instant now, Effects& effects) {
     leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
   give_up_if(failing_.settle_what_waited(now, effects), effects);
-  give_up_if(failing_.watch_excluded(now, effects), effects);
+  if (classes_.is_asking() || classes_.is_lost()) item_failures_.excuse(now);
+  item_failures_.watch(now, effects);
   standings_.send_due(now, effects);
 }
 
@@ -336,6 +352,7 @@ void Job::begin_running(Instant now, Effects& effects) {
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
+  if (server_keeps_partial_) early_scores_.begin(now, tasks_);
 }
 
 // One batch per step, so that the host can move its texts to disk before the next.
@@ -368,9 +385,10 @@ void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, E
 // ---- What the server is told.
 
 void Job::begin_evaluating(Instant now, Effects& effects) {
-  effects.note(
-      "job " + short_id(key_.job()) + ": all " + std::to_string(items_.size()) + " items settled",
-      {.job = key_.job()});
+  const std::string count = items_.failed() == 0 ? "all" : std::to_string(items_.settled()) + " of";
+  effects.note("job " + short_id(key_.job()) + ": " + count + " " + std::to_string(items_.size()) +
+                   " items settled",
+               {.job = key_.job()});
   end(Phase::kEvaluating);
   *finish_.mutable_result() =
       job_result(row_, items_, to_seconds(now - started_), job_notes(situation()));
@@ -408,25 +426,37 @@ void Job::send_finish(Instant now) {
 }
 
 void Job::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {
-  if (phase_ != Phase::kEvaluating) return;
+  if (evaluated.is_early && phase_ == Phase::kRunning) early_scores_.on_evaluated(now, evaluated);
+  if (evaluated.is_early || phase_ != Phase::kEvaluating) return;
   if (!evaluated.metrics) return on_compute_failed(now, evaluated.metrics.error(), effects);
   add_metrics(*evaluated.metrics, *finish_.mutable_result());
   for (const pb::ItemScores& scores : evaluated.items) chunks_.add_scores(scores);
-  if (!chunks_.has_scores()) send_finish(now);
+  phase_ = Phase::kFlushing;
+  const std::string reason = incomplete_reason(finish_.result());
+  if (reason.empty()) return;
+  pb::JobResult partial = std::move(*finish_.mutable_result());
+  give_up({Code::kFailed, reason}, effects);
+  if (server_keeps_partial_) *finish_.mutable_result() = std::move(partial);
 }
 
-// The result says that all items are stored, so it follows their scores.
-void Job::wait_for_scores(Instant now, Effects& effects) {
-  if (route_of(row_).scored_by == ScoredBy::kLmEval) report(now, effects);  // It can take minutes.
-  if (!chunks_.has_scores()) return;
-  chunks_.send_due(now, items_, effects);
-  if (chunks_.all_kept()) send_finish(now);
+void Job::stop(Instant now, Effects& effects) {
+  if (phase_ >= Phase::kFlushing) return;
+  if (phase_ == Phase::kRunning) {
+    settling_.keep_provisional(now, effects);
+    settling_.continue_texts(now, effects);
+  }
+  request_.on_answer();
+  chunks_.say_last();
+  end(Phase::kFlushing);
+  finish_.Clear();
+  finish_.set_stopped(true);
+  *finish_.mutable_failure() = to_failure({Code::kInterrupted, "cancelled"});
 }
 
 void Job::give_up(const Error& error, Effects& effects) {
   effects.warn("job " + short_id(key_.job()) + " failed: " + error.message, {.job = key_.job()});
   chunks_.say_last();
-  end(Phase::kFailing);
+  end(Phase::kFlushing);
   finish_.Clear();
   *finish_.mutable_failure() = to_failure(error);
 }
@@ -445,6 +475,10 @@ void Job::end(Phase next) {
 // step that ended it is news once the stores have it.
 void Job::wait_for_news(Instant now, Effects& effects) {
   if (!news_end_) news_end_ = now + kNewsWait;
+  if (chunks_.is_unheard()) report(now, effects);
+  // A result states that all items are stored. An older server may ignore incomplete chunks.
+  const bool is_answer_certain = server_keeps_partial_ || !finish_.has_failure();
+  if (early_scores_.has_news() || (chunks_.has_news() && is_answer_certain)) return;
   const bool has_more = chunks_.has_news() || items_.acknowledged() < items_.settled();
   if (has_more && now < *news_end_) return effects.wake_by(*news_end_);
   send_finish(now);
@@ -509,13 +543,15 @@ void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& 
 
 WaitReason Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing || phase_ == Phase::kEvaluating) return {retry_.reason()};
+  if (phase_ == Phase::kFlushing) return {kItemsNotStored};
   if (!journal_.has_stores())
     return {"no storage node is available; start one with 'muster worker'"};
   if (journal_.is_cut_off(now)) return {"no storage node is responding"};
   if (phase_ == Phase::kSealing) return {"preparing the run on the storage nodes"};
   if (phase_ == Phase::kReading) return {"reading the run's records from the storage nodes"};
-  if (chunks_.is_unheard()) return {"waiting for the server to store the item results"};
-  if (std::string reason = failing_.waiting_reason(); !reason.empty()) return {std::move(reason)};
+  if (chunks_.is_unheard()) return {kItemsNotStored};
+  if (std::string reason = item_failures_.waiting_reason(); !reason.empty())
+    return {std::move(reason)};
   return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());
 }
 

@@ -5,7 +5,9 @@
 
 #include "base/rng.h"
 #include "roles/coordinator/failing.h"
+#include "roles/coordinator/item_failures.h"
 #include "roles/coordinator/reference_classes.h"
+#include "roles/coordinator/results/early_scores.h"
 #include "roles/coordinator/results/item_chunks.h"
 #include "roles/coordinator/results/report.h"
 #include "roles/coordinator/results/timeline.h"
@@ -38,9 +40,11 @@ namespace muster::roles::coordinator {
 //               votes count; what they settled is adopted and written again under this epoch.
 //   running     machines are made ready, leases granted, answers read from the view, items settled;
 //               what came of them is said to the server, as it comes and until it has kept it all.
-//   evaluating  all items are settled and kept; Evaluate was asked for.
-//   failing     nothing is granted or settled any more; Finish waits until the server has kept what
-//               came of the items, for kNewsWait at most.
+//               Finished tasks are scored.
+//   evaluating  all items are settled or failed, and kept; Evaluate was asked for.
+//   flushing    the job is scored, has failed or was stopped; Finish waits until the server has
+//   kept
+//               what came of the items.
 //   finishing   Finish is repeated until the server answers; then over().
 //
 // What each part sees to stands above it; here they are brought together. Answers are learned from
@@ -48,11 +52,13 @@ namespace muster::roles::coordinator {
 // record is acknowledged.
 class Job {
  public:
+  // How long a job that ends early waits for storage nodes, and for an older server.
   static constexpr Duration kNewsWait = seconds(10);
 
   // `keys` outlives the object.
   // `rng` draws which items are checks, and who votes with whom: nobody else should guess.
-  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret);
+  Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret,
+      const pb::Capabilities& server = {});
   Job(const Job&) = delete;
 
   // What there is to do first.
@@ -88,7 +94,7 @@ class Job {
     kReading,
     kRunning,
     kEvaluating,
-    kFailing,
+    kFlushing,
     kFinishing,
     kOver
   };
@@ -97,6 +103,7 @@ class Job {
   [[nodiscard]] bool is_taken_over() const { return row_.assignments_size() > 1; }
 
   void on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects);
+  void excuse_waits(Instant now);
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
   void on_put_refused(Instant now, const std::string& store, const pb::PutRefused& refused);
   void on_feed(Instant now, const std::string& store, const pb::Feed& feed, Effects& effects);
@@ -113,7 +120,7 @@ class Job {
   void give_up(const Error& error, Effects& effects);
   void give_up_if(const std::optional<Error>& error, Effects& effects);
   void end(Phase next);
-  void wait_for_scores(Instant now, Effects& effects);
+  void stop(Instant now, Effects& effects);
   void wait_for_news(Instant now, Effects& effects);
   void on_finished();
   void report(Instant now, Effects& effects);
@@ -138,6 +145,7 @@ class Job {
   Phase phase_ = Phase::kFreezing;
   Instant next_run_{};
   bool has_plain_answers_ = false;
+  bool server_keeps_partial_;
 
   std::shared_ptr<const FrozenTasks> tasks_;
   ReusableAnswers reusable_;  // Until the first lease.
@@ -147,6 +155,7 @@ class Job {
 
   Items items_;
   ItemChunks chunks_;
+  EarlyScores early_scores_{row_, chunks_};
   Journal journal_;
   Grants grants_;
   Leases leases_;
@@ -157,6 +166,7 @@ class Job {
   Settling settling_;
   ReferenceClasses classes_;
   Failing failing_;
+  ItemFailures item_failures_;
   Report report_;
   Supervising supervising_;
   Timeline timeline_{started_};

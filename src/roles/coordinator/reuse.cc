@@ -25,7 +25,7 @@ size_t reuse_answers(ReusableAnswers answers, const ReuseRules& rules, const Sta
   size_t reused = 0;
   while (const auto answer = answers.take()) {
     const auto& [index, result] = *answer;
-    if (index >= items.size() || items[index].is_settled()) continue;
+    if (index >= items.size() || !items[index].is_open()) continue;
     const bool fits = result.request_digest() == items[index].digest() &&
                       result.responses_size() == items[index].request_count();
     const size_t votes = reusable_votes(result, rules, standings);

@@ -43,7 +43,7 @@ std::string settled_digest(const Item& item) { return item.segment > 0 ? item.di
 
 // Whether a valid answer is ignored. Its machine is neither credited nor charged.
 bool is_no_vote(const Item& item, const Vote& vote) {
-  if (item.is_reused) return true;
+  if (item.is_reused || item.has_failed) return true;
   if (!item.generates() || item.is_settled() || item.votes.has(vote.machine)) return false;
   const bool missed = missed_a_draft(item, vote);
   if (missed) MUSTER_PROBE("a text is generated without an earlier one as a draft");
@@ -228,7 +228,7 @@ void Settling::settle(const pb::Settled& settled, Responses responses, size_t vo
 }
 
 void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects) {
-  if (item.is_settled()) return;
+  if (!item.is_open()) return;
   const auto agreeing = item.votes.settled_by(enough, parts_.items.rules_of(item));
   if (!agreeing) return;
   const Vote& value = *agreeing->front();
@@ -256,7 +256,12 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
 // stands.
 void Settling::settle_provisional(Instant now, Effects& effects) {
   if (parts_.items.demand().provisional() == 0) return;
-  if (parts_.items.settled() + parts_.items.demand().provisional() < parts_.items.size()) return;
+  if (parts_.items.demand().provisional() == parts_.items.open()) keep_provisional(now, effects);
+}
+
+void Settling::keep_provisional(Instant now, Effects& effects) {
+  const auto is_disputed = [](const Item& item) { return item.is_open() && item.votes.disputed(); };
+  if (std::ranges::any_of(parts_.items, is_disputed)) return;
   for (const Item& item : parts_.items) {
     if (item.provisional) settle_if_agreed(now, item, 1, effects);
   }
@@ -382,11 +387,11 @@ void Settling::refresh_votes_of(const std::string& machine) {
 
 // ---- Where nobody can vote.
 
-Settling::Impasse Settling::settle_whatever_agrees(Instant now, Effects& effects) {
+std::optional<std::string> Settling::settle_whatever_agrees(Instant now, Effects& effects) {
   // What trusted machines said alone waits: should one be charged here, others can vote on it.
   std::vector<uint32_t> open;
   for (const Item& item : parts_.items) {
-    if (!item.is_settled() && !item.provisional) open.push_back(item.index());
+    if (item.is_open() && !item.provisional) open.push_back(item.index());
   }
   for (const uint32_t i : open) {
     const Item& item = parts_.items[i];
@@ -399,13 +404,13 @@ Settling::Impasse Settling::settle_whatever_agrees(Instant now, Effects& effects
     const VotingRules& rules = parts_.items.rules_of(item);
     if (item.votes.outvotes_candidates() && rules.classes.size() < Items::kMostClasses) {
       MUSTER_PROBE("a reference class is outvoted");
-      return {item.votes.leading_class(rules), std::nullopt};
+      return item.votes.leading_class(rules);
     }
     if (item.votes.disputed()) parts_.items.accept_near_ties(i);
     settle_if_agreed(now, item, redundancy_, effects);
     if (item.is_settled()) continue;
     if (ask_voters_again(item, effects)) continue;
-    if (has_open_dispute(item)) return {std::nullopt, dispute_on(item)};
+    if (has_open_dispute(item)) give_up_dispute(item, effects);
     settle_if_agreed(now, item, 1, effects);
   }
   return {};
@@ -447,12 +452,27 @@ void Settling::count_by_machine(Instant now, const Item& item, Effects& effects)
   settle_if_agreed(now, item, redundancy_, effects);
 }
 
-Error Settling::dispute_on(const Item& item) const {
+void Settling::give_up(const Item& item, const std::string& why, Effects& effects) {
+  parts_.items.give_up(item.index(), why);
+  parts_.leasing.stop_needless(item, effects);
+  for (const auto& [machine, count] : item.failures)
+    parts_.machines.excuse_failure(machine, item.index());
+}
+
+// Any of the voters may be wrong, so what they have answered alone needs a check.
+void Settling::give_up_dispute(const Item& item, Effects& effects) {
   std::set<std::string> machines = item.repaired;
   for (const Vote& vote : item.votes.all()) machines.insert(vote.machine);
-  return {Code::kFailed, parts_.items.frozen().name_of(item) + ": the answers of " +
-                             short_ids(machines) +
-                             " do not agree, and no further machine can vote"};
+  const std::string why =
+      "the answers of " + short_ids(machines) + " do not agree, and no further machine can vote";
+  effects.warn("giving up on " + parts_.items.frozen().name_of(item) + ": " + why,
+               {.job = key_.job()});
+  give_up(item, why, effects);
+  for (const std::string& machine : machines) {
+    if (!parts_.standings.is_trusted(machine)) continue;
+    parts_.standings.on_contested(item.index(), machine);
+    refresh_votes_of(machine);
+  }
 }
 
 Situation Settling::situation() const {

@@ -76,15 +76,15 @@ class Settling {
   // Everything else is settled, and every check has come out well: what trusted machines said alone
   // stands.
   void settle_provisional(Instant now, Effects& effects);
-  // Why it does not go on where nobody can vote.
-  struct Impasse {
-    // The reference class is outvoted: this one gives the values.
-    std::optional<std::string> leading_class;
-    std::optional<Error> dispute;  // The answers do not agree.
-  };
-  // Nobody can vote any more: settles what has agreeing votes on those it has, up to the first item
-  // that cannot be settled so. The voters of a disputed text first check each other's texts.
-  [[nodiscard]] Impasse settle_whatever_agrees(Instant now, Effects& effects);
+  // The run ends early. The same, unless a dispute is open.
+  void keep_provisional(Instant now, Effects& effects);
+  // Nobody can vote any more: settles what has agreeing votes on those it has, and fails the items
+  // that stay disputed. The voters of a disputed text first check each other's texts. It stops at
+  // an item on which the reference classes are outvoted, and returns the class that should join
+  // them.
+  [[nodiscard]] std::optional<std::string> settle_whatever_agrees(Instant now, Effects& effects);
+  // The open item gets no value. Later answers to it are ignored.
+  void give_up(const Item& item, const std::string& why, Effects& effects);
   // Nobody can vote now. A text waits for more voters only once, so this settles the segments that
   // have as many votes as their predecessors. Returns whether there were any.
   [[nodiscard]] bool settle_like_previous_segments(Instant now, Effects& effects);
@@ -118,7 +118,7 @@ class Settling {
   void credit(const Item& item, const Vote& vote);
   void charge(Instant now, const Item& item, const Vote& vote, Effects& effects);
   void refresh_votes_of(const std::string& machine);
-  [[nodiscard]] Error dispute_on(const Item& item) const;
+  void give_up_dispute(const Item& item, Effects& effects);
   [[nodiscard]] Situation situation() const;
 
   const pb::JobKey& key_;

@@ -212,11 +212,11 @@ TEST_F(SettlingTest, WhatHasAgreeingVotesSettlesOnThoseItHas) {
   ready({"a1"});
   settling.begin(now, effects);
   answers_in_time("a1", 0);
-  const auto impasse = settling.settle_whatever_agrees(now, effects);
+  const auto leading_class = settling.settle_whatever_agrees(now, effects);
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_FALSE(items[1].is_settled()) << "it has no answer";
-  EXPECT_FALSE(impasse.leading_class);
-  EXPECT_FALSE(impasse.dispute);
+  EXPECT_FALSE(leading_class);
+  EXPECT_EQ(items.failed(), 0u);
   EXPECT_FALSE(standings.has_judged(0, "a1")) << "by one vote nobody is judged";
 }
 
@@ -225,7 +225,8 @@ TEST_F(SettlingTest, LateAnswersCountWhereNobodyElseCanVote) {
   settling.begin(now, effects);
   answers_in_time("a1", 0);
   EXPECT_TRUE(answers("b1", 0));
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects).dispute);
+  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  EXPECT_EQ(items.failed(), 0u);
   EXPECT_TRUE(items[0].is_settled());
   EXPECT_TRUE(standings.has_judged(0, "b1")) << "it is a vote, and not one alone";
 }
@@ -235,10 +236,11 @@ TEST_F(SettlingTest, ADisputeThatNobodyCanEndIsNamed) {
   settling.begin(now, effects);
   answers_in_time("a1", 0);
   answers_in_time("b1", 0, -9);
-  const auto impasse = settling.settle_whatever_agrees(now, effects);
-  ASSERT_TRUE(impasse.dispute);
-  EXPECT_EQ(impasse.dispute->message,
-            "task item 10: the answers of a1, b1 do not agree, and no further machine can vote");
+  const auto leading_class = settling.settle_whatever_agrees(now, effects);
+  EXPECT_FALSE(leading_class);
+  ASSERT_TRUE(items[0].has_failed);
+  EXPECT_EQ(items[0].last_failure,
+            "the answers of a1, b1 do not agree, and no further machine can vote");
   EXPECT_FALSE(items[0].is_settled());
 }
 
@@ -249,7 +251,8 @@ TEST_F(SettlingTest, VotesOfMachinesDecideWhereNoOwnerHasOneToAdd) {
   answers_in_time("a2", 0);
   answers_in_time("b1", 0, -9);
   EXPECT_FALSE(items[0].is_settled()) << "d has a vote to add";
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects).dispute);
+  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  EXPECT_EQ(items.failed(), 0u);
   ASSERT_TRUE(items[0].is_settled());
   EXPECT_EQ(puts(), (Values{{0, -3}}));
 }
@@ -278,9 +281,9 @@ TEST_F(SettlingTest, AReferenceClassThatIsOutvotedGivesWayToTheOneThatLeads) {
     EXPECT_TRUE(take(machine, other));
   }
   EXPECT_FALSE(items[0].is_settled());
-  const auto impasse = settling.settle_whatever_agrees(now, effects);
-  EXPECT_EQ(impasse.leading_class, "B");
-  EXPECT_FALSE(impasse.dispute);
+  const auto leading_class = settling.settle_whatever_agrees(now, effects);
+  EXPECT_EQ(leading_class, "B");
+  EXPECT_EQ(items.failed(), 0u);
 }
 
 class ThreeMustAgreeTest : public SettlingTest {
@@ -303,7 +306,8 @@ TEST_F(ThreeMustAgreeTest, MachinesOfOneOwnerDoNotOutvoteTwoOthers) {
   EXPECT_EQ(puts(), (Values{{0, -3}}));
   answers_in_time("a3", 1, -9);
   EXPECT_FALSE(items[1].is_settled()) << "three machines of one owner";
-  EXPECT_TRUE(settling.settle_whatever_agrees(now, effects).dispute);
+  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  EXPECT_TRUE(items[1].has_failed);
   EXPECT_FALSE(items[1].is_settled());
 }
 
@@ -375,7 +379,8 @@ TEST_F(AdaptiveSettlingTest, WhoIsOutvotedByLateVotesIsBelievedInNothingElse) {
   EXPECT_TRUE(answers("a2", 1, -9)) << "its lease is over";
   answers_in_time("a3", 1, -9);
   EXPECT_FALSE(items[1].is_settled()) << "and nobody else can vote";
-  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects).dispute);
+  EXPECT_FALSE(settling.settle_whatever_agrees(now, effects));
+  EXPECT_EQ(items.failed(), 0u);
   EXPECT_TRUE(items[1].is_settled());
   EXPECT_FALSE(items[0].is_settled());
   EXPECT_EQ(items[0].needed, 1u) << "a2 and a3 can vote on it";

@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "base/probe.h"
 #include "roles/coordinator/scheduling/grant.h"
+#include "roles/coordinator/scheduling/text_batch.h"
 #include "wire/bounds.h"
 #include "wire/failure.h"
 #include "wire/lease_id.h"
@@ -124,7 +125,7 @@ std::optional<Error> Supervising::on_unable(Instant now, const std::string& name
   if (!is_users_fault(error.code)) return std::nullopt;
   // Another engine, or a newer release, may read what this one cannot.
   if (error.code == Code::kUnsupported && parts_.machines.has_abler_peer(name)) return std::nullopt;
-  return parts_.failing.object(name, Objections::kModel, error);
+  return parts_.failing.object(name, error);
 }
 
 // Who does not get ready is asked again later; what it has begun goes on.
@@ -211,35 +212,58 @@ void Supervising::came_to_nothing(Instant now, const std::string& name, Effects&
 // ---- Attempts that failed: the engine crashed, or gave no number. Never an answer.
 
 // Believed of a lease of whoever says so, and of an item in it.
-std::optional<Error> Supervising::on_lease_failed(Instant now, const std::string& name,
-                                                  const pb::LeaseFailed& failed, Effects& effects) {
+void Supervising::on_lease_failed(Instant now, const std::string& name,
+                                  const pb::LeaseFailed& failed, Effects& effects) {
   const LeaseId id = to_lease_id(failed.lease());
   const Lease* lease = parts_.leases.find(id);
-  if (lease == nullptr) return std::nullopt;
-  if (lease->machine != name) {
-    refusals_.note(name, "it reported a failure of another machine's lease");
-    return std::nullopt;
-  }
+  if (lease == nullptr) return;
+  if (lease->machine != name)
+    return refusals_.note(name, "it reported a failure of another machine's lease");
   const auto& items = lease->items;
-  if (std::find(items.begin(), items.end(), failed.item()) == items.end()) return std::nullopt;
+  if (std::find(items.begin(), items.end(), failed.item()) == items.end()) return;
   // In a list it is not known whose fault it was: only an attempt on the item alone excludes.
   const bool alone = items.size() == 1 && lease->crowding == 1;
   const bool is_repeat =
       !failed.users_fault() && is_part_of_last_failure(now, *lease, parts_.machines);
-  parts_.leasing.close(id);
-  if (is_repeat) return std::nullopt;
+  if (!failed.users_fault() && !is_repeat) split_batch(*lease, failed.item());
+  end_failed_lease(now, id, failed);
+  if (is_repeat) return;
   parts_.machines.note_failed_item(name, failed.item());
   suspects_.insert(name);
-  auto why = note_failure(now, name, failed, alone, effects);
+  note_failure(now, name, failed, alone, effects);
+  const Item& item = parts_.items[failed.item()];
+  // An engine that refuses one request is healthy, unless another machine has answered it.
+  const bool is_plausible = item.votes.size() == 0 && !parts_.item_failures.is_doubted(name);
+  if (failed.users_fault() && (item.has_failed || is_plausible)) return;
   // What fails elsewhere too says nothing against the machine.
-  if (parts_.items[failed.item()].failures.size() > 1) parts_.machines.forget_failures(name);
+  if (item.failures.size() > 1 || item.is_probe) parts_.machines.forget_failures(name);
   parts_.machines.back_off(now, name);
-  return why;
 }
 
-std::optional<Error> Supervising::note_failure(Instant now, const std::string& name,
-                                               const pb::LeaseFailed& failed, bool alone,
-                                               Effects& effects) {
+// A crash ends all texts of a batch, and any of them may be the cause. The named one runs alone
+// next, and the others in batches of half the size, until the cause is alone too.
+void Supervising::split_batch(const Lease& lease, uint32_t named_item) {
+  const auto batch = open_items(parts_.items, parts_.leases, lease.machine);
+  const size_t half = batch.size() / parts_.machines.find(lease.machine)->engines / 2;
+  for (const Item* item : batch) {
+    if (!item->generates() || item->votes.size() > 0) continue;
+    parts_.items.limit_batch(item->index(), item->index() == named_item ? 1 : half);
+  }
+}
+
+// The lease keeps the items whose answers are in flight. These would otherwise count as late.
+void Supervising::end_failed_lease(Instant now, const LeaseId& id, const pb::LeaseFailed& failed) {
+  if (failed.unanswered().empty()) return parts_.leasing.close(id);
+  const std::string machine = parts_.leases.find(id)->machine;
+  const auto is_disputed = [this](uint32_t i) { return parts_.items[i].votes.disputed(); };
+  if (std::ranges::any_of(parts_.leases.find(id)->items, is_disputed))
+    parts_.settling.look_again_at_disputes();
+  for (const uint32_t item : failed.unanswered()) parts_.leases.remove_item(id, item);
+  parts_.leasing.release(now, id, machine, failed.item());
+}
+
+void Supervising::note_failure(Instant now, const std::string& name, const pb::LeaseFailed& failed,
+                               bool alone, Effects& effects) {
   effects.warn("item " + std::to_string(failed.item()) + " failed on " + short_id(name) + ": " +
                    failed.message(),
                {.job = key_.job(), .machine = name, .lease = name_of(to_lease_id(failed.lease()))});
@@ -249,14 +273,10 @@ std::optional<Error> Supervising::note_failure(Instant now, const std::string& n
   const int weight = failed.users_fault() ? Item::kExcludedAt : alone ? 1 : 0;
   parts_.items.fail(item.index(), name, weight, failed.message());
   parts_.settling.recount(item);
-  if (failed.users_fault()) {
-    return parts_.failing.object(name, failed.item(),
-                                 {Code::kUnsupported, where + ": " + failed.message()});
-  }
-  if (item.failures.at(name) != Item::kExcludedAt) return std::nullopt;
-  parts_.report.note_event(now, name, "excluded from " + where + " after two failures on it alone");
-  parts_.failing.note_exclusion(now, failed.item());
-  return std::nullopt;
+  if (weight == 1 && item.failures.at(name) == Item::kExcludedAt)
+    parts_.report.note_event(now, name,
+                             "excluded from " + where + " after two failures on it alone");
+  parts_.item_failures.on_failed_attempt(now, name, item, failed.users_fault(), effects);
 }
 
 // Only items that another machine has answered count, and that answer may come after the failure.

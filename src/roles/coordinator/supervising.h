@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "roles/coordinator/failing.h"
+#include "roles/coordinator/item_failures.h"
 #include "roles/coordinator/results/report.h"
 #include "roles/coordinator/scheduling/leasing.h"
 #include "roles/coordinator/settling.h"
@@ -36,6 +37,7 @@ class Supervising {
     Journal& journal;
     Grants& grants;
     Failing& failing;
+    ItemFailures& item_failures;
     Report& report;
   };
   // `assignments`: who had the run, and so may have granted something.
@@ -52,9 +54,8 @@ class Supervising {
                                                const pb::Unable& unable, Effects& effects);
   void on_progress(Instant now, const std::string& machine, const pb::LeaseId& lease,
                    bool is_receiving = false);
-  [[nodiscard]] std::optional<Error> on_lease_failed(Instant now, const std::string& machine,
-                                                     const pb::LeaseFailed& failed,
-                                                     Effects& effects);
+  void on_lease_failed(Instant now, const std::string& machine, const pb::LeaseFailed& failed,
+                       Effects& effects);
 
   // ---- What is due.
 
@@ -68,8 +69,10 @@ class Supervising {
   void on_gone(Instant now, const std::vector<std::string>& names, Effects& effects);
   void adopt_lease(Instant now, const std::string& machine, const pb::HeldLease& held,
                    Effects& effects);
-  std::optional<Error> note_failure(Instant now, const std::string& machine,
-                                    const pb::LeaseFailed& failed, bool alone, Effects& effects);
+  void split_batch(const Lease& lease, uint32_t named_item);
+  void end_failed_lease(Instant now, const LeaseId& id, const pb::LeaseFailed& failed);
+  void note_failure(Instant now, const std::string& machine, const pb::LeaseFailed& failed,
+                    bool alone, Effects& effects);
   void give_back(Instant now, const std::string& machine, const Error& why, Effects& effects);
   bool give_back_if_yielding(Instant now, const std::string& machine, Effects& effects);
   void set_aside_broken(Instant now, Effects& effects);

@@ -1,5 +1,6 @@
 #include "roles/coordinator/supervising.h"
 
+#include "roles/coordinator/scheduling/lease_draft.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/situation_stage.h"
 #include "wire/records/no_keys.h"
@@ -10,7 +11,8 @@ namespace {
 // Two items, of a run that this coordinator alone has had.
 class SupervisingTest : public SituationStage {
  protected:
-  explicit SupervisingTest(size_t count = 2) : SituationStage({.items = count}) {
+  explicit SupervisingTest(size_t count = 2, uint32_t max_tokens = 0)
+      : SituationStage({.items = count, .max_tokens = max_tokens}) {
     pb::Assignment& mine = *assignments.Add();
     mine.set_epoch(key.epoch());
     mine.set_coordinator(machine_id(keys.public_key()));
@@ -20,16 +22,17 @@ class SupervisingTest : public SituationStage {
     for (const std::string& name : names) lend.add_loans()->set_machine(name);
     supervising.on_lend(now, lend, effects);
   }
-  // Why the job fails by it; empty: it goes on.
+  // Why the item has failed; empty if it has not.
   std::string fails(const std::string& machine, const LeaseId& id, uint32_t item,
-                    bool users_fault = false) {
+                    bool users_fault = false, const std::vector<uint32_t>& unanswered = {}) {
     pb::LeaseFailed failed;
     *failed.mutable_lease() = to_message(id);
     failed.set_item(item);
     failed.set_users_fault(users_fault);
     failed.set_message("too long");
-    const auto why = supervising.on_lease_failed(now, machine, failed, effects);
-    return why ? why->message : "";
+    failed.mutable_unanswered()->Add(unanswered.begin(), unanswered.end());
+    supervising.on_lease_failed(now, machine, failed, effects);
+    return items[item].has_failed ? items[item].last_failure : "";
   }
   // It has the model, and says so much of it.
   void says(const std::string& machine, const std::string& note) {
@@ -62,13 +65,14 @@ class SupervisingTest : public SituationStage {
                     {items, leases, machines, owners, standings, journal, leasing}};
   ReferenceClasses classes{key};
   Failing failing{setting.redundancy, seconds(30), situation(), settling, classes};
+  ItemFailures item_failures{key, seconds(30), situation(), items, settling};
   Grants grants{keys};
   Report report;
   Assignments assignments;
   Supervising supervising{key,
                           assignments,
                           {items, leases, machines, leasing, owners, standings, settling, journal,
-                           grants, failing, report}};
+                           grants, failing, item_failures, report}};
 };
 
 using Refusals = std::vector<std::string>;
@@ -104,13 +108,47 @@ TEST_F(SupervisingTest, WhoFailsTwiceOnAnItemAloneIsExcludedFromIt) {
   EXPECT_FALSE(items[0].excludes("a1")) << "in a list it may have been another item";
   fails("a1", hold("a1", {0}), 0);
   EXPECT_TRUE(items[0].excludes("a1"));
-  EXPECT_NE(failing.waiting_reason(), "") << "whoever could try it is looked for";
+  EXPECT_NE(item_failures.waiting_reason(), "") << "whoever could try it is looked for";
 }
 
-TEST_F(SupervisingTest, TwoMachinesThatBlameTheItemEndTheJob) {
+TEST_F(SupervisingTest, TwoMachinesThatBlameTheItemFailItWithoutAPause) {
   ready({"a1", "b1"});
   EXPECT_EQ(fails("a1", hold("a1", {0}), 0, true), "");
-  EXPECT_EQ(fails("b1", hold("b1", {0}), 0, true), "task item 10: too long");
+  EXPECT_EQ(fails("b1", hold("b1", {0}), 0, true), "too long");
+  EXPECT_TRUE(machines.is_reliable("a1") && machines.is_reliable("b1"));
+}
+
+TEST_F(SupervisingTest, AFailedLeaseKeepsTheItemsThatWereAnswered) {
+  ready({"a1"});
+  const LeaseId id = hold("a1", {0, 1});
+  fails("a1", id, 1, true, {1});
+  EXPECT_EQ(leases.find(id)->items, std::vector<uint32_t>{0});
+  fails("a1", id, 0, true, {0});
+  EXPECT_TRUE(leases.empty());
+}
+
+class CrashedBatchTest : public SupervisingTest {
+ protected:
+  CrashedBatchTest() : SupervisingTest(8, 2048) {}
+  // How many items a new lease takes, from `first` on.
+  size_t batch_from(uint32_t first) {
+    measure("a1", 1'000'000);
+    LeaseDraft draft(situation(), Pace(situation(), now), "a1", now);
+    for (uint32_t i = first; i < items.size(); ++i) draft.add(items[i]);
+    const auto lease = std::move(draft).finish();
+    return lease ? lease->items.size() : 0;
+  }
+};
+
+TEST_F(CrashedBatchTest, IsHalvedAndNothingJoinsTheNamedItem) {
+  ready({"a1"});
+  EXPECT_EQ(batch_from(0), 8u);
+  fails("a1", hold("a1", {0, 1, 2, 3, 4, 5, 6, 7}), 0);
+  EXPECT_EQ(batch_from(1), 4u);
+  Lease alone{.machine = "a1"};
+  alone.add(items[0]);
+  leases.add(alone);
+  EXPECT_EQ(batch_from(1), 0u);
 }
 
 TEST_F(SupervisingTest, WhoTakesLeasesAndAnswersNoneIsGivenBack) {

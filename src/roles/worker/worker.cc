@@ -472,6 +472,8 @@ void Worker::fail_lease(const LeaseId& id, const pb::ItemRequests& item, const E
   failed->set_item(item.item());
   failed->set_users_fault(is_users_fault(error.code));
   failed->set_message(error.message);
+  failed->add_unanswered(item.item());
+  for (const auto& [item_id, open] : leases_.at(id).items) failed->add_unanswered(open.item());
   effects.send.push_back({std::move(say)});
   effects.warn("item " + std::to_string(item.item()) + " failed: " + error.message,
                {.job = job_->job(), .lease = name_of(id)});

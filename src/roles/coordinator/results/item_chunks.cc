@@ -45,13 +45,13 @@ void ItemChunks::cut(const Items& items) {
         next.number = last->number + 1;
         next.first = last->first + (last->end - last->begin);
       }
+      by_name_[{items.frozen().tasks()[item.task].task, next.number}] = chunks_.size();
       last = &chunks_.emplace_back(next);
       bytes = own;
     }
     last->end = item.index() + 1;
     ++last->open;
   }
-  for (const FrozenTask& task : items.frozen().tasks()) tasks_.push_back(task.task);
 }
 
 ItemChunks::Chunk& ItemChunks::chunk_of(uint32_t item) {
@@ -59,6 +59,13 @@ ItemChunks::Chunk& ItemChunks::chunk_of(uint32_t item) {
       std::upper_bound(chunks_.begin(), chunks_.end(), item,
                        [](uint32_t index, const Chunk& chunk) { return index < chunk.begin; });
   return *std::prev(after);
+}
+
+void ItemChunks::index_news(const Chunk& chunk) {
+  const auto index = static_cast<size_t>(&chunk - chunks_.data());
+  whole_news_.erase(index);
+  begun_news_.erase(index);
+  if (chunk.has_news()) (chunk.is_whole() ? whole_news_ : begun_news_).insert(index);
 }
 
 void ItemChunks::note(const ItemIndices& changed) {
@@ -72,51 +79,59 @@ void ItemChunks::note(const ItemIndices& changed) {
     } else if (before <= chunk.said) {
       MUSTER_PROBE("a late vote changes what the server keeps of an item");
     }
+    index_news(chunk);
   }
 }
 
 void ItemChunks::add_scores(const pb::ItemScores& scores) {
-  scores_[scores.task()] = scores;
-  for (Chunk& chunk : chunks_) {
-    if (tasks_[chunk.task] != scores.task()) continue;
+  pb::ItemScores& known = scores_[scores.task()];
+  if (known.SerializeAsString() == scores.SerializeAsString()) return;
+  known = scores;
+  for (auto next = by_name_.find({scores.task(), 0});
+       next != by_name_.end() && next->first.first == scores.task(); ++next) {
+    Chunk& chunk = chunks_[next->second];
     if (chunk.is_kept()) --kept_;
     ++chunk.revision;
     chunk.hurry();
+    index_news(chunk);
   }
 }
 
 void ItemChunks::on_committed(const pb::ItemsCommitted& committed) {
-  for (Chunk& chunk : chunks_) {
-    if (chunk.number != committed.chunk() || tasks_[chunk.task] != committed.task()) continue;
-    // More may have been said since: whatever changed later has a higher revision.
-    const uint64_t revision = committed.revision();
-    if (revision <= std::max(chunk.from, chunk.committed) || revision > chunk.said) return;
-    chunk.committed = revision;
-    chunk.hurry();
-    if (chunk.is_kept()) ++kept_;
-    return;
-  }
+  const auto found = by_name_.find({committed.task(), committed.chunk()});
+  if (found == by_name_.end()) return;
+  Chunk& chunk = chunks_[found->second];
+  // More may have been said since: whatever changed later has a higher revision.
+  const uint64_t revision = committed.revision();
+  if (revision <= std::max(chunk.from, chunk.committed) || revision > chunk.said) return;
+  chunk.committed = revision;
+  chunk.hurry();
+  index_news(chunk);
+  if (chunk.is_kept()) ++kept_;
 }
 
 void ItemChunks::say_again() {
   for (Chunk& chunk : chunks_) {
     if (chunk.said > 0) chunk.from = chunk.revision++;  // The one before may answer yet.
     chunk.said = chunk.committed = 0;
+    index_news(chunk);
     chunk.hurry();
   }
   kept_ = 0;
 }
 
 void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
-  if (all_kept()) return;
-  size_t whole = 0, begun = 0;
-  for (Chunk& chunk : chunks_) {
-    if (!chunk.has_news()) continue;
-    const size_t under_way = chunk.is_whole() ? ++whole : ++begun;
-    const bool has_turn = (chunk.is_whole() || has_failed_) && under_way <= kMostAtOnce;
-    if (has_turn && chunk.saying.begin(now, effects)) say(chunk, items, effects);
+  say_first(whole_news_, now, items, effects);
+  if (has_failed_) return say_first(begun_news_, now, items, effects);
+  if (!begun_news_.empty()) say_begun(now, items, effects);
+}
+
+void ItemChunks::say_first(const std::set<size_t>& news, Instant now, const Items& items,
+                           Effects& effects) {
+  for (size_t in_flight = 0; const size_t index : news) {
+    if (++in_flight > kMostAtOnce) return;
+    if (chunks_[index].saying.begin(now, effects)) say(chunks_[index], items, effects);
   }
-  if (begun > 0 && !has_failed_) say_begun(now, items, effects);
 }
 
 void ItemChunks::say_begun(Instant now, const Items& items, Effects& effects) {
@@ -171,15 +186,8 @@ pb::Envelope ItemChunks::message_about(const Chunk& chunk, const Items& items) c
   return envelope;
 }
 
-bool ItemChunks::has_news() const {
-  return std::any_of(chunks_.begin(), chunks_.end(),
-                     [](const Chunk& chunk) { return chunk.has_news(); });
-}
-
 bool ItemChunks::is_unheard() const {
-  return std::any_of(chunks_.begin(), chunks_.end(), [](const Chunk& chunk) {
-    return chunk.is_whole() && chunk.has_news() && chunk.times > 1;
-  });
+  return std::ranges::any_of(whole_news_, [this](size_t i) { return chunks_[i].times > 1; });
 }
 
 void ItemChunks::check() const {

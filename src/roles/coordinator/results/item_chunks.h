@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,9 +16,9 @@
 namespace muster::roles::coordinator {
 
 // What came of the items, said to the server until it has committed it: in chunks of one task, each
-// as soon as all of its items are settled and acknowledged, and again when a late vote changes it.
-// kMostAtOnce are under way. While the server writes a chunk it leaves out what else is said of it,
-// so a late vote waits for the answer.
+// as soon as all of its items are acknowledged or have failed, and again when a late vote changes
+// it. kMostAtOnce are under way. While the server writes a chunk it leaves out what else is said of
+// it, so a late vote waits for the answer.
 //
 // A chunk that has begun and has open items still is said as it goes, so that people see what
 // settles, and find it when the run fails: every kBegunEvery what is new in kMostBegun such chunks,
@@ -43,9 +44,9 @@ class ItemChunks {
   void cut(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
   void note(const ItemIndices& changed);
-  // The scores of all items of a task, once they are settled. Its chunks are then sent again.
+  // The scores of all items of a task, once they are settled. Its chunks are sent again if the
+  // scores are new.
   void add_scores(const pb::ItemScores& scores);
-  [[nodiscard]] bool has_scores() const { return !scores_.empty(); }
   void on_committed(const pb::ItemsCommitted& committed);
   // The server may be another one, on an older copy of the database.
   void say_again();
@@ -56,7 +57,7 @@ class ItemChunks {
 
   [[nodiscard]] bool all_kept() const { return kept_ == chunks_.size(); }
   // Something has settled, or changed, and is not known to be kept.
-  [[nodiscard]] bool has_news() const;
+  [[nodiscard]] bool has_news() const { return !whole_news_.empty() || !begun_news_.empty(); }
   // Some whole chunk was said, and not answered when it was to be said again.
   [[nodiscard]] bool is_unheard() const;
 
@@ -84,6 +85,8 @@ class ItemChunks {
     [[nodiscard]] bool is_kept() const { return is_whole() && !has_news(); }
   };
   [[nodiscard]] Chunk& chunk_of(uint32_t item);
+  void index_news(const Chunk& chunk);
+  void say_first(const std::set<size_t>& news, Instant now, const Items& items, Effects& effects);
   void say_begun(Instant now, const Items& items, Effects& effects);
   void say(Chunk& chunk, const Items& items, Effects& effects) const;
   [[nodiscard]] pb::Envelope message_about(const Chunk& chunk, const Items& items) const;
@@ -95,8 +98,9 @@ class ItemChunks {
   size_t wanted_;
   std::vector<Chunk> chunks_;      // In item order.
   std::vector<uint64_t> changed_;  // By item: in which revision of its chunk; 0: it is open.
-  std::vector<std::string> tasks_;
-  std::map<std::string, pb::ItemScores> scores_;  // By task.
+  std::map<std::pair<std::string, uint32_t>, size_t> by_name_;  // By task and chunk number.
+  std::set<size_t> whole_news_, begun_news_;                    // The chunks with news.
+  std::map<std::string, pb::ItemScores> scores_;                // By task.
   size_t kept_ = 0;
   std::optional<Instant> begun_due_;  // None: no chunk has begun yet.
   size_t next_begun_ = 0;             // The chunk whose turn it is.

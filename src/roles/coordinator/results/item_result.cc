@@ -125,6 +125,12 @@ bool is_tie(const Item& item, const eval::Scoring& scoring) {
 }
 
 pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_t wanted) {
+  if (item.has_failed) {
+    pb::ItemResult failed;
+    failed.set_marks(mark::kFailed);
+    failed.set_failure(item.last_failure);
+    return failed;
+  }
   const std::vector<pb::Response> responses = item.value.responses.whole();
   const eval::Verdict verdict = eval::judge(scoring, item.for_scoring(), to_responses(responses));
   pb::ItemResult out;

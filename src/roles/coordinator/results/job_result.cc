@@ -46,6 +46,7 @@ void add_note(const std::string& note, pb::TaskResult& out) {
 
 // The value may come from an older worker, which does not report a cut.
 uint32_t prompt_cut_to(const Item& item) {
+  if (!item.is_settled()) return 0;
   const auto reported = [](const Vote& vote) {
     return vote.responses.empty() ? 0 : vote.responses.front().cut_to();
   };
@@ -136,6 +137,7 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
 }
 
 bool has_contested_vote(const Item* item) {
+  if (!item->is_settled()) return false;
   return item->votes.disputed() && std::ranges::any_of(item->votes.all(), [&](const Vote& vote) {
            return judgement_of(*item, vote).is_contested;
          });
@@ -154,7 +156,9 @@ std::string note_on_contests(std::span<const Item> items) {
 // The reference classes come first, in their order. Reused answers can be of others.
 void add_classes(std::span<const Item> items, const VotingRules& rules, pb::TaskResult& out) {
   std::set<std::string> classes;
-  for (const Item& item : items) classes.insert(item.value.numeric_class);
+  for (const Item& item : items) {
+    if (item.is_settled()) classes.insert(item.value.numeric_class);
+  }
   for (const std::string& name : rules.classes) {
     if (classes.erase(name) > 0) out.add_numeric_classes(name);
   }
@@ -167,13 +171,14 @@ void add_classes(std::span<const Item> items, const VotingRules& rules, pb::Task
 void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out) {
   uint32_t least = UINT32_MAX;
   for (const Item& item : items) {
-    const auto votes = static_cast<uint32_t>(item.votes_at_settling);
+    if (item.has_failed) continue;
+    const auto votes = static_cast<uint32_t>(item.provisional ? 1 : item.votes_at_settling);
     least = std::min(least, votes);
     if (votes < wanted) out.set_items_below(out.items_below() + 1);
     if (item.is_reused) out.set_reused(out.reused() + 1);
   }
   out.set_wanted_votes(wanted);
-  out.set_least_votes(least);
+  out.set_least_votes(least == UINT32_MAX ? 0 : least);
 }
 
 pb::TaskResult describe_task(const FrozenTask& task) {
@@ -190,14 +195,48 @@ pb::TaskResult describe_task(const FrozenTask& task) {
   return out;
 }
 
+// Empty if the item has failed.
+Responses responses_to_score(const Items& items, const Item& item) {
+  if (!item.provisional) return item.value.responses;
+  return item.votes.settled_by(1, items.rules_of(item))->front()->responses;
+}
+
+std::string first_failure(const Items& items, size_t task) {
+  const auto own = items.of_task(task);
+  const auto failed = std::ranges::find_if(own, &Item::has_failed);
+  return failed == own.end() ? "" : items.frozen().name_of(*failed) + ": " + failed->last_failure;
+}
+
 }  // namespace
 
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
-                       const Items& items) {
+                       const Items& items, const std::vector<size_t>& selected) {
   auto responses = std::make_shared<SettledResponses>(tasks->size());
-  for (const Item& item : items) (*responses)[item.task].push_back(item.value.responses);
+  std::vector<std::string> causes(tasks->size());
+  for (size_t i = 0; i < (selected.empty() ? tasks->size() : selected.size()); ++i) {
+    const size_t task = selected.empty() ? i : selected[i];
+    for (const Item& item : items.of_task(task))
+      (*responses)[task].push_back(responses_to_score(items, item));
+    causes[task] = first_failure(items, task);
+  }
   const auto& groups = row.request().groups();
-  return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()}, row};
+  return {key_of(row), std::move(tasks), std::move(responses), {groups.begin(), groups.end()},
+          row,         std::move(causes)};
+}
+
+std::string incomplete_reason(const pb::JobResult& result) {
+  int64_t failed = 0, items = 0;
+  std::string item_cause, scorer_cause;
+  for (const pb::TaskResult& task : result.tasks()) {
+    items += task.items();
+    if (!task.has_incomplete()) continue;
+    const pb::IncompleteScore& score = task.incomplete();
+    if (failed == 0) item_cause = score.cause();
+    if (scorer_cause.empty()) scorer_cause = "cannot score " + task.task() + ": " + score.cause();
+    failed += score.failed_items();
+  }
+  if (failed == 0) return scorer_cause;
+  return std::to_string(failed) + " of " + std::to_string(items) + " items failed; " + item_cause;
 }
 
 void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result) {
@@ -208,27 +247,31 @@ void add_metrics(const pb::JobResult& evaluated, pb::JobResult& result) {
   *result.mutable_groups() = evaluated.groups();
 }
 
+pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t index,
+                           const wire::Notes& notes) {
+  const FrozenTask& task = items.frozen().tasks()[index];
+  const std::span<const Item> own = items.of_task(index);
+  pb::TaskResult added = describe_task(task);
+  added.set_task_digest(items.frozen().task_digest(index));
+  added.set_uploaded(wire::route_of(row).is_upload());
+  add_votes(own, row.request().redundancy(), added);
+  add_classes(own, items.rules(), added);
+  add_cuts(own, row.model(), added);
+  add_note(note_on_contests(own), added);
+  add_tolerance(own, task.scoring, added);
+  add_note(note_on_ties(added, row.model().dtype()), added);
+  const bool generates =
+      task.scoring.output == eval::Output::kGenerate || std::ranges::any_of(own, &Item::generates);
+  wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
+  added.set_provisional(std::ranges::any_of(own, &Item::provisional));
+  return added;
+}
+
 pb::JobResult job_result(const pb::JobRow& row, const Items& items, double seconds,
                          const wire::Notes& notes) {
   pb::JobResult out;
-  auto first = items.begin();
-  for (size_t index = 0; index < items.frozen().tasks().size(); ++index) {
-    const FrozenTask& task = items.frozen().tasks()[index];
-    const std::span<const Item> own(first, task.items.size());
-    first += static_cast<std::ptrdiff_t>(own.size());
-    pb::TaskResult& added = *out.add_tasks() = describe_task(task);
-    added.set_task_digest(items.frozen().task_digest(index));
-    added.set_uploaded(wire::route_of(row).is_upload());
-    add_votes(own, row.request().redundancy(), added);
-    add_classes(own, items.rules(), added);
-    add_cuts(own, row.model(), added);
-    add_note(note_on_contests(own), added);
-    add_tolerance(own, task.scoring, added);
-    add_note(note_on_ties(added, row.model().dtype()), added);
-    const bool generates = task.scoring.output == eval::Output::kGenerate ||
-                           std::ranges::any_of(own, &Item::generates);
-    wire::add_notes(generates ? notes : wire::without_kind(notes, pb::Note::COPYABLE_CHECK), added);
-  }
+  for (size_t index = 0; index < items.frozen().tasks().size(); ++index)
+    *out.add_tasks() = task_result(row, items, index, notes);
   wire::set_notes(notes, out);
   wire::add_notes({note_on_template(row, items.frozen().tasks())}, out);
   *out.mutable_model() = row.model();
@@ -241,7 +284,7 @@ std::map<std::string, std::string> contested_votes(const Items& items) {
   std::map<std::string, std::string> found;
   for (const Item& whole : items) {
     for (const Item* item : whole.parts()) {
-      if (!item->votes.disputed()) continue;
+      if (!item->is_settled() || !item->votes.disputed()) continue;
       for (const Vote& vote : item->votes.all()) {
         if (found.contains(vote.machine) || !judgement_of(*item, vote).is_contested) continue;
         found[vote.machine] = items.frozen().name_of(*item) + ", " + difference(vote, item->value);

@@ -2,18 +2,27 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "roles/coordinator/state/items.h"
 #include "wire/results/notes.h"
 
 namespace muster::roles::coordinator {
 
-// The command that computes the metrics of a job whose items are all settled.
+// The command that computes the metrics of the `selected` tasks, or else of all. Each of their
+// items is settled, provisional or failed.
 Evaluate evaluation_of(const pb::JobRow& row, std::shared_ptr<const FrozenTasks> tasks,
-                       const Items& items);
+                       const Items& items, const std::vector<size_t>& selected = {});
 
-// What a job whose items are all settled comes to, without its metrics: for each task of how many
-// votes it is and of which classes. Pure.
+// One task of job_result().
+pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t index,
+                           const wire::Notes& notes);
+
+// Why the job has failed although it has this result; empty if every task is complete.
+std::string incomplete_reason(const pb::JobResult& result);
+
+// What a job whose items are all settled or failed comes to, without its metrics: for each task of
+// how many votes it is and of which classes. Pure.
 //
 //   seconds  the job took under this coordinator
 //   notes    of the job (model_note.h); each task has them behind its own, but only tasks that

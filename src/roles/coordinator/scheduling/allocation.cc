@@ -142,7 +142,7 @@ void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
   if (!draft.takes(item)) return;
   // After a failure it tries other items first, which shows whether it or the item is at fault.
   const bool is_retry = item.failures.contains(machine) && !s.machines.is_reliable(machine);
-  if (is_retry && scope != Scope::kAnything) return;
+  if (is_retry && !item.is_probe && scope != Scope::kAnything) return;
   const size_t claimed = scope == Scope::kUnclaimed ? claims(item, machine) : 0;
   if (!has_place(s, machine, item, claimed) || draft.contains(item)) return;
   if (!draft.empty() || !is_left_to_faster(item, machine)) draft.add(item);

@@ -39,6 +39,11 @@ LeaseDraft::LeaseDraft(const Situation& s, const Pace& pace, const std::string& 
   joins_batch_ = std::ranges::any_of(
       s.leases.of(machine), [&](const LeaseId& id) { return s.leases.find(id)->is_lengthy(); });
   const Machines::Lent& lent = *s.machines.find(machine);
+  if (joins_batch_) {
+    const std::vector<const Item*> running = open_items(s.items, s.leases, machine);
+    running_ = running.size() / lent.engines;
+    for (const Item* item : running) max_batch_ = std::min(max_batch_, item->max_batch);
+  }
   const bool is_first = lent.bytes_per_second <= 0, is_alone = s.machines.lent().size() == 1;
   const double speed = known_speed(lent);
   if (speed <= 0) return;
@@ -57,11 +62,13 @@ bool LeaseDraft::is_next_sample(const Item& item) const {
 }
 
 bool LeaseDraft::is_full() const {
-  if (is_closed_ || lease_.items.size() >= kMostLeaseItems) return true;
+  if (is_closed_ || batch_size() >= max_batch_ || lease_.items.size() >= kMostLeaseItems)
+    return true;
   return lease_.items.size() >= max_items_ && !lease_.is_lengthy() && !last_->has_next_sample;
 }
 
 bool LeaseDraft::takes(const Item& item) const {
+  if (batch_size() >= item.max_batch) return false;
   if (!item.is_lengthy) return !joins_batch_ && !lease_.is_lengthy();
   return (empty() || lease_.is_lengthy()) &&
          batch_.has_room(item, is_next_sample(item) || has_cached_prefix(item, machine()));
@@ -82,6 +89,7 @@ bool LeaseDraft::add(const Item& item) {
   if (is_closed_ && !empty()) return false;
   lease_.add(item);
   batch_.add(item);
+  max_batch_ = std::min(max_batch_, item.max_batch);
   last_ = &item;
   return true;
 }

@@ -37,6 +37,7 @@ class LeaseDraft {
 
  private:
   [[nodiscard]] bool is_next_sample(const Item& item) const;
+  [[nodiscard]] size_t batch_size() const { return running_ + lease_.items.size(); }
 
   const Machines& machines_;
   Lease lease_;
@@ -44,6 +45,8 @@ class LeaseDraft {
   const Item* last_ = nullptr;
   bool joins_batch_ = false, is_closed_ = false;
   size_t max_items_ = 1;
+  size_t running_ = 0;               // The texts in the batch that it joins, for each engine.
+  uint32_t max_batch_ = UINT32_MAX;  // The lowest Item::max_batch among those and its own.
   double max_scoring_cost_ = 0, max_generating_cost_ = 0;
   double filled_ = 0;  // The fraction of its time that the items take.
   size_t text_bytes_ = 0, grant_bytes_ = 0, drafts_ = 0;

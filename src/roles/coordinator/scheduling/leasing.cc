@@ -219,7 +219,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
   const std::string& name = terms.machine();
   Lease lease{.machine = name, .granted = now, .deadline = now + Lease::kWithoutProgress};
   for (uint32_t item : terms.items()) {
-    if (!items_.has(item) || items_[item].is_settled()) continue;
+    if (!items_.has(item) || !items_[item].is_open()) continue;
     const bool held_still =
         std::find(held.items().begin(), held.items().end(), item) != held.items().end();
     if (!may_go_on(name, item) || !held_still || items_[item].votes.has(name)) continue;
@@ -269,7 +269,7 @@ void Leasing::stop_needless(const Item& item, Effects& effects) {
     for (const LeaseId& id : std::set(leases_.of(name))) {
       const Lease& lease = *leases_.find(id);
       const bool in_vain = std::all_of(lease.items.rbegin(), lease.items.rend(), [&](uint32_t i) {
-        return items_[i].is_settled() || items_[i].votes.has(name) ||
+        return !items_[i].is_open() || items_[i].votes.has(name) ||
                (items_[i].votes.size() > 0 && lease.without_draft.contains(i));
       });
       if (!in_vain) continue;

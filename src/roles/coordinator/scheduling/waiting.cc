@@ -11,7 +11,6 @@ namespace {
 
 constexpr int kMostAttempts = 3;  // At having the model ready.
 constexpr const char* kTooFewVoters = "too few machines can vote; waiting for another";
-constexpr Duration kMaxQueueWait = seconds(3600);  // Since the last vote.
 constexpr const char* kQueuedVoters =
     "waiting up to 1 hour for a queued worker to cross-check; --quorum_wait sets another limit";
 
@@ -73,7 +72,7 @@ bool is_stuck(const Situation& s, Instant now) {
   const bool can_go_on = std::any_of(lent.begin(), lent.end(), [&](const auto& entry) {
     return s.machines.may_serve(entry.first) && is_useful(s, entry.first);
   });
-  return !can_go_on && s.items.settled() < s.items.size();
+  return !can_go_on && s.items.open() > 0;
 }
 
 const Error* nobody_has_the_model(const Situation& s) {
@@ -129,7 +128,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
   if (some_cannot) return {waiting_for_the_model(s)};
-  if (s.items.settled() == s.items.size()) {
+  if (s.items.open() == 0) {
     return {"waiting for the storage nodes to store the settled items"};
   }
   if (stuck) return {kTooFewVoters, Cause::kTooFewVoters};

@@ -8,6 +8,9 @@
 
 namespace muster::roles::coordinator {
 
+// How long after the last vote a job still waits for workers in a batch queue.
+constexpr Duration kMaxQueueWait = seconds(3600);
+
 // What holds a job up. Pure.
 
 // No lease is open and nobody may take anything, here or at work elsewhere; and not all is settled.

@@ -414,13 +414,13 @@ class OneLongTextTest : public DraftsTest {
 
   OneLongTextTest() : DraftsTest(2, 32'768) {}
 
-  // Why the job fails within this time; empty if it does not.
+  // Why the text fails within this time; empty if it does not.
   std::string wait(Duration time) {
     EXPECT_FALSE(failing.settle_what_waited(now, effects));
     now += time;
-    const auto error = failing.settle_what_waited(now, effects);
+    EXPECT_FALSE(failing.settle_what_waited(now, effects));
     settling.continue_texts(now, effects);
-    return error ? error->message : "";
+    return items.outcome(0).has_failed ? items.outcome(0).last_failure : "";
   }
 
   const pb::Response full_segment = with_logprobs(kSegmentTokens, -1, true);
@@ -456,7 +456,7 @@ TEST_F(OneLongTextTest, AThirdMachineWithinTheQuorumWaitGetsTheGeneratorCharged)
   EXPECT_EQ(charged(), MachineNames{"a1"});
 }
 
-TEST_F(OneLongTextTest, MachinesThatKeepRefutingEachOtherFailTheJob) {
+TEST_F(OneLongTextTest, MachinesThatKeepRefutingEachOtherFailTheItem) {
   ask_and_reply("a1", generated({0}));
   ask_and_reply("b1", generated({1}));
   for (uint32_t i = 0; i < TextCheck::kMaxRepairs; ++i) {

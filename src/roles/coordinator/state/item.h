@@ -26,16 +26,17 @@ struct Item {
   [[nodiscard]] std::string digest() const { return std::string(request_digest.view()); }
   [[nodiscard]] int request_count() const { return static_cast<int>(facts->requests); }
   [[nodiscard]] bool is_settled() const { return votes_at_settling > 0; }
+  [[nodiscard]] bool is_open() const { return !is_settled() && !has_failed; }
   // It is a settled part of a text, which does not count as a settled item.
   [[nodiscard]] bool is_settled_segment() const;
   // Its only request is for generated text.
   [[nodiscard]] bool generates() const { return max_tokens > 0; }
   [[nodiscard]] bool excludes(const std::string& machine) const;
   [[nodiscard]] std::set<std::string> excluded() const;
-  // Its next voter is drawn by lot: some answers do not agree, an attempt has failed, or a text was
-  // repaired.
+  // Its next voter is drawn by lot: some answers do not agree, an attempt has failed, a text was
+  // repaired, or it is a probe.
   [[nodiscard]] bool needs_lot() const {
-    return votes.disputed() || !failures.empty() || repairs > 0;
+    return votes.disputed() || !failures.empty() || repairs > 0 || is_probe;
   }
   // A proven machine may not answer it alone. Later segments cannot rest on a provisional one.
   [[nodiscard]] bool needs_all_votes() const;
@@ -78,7 +79,7 @@ struct Item {
   bool is_long = false;     // It has a rolling or generate request, which takes many passes.
   ItemVotes votes;
   std::map<std::string, int> failures;  // By machine.
-  std::string last_failure;             // What the engine said.
+  std::string last_failure;             // What the engine said, or why the item has failed.
   Vote value;                           // Once settled; of no machine. Its tolerance is the item's.
   std::string first;                    // Who answered when nobody else had.
   size_t votes_at_settling = 0;         // 0: open.
@@ -91,6 +92,11 @@ struct Item {
   bool is_reused = false;  // An earlier job computed its value. It has no votes.
   std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
+  bool has_failed = false;  // It gets no value under this epoch. See ItemFailures.
+  bool is_probe = false;    // It shows whether any item of its task can be answered.
+  // After a crash, and until it has a vote: the most items that an engine may have along with it,
+  // including itself.
+  uint32_t max_batch = UINT32_MAX;
 
   // The members below describe a generation.
   bool is_lengthy = false;               // See wire::is_lengthy().

@@ -30,6 +30,11 @@ const Item& Items::operator[](uint32_t index) const {
   return segment == nullptr ? items_[place_of(index)] : *segment;
 }
 
+std::span<const Item> Items::of_task(size_t task) const {
+  const auto first = std::ranges::lower_bound(items_, task, {}, &Item::task);
+  return {first, frozen_.tasks()[task].items.size()};
+}
+
 void Items::set_classes(std::vector<std::string> classes) {
   rules_.classes = rules_by_machine_.classes = std::move(classes);
 }
@@ -57,6 +62,8 @@ ItemVotes::Added Items::vote(uint32_t index, Vote vote) {
   text_store_.store(vote.responses);
   const ItemVotes::Added added = item.votes.add(std::move(vote), rules_of(item));
   if (added != ItemVotes::Added::kNew) return added;
+  answered_tasks_.insert(item.task);
+  item.max_batch = UINT32_MAX;
   if (item.votes.disputed() && !item.is_settled()) {
     const auto reused = std::ranges::find_if(item.votes.all(), &Vote::is_reused);
     if (reused != item.votes.all().end())
@@ -99,7 +106,8 @@ void Items::accept_near_ties(uint32_t index) {
 
 void Items::settle(uint32_t index, Vote value, size_t votes, bool trusted_alone) {
   Item& item = at(index);
-  MUSTER_CHECK(!item.is_settled() && votes > 0);
+  MUSTER_CHECK(item.is_open() && votes > 0);
+  answered_tasks_.insert(item.task);
   item.value = std::move(value);
   text_store_.store(item.value.responses);
   item.votes_at_settling = votes;
@@ -145,8 +153,32 @@ void Items::acknowledge(uint32_t index) {
 void Items::fail(uint32_t index, const std::string& machine, int weight, const std::string& why) {
   Item& item = at(index);
   item.failures[machine] += weight;
-  item.last_failure = why;
+  if (!item.has_failed) item.last_failure = why;
   demand_.refresh(item);
+}
+
+void Items::give_up(uint32_t index, const std::string& why) {
+  Item& item = at(index);
+  MUSTER_CHECK(item.is_open());
+  item.has_failed = true;
+  item.last_failure = why;
+  ++failed_;
+  changed_results_.insert(place_of(index));
+  demand_.refresh(item);
+}
+
+void Items::set_probe(uint32_t index, bool is_probe) {
+  Item& item = at(index);
+  item.is_probe = is_probe;
+  for (auto& [machine, count] : item.failures) {
+    if (!is_probe) count = std::min(count, Item::kExcludedAt - 1);
+  }
+  demand_.refresh(item);
+}
+
+void Items::limit_batch(uint32_t index, size_t max_batch) {
+  Item& item = at(index);
+  item.max_batch = static_cast<uint32_t>(std::clamp<size_t>(max_batch, 1, item.max_batch));
 }
 
 void Items::choose(uint32_t index, const std::string& machine, Instant until) {
@@ -166,6 +198,7 @@ void Items::check() const {
     acknowledged += item.acknowledged && !item.is_settled_segment() ? 1 : 0;
   }
   MUSTER_CHECK(settled == settled_ && acknowledged == acknowledged_);
+  MUSTER_CHECK(std::cmp_equal(std::ranges::count_if(items_, &Item::has_failed), failed_));
 }
 
 }  // namespace muster::roles::coordinator

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,9 +18,10 @@
 
 namespace muster::roles::coordinator {
 
-// The items of a job, and their transitions from open to settled to acknowledged. Every change of
-// an item goes through this class, which keeps demand() and texts() up to date. Only a change of
-// the rules, or of what `enough` returns, must be followed by recount() or refresh_votes_of().
+// The items of a job, and their transitions from open to settled to acknowledged, or to failed.
+// Every change of an item goes through this class, which keeps demand() and texts() up to date.
+// Only a change of the rules, or of what `enough` returns, must be followed by recount() or
+// refresh_votes_of().
 class Items {
  public:
   static constexpr size_t kMostClasses = wire::kMostClasses;  // Named in the result.
@@ -62,10 +64,15 @@ class Items {
   void acknowledge(uint32_t index);
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.
   void fail(uint32_t index, const std::string& machine, int weight, const std::string& why);
+  // The item, which is open (checked), has failed for good.
+  void give_up(uint32_t index, const std::string& why);
+  // When it ends being a probe, every excluded machine gets another attempt.
+  void set_probe(uint32_t index, bool is_probe);
+  void limit_batch(uint32_t index, size_t max_batch);
   void choose(uint32_t index, const std::string& machine, Instant until);
 
-  // What came of these is other than when it was last asked: they were acknowledged, or somebody
-  // has voted since.
+  // What came of these is other than when it was last asked: they were acknowledged or have failed,
+  // or somebody has voted since.
   [[nodiscard]] ItemIndices take_changed_results() { return std::exchange(changed_results_, {}); }
 
   // By the index in leases and records, which may be a segment's (see LongTexts).
@@ -81,6 +88,11 @@ class Items {
   [[nodiscard]] auto end() const { return items_.end(); }
   [[nodiscard]] size_t settled() const { return settled_; }
   [[nodiscard]] size_t acknowledged() const { return acknowledged_; }
+  [[nodiscard]] size_t failed() const { return failed_; }
+  [[nodiscard]] size_t open() const { return size() - settled_ - failed_; }
+  [[nodiscard]] std::span<const Item> of_task(size_t task) const;
+  // The tasks in which some item has had a vote or a value.
+  [[nodiscard]] const std::set<size_t>& answered_tasks() const { return answered_tasks_; }
 
   [[nodiscard]] const VotingRules& rules() const { return rules_; }
   [[nodiscard]] const VotingRules& rules_of(const Item& item) const {
@@ -112,7 +124,8 @@ class Items {
   std::set<std::string> classes_;
   ItemIndices paused_;  // The places that hold a settled segment.
   ItemIndices changed_results_;
-  size_t settled_ = 0, acknowledged_ = 0;
+  std::set<size_t> answered_tasks_;
+  size_t settled_ = 0, acknowledged_ = 0, failed_ = 0;
 };
 
 }  // namespace muster::roles::coordinator

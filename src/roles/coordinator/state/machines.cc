@@ -253,6 +253,14 @@ void Machines::back_off(Instant now, const std::string& name) {
 
 void Machines::forget_failures(const std::string& name) { lent_.at(name).failures = 0; }
 
+void Machines::excuse_failure(const std::string& name, uint32_t item) {
+  const auto machine = lent_.find(name);
+  if (machine == lent_.end() || known_.at(name).failed_items.erase(item) == 0) return;
+  ++changes_;
+  machine->second.failures = 0;
+  machine->second.not_before = {};
+}
+
 void Machines::note_last_item(const std::string& name, uint32_t item) {
   if (const auto found = lent_.find(name); found != lent_.end()) found->second.last_item = item;
 }

@@ -118,6 +118,8 @@ class Machines {
   // at once.
   void back_off(Instant now, const std::string& machine);
   void forget_failures(const std::string& machine);
+  // The item that it failed on was at fault, so its pause ends.
+  void excuse_failure(const std::string& machine, uint32_t item);
   void note_failed_item(const std::string& machine, uint32_t item) {
     known_.at(machine).failed_items.insert(item);
   }

@@ -77,9 +77,9 @@ bool Owners::must_be_distinct(const Items& items) const {
   if (able_.size() > 1 || !are_known_) return true;
   return std::any_of(items.begin(), items.end(), [this](const Item& item) {
     const auto& votes = item.votes.all();
-    return !item.is_settled() && std::any_of(votes.begin(), votes.end(), [this](const Vote& vote) {
-      return !able_.contains(vote.owner);
-    });
+    return item.is_open() && std::any_of(votes.begin(), votes.end(), [this](const Vote& vote) {
+             return !able_.contains(vote.owner);
+           });
   });
 }
 

@@ -12,7 +12,7 @@ void put(ItemIndices& items, uint32_t index, bool in) {
 }  // namespace
 
 size_t VoteDemand::needed(const Item& item, size_t enough) const {
-  const bool wants_none = item.is_settled() || (is_full(item) && !item.votes.lacks_candidate());
+  const bool wants_none = !item.is_open() || (is_full(item) && !item.votes.lacks_candidate());
   return wants_none ? 0 : item.votes.wanted(enough);
 }
 
@@ -20,8 +20,7 @@ void VoteDemand::refresh(Item& item) {
   ++changes_;
   const size_t enough = enough_(item);
   const size_t wants = needed(item, enough);
-  const bool provisional =
-      !item.is_settled() && enough < redundancy_ && item.votes.wanted(enough) == 0;
+  const bool provisional = item.is_open() && enough < redundancy_ && item.votes.wanted(enough) == 0;
   // A settled segment shares its position with the open one, and must not remove it.
   if (wants != item.needed) put(positions_, item.position, wants > 0);
   votes_wanted_ += wants - item.needed;
@@ -38,7 +37,7 @@ void VoteDemand::update_sets(const Item& item) {
   put(continued_, item.index(), wants && item.segment > 0);
   put(tried_, item.index(), wants && touched && item.votes.lacks_candidate());
   put(by_lot_, item.index(), wants && item.needs_lot());
-  put(outvoted_, item.index(), !item.is_settled() && item.votes.outvotes_candidates());
+  put(outvoted_, item.index(), item.is_open() && item.votes.outvotes_candidates());
 }
 
 void VoteDemand::check(const std::vector<Item>& items) const {
@@ -46,7 +45,7 @@ void VoteDemand::check(const std::vector<Item>& items) const {
   for (const Item& item : items) {
     MUSTER_CHECK(positions_.contains(item.position) == (item.needed > 0));
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
-    MUSTER_CHECK(!item.provisional || (!item.is_settled() && item.needed == 0));
+    MUSTER_CHECK(!item.provisional || (item.is_open() && item.needed == 0));
     fresh.votes_wanted_ += item.needed;
     fresh.provisional_ += item.provisional ? 1 : 0;
     fresh.update_sets(item);

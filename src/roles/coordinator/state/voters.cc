@@ -158,6 +158,16 @@ bool has_nobody(const Situation& s, const Item& item) {
          });
 }
 
+size_t count_voices(const Situation& s, const std::set<std::string>& machines) {
+  const bool by_owner = s.owners.are_many() || s.owners.able().size() > 1;
+  std::set<std::string> voices;
+  for (const std::string& machine : machines) {
+    const std::string* owner = s.machines.owner(machine);
+    voices.insert(by_owner && owner != nullptr ? *owner : machine);
+  }
+  return voices.size();
+}
+
 bool is_answered_alone(const Situation& s, const Item& item) {
   if (!s.adaptive || item.needs_all_votes()) return false;
   const std::set<std::string>& at_it = s.holders(item);

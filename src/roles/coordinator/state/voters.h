@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "base/rng.h"
@@ -46,6 +47,10 @@ bool owners_are_exhausted(const Situation& situation, const Item& item);
 
 // Without an answer, and no machine that is lent now may try it; another may yet come.
 bool has_nobody(const Situation& situation, const Item& item);
+
+// How many independent reports these machines give. Where the pool has several owners, the machines
+// of one count once, because they may share a fault.
+size_t count_voices(const Situation& situation, const std::set<std::string>& machines);
 
 // With --redundancy auto: a machine that may answer alone holds the item.
 bool is_answered_alone(const Situation& situation, const Item& item);
