@@ -98,12 +98,15 @@ def test_large_input_is_split_into_items_and_jobs(muster, monkeypatch):
     assert [len(call["lines"]) for call in muster.calls[6:]] == [1, 1]
 
 
-def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, llama):
+def test_a_huge_context_is_cut_only_where_the_model_would_not_see_it(muster, llama, monkeypatch):
     context = "é" * 140_000 + "end"
     MusterLM(str(llama)).loglikelihood([instance(context, "a"), instance(context, "bb")])
     ((first, second),) = muster.requests
     assert context.endswith(first["context"]) and 250_000 < len(first["context"].encode()) < 256 << 10
     assert "context" not in second
+    MusterLM(str(llama), max_length=270_000).loglikelihood([instance(context, "a")])
+    assert muster.requests[-1][0]["context"] == context
+    monkeypatch.setattr("lm_eval_muster.items.MAX_TEXT_BYTES", 265_000)
     with pytest.raises(MusterError, match="task quiz, document 0: a request has 280004 bytes"):
         MusterLM(str(llama), max_length=270_000).loglikelihood([instance(context, "a")])
 

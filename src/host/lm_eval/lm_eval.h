@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <string>
 #include <vector>
 
@@ -9,11 +8,9 @@
 #include "host/lm_eval/task_process.h"
 #include "wire/pb.h"
 
-// Tasks that lm-eval builds, for a coordinator or a client. Each function runs one child
+// Tasks that lm-eval builds, for a coordinator or a client. Each function runs the child
 // process and is thread-safe. Cause::kNeedsClient: only the researcher's machine can run the tasks.
 namespace muster::host {
-
-inline constexpr std::chrono::hours kStepTimeout{2};
 
 // The end of a message about a missing lm-eval.
 inline constexpr char kInstallLmEval[] =
