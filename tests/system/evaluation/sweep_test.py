@@ -126,6 +126,18 @@ class Sweep(HubPoolTest, PagesTest):
         (series,) = self.tell("/models/lab/tiny/sweeps")["items"]
         self.assertEqual([point["name"] for point in series["points"]], ["step200", "step1000"])
 
+    def test_later_checkpoints_wait_on_the_server(self) -> None:
+        self.start_pool([], env=self.env)
+        models = [self.checkpoint(f"step-{step}") for step in range(5)]
+        jobs = self.muster("run", "--llm_name", *models, *JOB, "--redundancy", "1", "--detach").stdout.split()
+        self.assertIn("queued behind", self.muster("why", jobs[4]).stdout)
+        self.coordinator.wait_for("is assigned to this coordinator", 3)
+        self.assertEqual(self.coordinator.count("is assigned to this coordinator"), 3)
+        self.assertEqual(self.muster("cancel", jobs.pop(3)).returncode, 0)
+        self.start("worker", "--threads", "1", env=self.env)
+        done = self.muster("results", *jobs, "--wait")
+        self.assertEqual((done.returncode, done.stdout.count("|done")), (0, 4), done.stderr)
+
     def test_detached_jobs_are_cancelled_together(self):
         self.start_pool([], env=self.env)
         detached = self.muster("run", "--llm_name", self.checkpoint("one"), self.checkpoint("two"), *JOB, "--detach")
