@@ -143,6 +143,8 @@ Result<std::vector<TaskOutline>> read_outlines(io::Archive& archive, const pb::J
 
 bool has_right_answers(const eval::Scoring& scoring, const pb::TaskResult& result) {
   if (scoring.external) {
+    // The other items of a document with a failed one have no verdict, and would count as wrong.
+    if (result.has_incomplete() && wire::items_per_document(result) != 1) return false;
     const pb::Metric* stored = wire::main_metric(result);
     if (stored == nullptr || stored->traits().lower_is_better()) return false;
     return stored->traits().has_value_index() &&

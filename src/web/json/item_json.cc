@@ -90,8 +90,6 @@ Json margin_of(const ItemView& item) {
 
 Json right_json(const ItemView& item) {
   const bool is_known = item.result != nullptr && has_right_answers(*item.scoring, *item.task);
-  // The other samples of a document with a failed one are not scored.
-  if (is_known && item.task->has_incomplete() && item.result->values().empty()) return nullptr;
   return is_known ? Json(has_mark(item, mark::kRight)) : Json(nullptr);
 }
 
