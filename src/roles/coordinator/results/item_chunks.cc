@@ -121,7 +121,12 @@ void ItemChunks::say_again() {
 }
 
 void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
-  say_first(whole_news_, now, items, effects);
+  std::erase_if(under_way_, [this](size_t index) { return !whole_news_.contains(index); });
+  for (auto next = whole_news_.begin();
+       next != whole_news_.end() && under_way_.size() < kMostAtOnce; ++next) {
+    under_way_.insert(*next);
+  }
+  say_first(under_way_, now, items, effects);
   if (has_failed_) return say_first(begun_news_, now, items, effects);
   if (!begun_news_.empty()) say_begun(now, items, effects);
 }

@@ -101,6 +101,7 @@ class ItemChunks {
   std::map<std::pair<std::string, uint32_t>, size_t> by_name_;  // By task and chunk number.
   std::set<size_t> whole_news_, begun_news_;                    // The chunks with news.
   std::map<std::string, pb::ItemScores> scores_;                // By task.
+  std::set<size_t> under_way_;                                  // Of whole_news_.
   size_t kept_ = 0;
   std::optional<Instant> begun_due_;  // None: no chunk has begun yet.
   size_t next_begun_ = 0;             // The chunk whose turn it is.

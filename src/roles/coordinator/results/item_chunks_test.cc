@@ -155,6 +155,17 @@ TEST_F(ItemChunksTest, AFewAreUnderWayAtATime) {
   EXPECT_EQ(said(), Names{"task1/4 from 1024: 256"});
 }
 
+// The server would drop what exceeds its window.
+TEST_F(ItemChunksTest, AnEarlierChunkWaitsForThoseUnderWay) {
+  freeze({256 * 5});
+  settle(256, 256 * 5);
+  EXPECT_EQ(said().size(), ItemChunks::kMostAtOnce);
+  settle(0, 256);
+  EXPECT_EQ(said(), Names{});
+  commit_last();
+  EXPECT_EQ(said(), Names{"task1/0 from 0: 256"});
+}
+
 TEST_F(ItemChunksTest, AnotherServerHearsAllOfItAnew) {
   freeze({2});
   settle(0, 2);
