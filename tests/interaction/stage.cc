@@ -14,6 +14,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/pool_role.h"
 #include "wire/records/keys.h"
+#include "wire/results/item_marks.h"
 #include "wire/short_id.h"
 
 namespace muster::interaction {
@@ -329,6 +330,15 @@ pb::JobRow Stage::row() const {
   const auto& rows = pool_.nodes().at("server")->database.rows;
   auto found = rows.find(job_);
   return found == rows.end() ? pb::JobRow() : found->second;
+}
+
+int64_t Stage::stored_answers() const {
+  int64_t count = 0;
+  for (const auto& [key, chunk] : pool_.nodes().at("server")->database.items) {
+    for (const pb::ItemResult& item : chunk.results())
+      count += wire::is_settled(item.marks()) ? 1 : 0;
+  }
+  return count;
 }
 
 std::string Stage::show_view() const {

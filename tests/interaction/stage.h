@@ -64,6 +64,7 @@ class Stage final : private sim::Observer {
 
   // The job's row as the server has committed it.
   [[nodiscard]] pb::JobRow row() const;
+  [[nodiscard]] int64_t stored_answers() const;  // The settled items in the server's database.
   [[nodiscard]] std::string show_view() const;
   // How many records each store holds, acknowledged answers being on all of them.
   [[nodiscard]] std::string show_records() const;

@@ -65,7 +65,8 @@ def reply_to(step, request, folder):
         return {"prompts": [json.dumps(messages) for messages in request["conversations"]]}
     if step == "build":
         return {"tasks": build(request, folder), "keys": list(request)}
-    return {"source": "lm-eval 0", "tasks": [score(task, folder) for task in tasks]}
+    answered = {json.loads(line)["task"] for line in (folder / "answers.jsonl").read_text().splitlines()}
+    return {"source": "lm-eval 0", "tasks": [score(task, folder) for task in tasks if task in answered]}
 
 
 def main():
