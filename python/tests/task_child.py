@@ -63,9 +63,8 @@ class Child:
         return reply["tasks"], list(map(json.loads, (self.folder / "items.jsonl").read_bytes().splitlines()))
 
     def score(self, items, rounds_of, **request):
-        lines = [
-            {key: item.get(key) for key in ("task", "doc_id", "doc")} | {"rounds": rounds_of(item)} for item in items
-        ]
+        keys = ("task", "doc_id", "doc", "target")
+        lines = [{key: item.get(key) for key in keys} | {"rounds": rounds_of(item)} for item in items]
         (self.folder / "answers.jsonl").write_text("\n".join(map(json.dumps, lines)))
         return self.step("score", **request)
 

@@ -189,6 +189,14 @@ def test_a_prompt_of_4_mib_passes_the_template_and_keeps_its_choices_in_one_item
     request = {"apply_chat_template": True, "tokenizer": {"name": str(llama)}, "data_dir": str(tmp_path)}
     _, (item,) = child.build(tasks=["sciq"], **request)
     assert [text in context for context, _ in prompts(item)] == [True] * 4
+    assert "error" not in child.score([item], scripted_rounds, tasks=["sciq"], **request)
+    changed = child.score([item | {"target": "0"}], scripted_rounds, tasks=["sciq"], **request)
+    assert "document 0 changed" in changed["error"]["message"]
+
+
+def test_a_script_beside_the_model_is_not_taken_for_code_of_a_task(child, tmp_path):
+    (tmp_path / "model.py").write_text("import subprocess")
+    assert "error" not in child.step("resolve", tasks=["sciq"], tokenizer={"name": str(tmp_path / "model")})
 
 
 def test_rounds_are_averaged_and_leave_the_standard_error_to_the_parent(child):

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from lm_eval_muster.generation import pool_settings
+from lm_eval_muster.labels import item_labels
 from muster.tasks.errors import Code, TaskError
 
 Line = dict[str, Any]
@@ -36,16 +37,24 @@ def is_sampled(instance: Any) -> bool:
     return bool(generates and pool_settings(instance.args[1], instance.task_name)["do_sample"])
 
 
-def match_rounds(name: str, instances: list[Any], lines: list[Line]) -> list[Round]:
-    """Fails unless the lines have exactly the documents and requests of the instances."""
-    documents = {instance.doc_id: instance.doc for instance in instances}
+def match_rounds(name: str, task: Any, lines: list[Line]) -> list[Round]:
+    """Fails unless the lines have exactly the documents and requests of the task's instances."""
+    instances = task.instances
+    by_document = {instance.doc_id: instance for instance in instances}
     for line in lines:
-        if line.get("doc") and line["doc"] != json.loads(json.dumps(documents.get(line["doc_id"]), default=str)):
+        if line["doc_id"] not in by_document or not _is_unchanged(task, by_document[line["doc_id"]], line):
             raise _changed(name, line["doc_id"])
     counts = [_response_count(instance) for instance in instances]
     return [
         _round(name, instances, counts, lines, index) for index in range(max(len(line["rounds"]) for line in lines))
     ]
+
+
+def _is_unchanged(task: Any, instance: Any, line: Line) -> bool:
+    """An item has only the target of a large document, such as one that RULER generates."""
+    if line.get("doc"):
+        return bool(line["doc"] == json.loads(json.dumps(instance.doc, default=str)))
+    return not line.get("target") or line["target"] == item_labels(task, instance, 0).get("target")
 
 
 def _round(name: str, instances: list[Any], counts: list[int], lines: list[Line], index: int) -> Round:

@@ -33,7 +33,7 @@ def score(request: Request, answers_file: Path, scratch: Path) -> dict[str, Any]
             lines = answers.read_lines(answers_file, offsets[name])
             answered = {line["doc_id"] for line in lines}
             lm_eval_adapter.set_requests(task, [one for one in task.instances if one.doc_id in answered])
-            rounds = answers.match_rounds(name, task.instances, lines)
+            rounds = answers.match_rounds(name, task, lines)
             if code.executes_answers and not code.uses_only_code_eval:
                 readable = [str(scratch), request.include_path]
                 scores[name] = replay.score_in_sandbox(task, rounds, readable, "code_eval" in code.words)

@@ -41,7 +41,7 @@ class Selection:
         self.data = DataSets(request, scratch)
         for name, task in self.tasks.items():
             with failures_of(f"task {name}"):
-                self.code[name] = inspect_task(task.settings)
+                self.code[name] = inspect_task(task.settings, {"pretrained", *request.metadata})
                 self._admit(name, task, self.code[name])
         self._prepare_libraries()
 

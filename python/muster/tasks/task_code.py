@@ -8,7 +8,7 @@ import ast
 import functools
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -45,9 +45,10 @@ class TaskCode:
         return "code_eval" in self.words and not self.words & _EXECUTES
 
 
-def inspect_task(settings: dict[str, Any]) -> TaskCode:
-    """`settings` are those of a PlannedTask."""
-    pending, seen, words = list(_modules(settings)), set(), set()
+def inspect_task(settings: dict[str, Any], user_keys: Collection[str]) -> TaskCode:
+    """`settings` are those of a PlannedTask. The metadata under `user_keys` may have paths, but names no function."""
+    metadata = {key: value for key, value in settings["metadata"].items() if key not in user_keys}
+    pending, seen, words = list(_modules(settings | {"metadata": metadata})), set(), set()
     while pending:
         if (path := pending.pop()) not in seen:
             seen.add(path)

@@ -25,6 +25,7 @@ Status write_answer_lines(const std::vector<AnsweredTask>& tasks, const Sink& si
     for (size_t first = 0; first < task.answers.size(); first += task.rounds) {
       const eval::Item& item = task.data->items[first];
       Json line{{"task", task.data->task}, {"doc_id", item.doc_id}, {"doc", item.doc}};
+      if (item.doc.empty()) line["target"] = item.target;
       for (size_t i = first; i < first + task.rounds; ++i)
         line["rounds"].push_back(answered_round(item, task.answers[i]));
       MUSTER_TRY_STATUS(sink(line.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"));
