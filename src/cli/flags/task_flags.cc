@@ -13,7 +13,6 @@
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
-#include "wire/bounds.h"
 #include "wire/job_options.h"
 #include "wire/task_options.h"
 
@@ -134,10 +133,14 @@ Status apply_metadata(const std::vector<std::string>& words, client::RunOptions&
     return fail(Code::kInvalidArgument,
                 "--metadata is stored with the job, so it must not have a token; set HF_TOKEN");
   }
-  if (metadata.empty()) return {};
-  run.options.mutable_lm_eval()->set_metadata(wire::plain_text(metadata));
-  const Status fits = wire::check_bounds(run.options);
-  return fits ? fits : fail(Code::kInvalidArgument, "--metadata: " + fits.error().message);
+  const wire::JobOption& option =
+      *std::ranges::find(wire::kJobOptions, std::string("--metadata"), &wire::JobOption::flag);
+  if (metadata.dump().size() > option.bound) {
+    return fail(Code::kInvalidArgument,
+                "--metadata must have at most " + std::to_string(option.bound) + " bytes as JSON");
+  }
+  option.set(metadata, run.options);
+  return {};
 }
 
 Result<std::vector<std::string>> apply_seed(const std::string& text, client::RunOptions& run) {

@@ -43,15 +43,15 @@ class ChatRuns(PoolTest):
     def test_each_task_gets_its_own_shots_and_reuses_a_run_of_it_alone(self):
         self.begin(**CHILD, MUSTER_DATA_DIR=DATASETS)
         Path(file := self.path("sums.csv")).write_text("question,A,B,answer\n1+1=,2,3,A\n1+2=,2,3,B\n0+2=,2,3,A\n")
-        alone = self.done("--tasks", "piqa", "-L", "1", "-f", "1")["results"]["muster"]["job"]
-        self.assertEqual(self.done("--tasks", "piqa", "-L", "1", "-f", "piqa=1")["results"]["muster"]["job"], alone)
-        done = self.done("--tasks", f"piqa,tinyHellaswag,quiz,{file}", "-L", "1", "-f", f"piqa=1,quiz=3,{file}=2,0")
-        self.assertEqual([done["results"]["n-shot"][task] for task in ("piqa", "tinyHellaswag", "sums")], [1, 0, 2])
+        alone = self.done("--tasks", "boolq", "-L", "1", "-f", "1")["results"]["muster"]["job"]
+        self.assertEqual(self.done("--tasks", "boolq", "-L", "1", "-f", "boolq=1")["results"]["muster"]["job"], alone)
+        done = self.done("--tasks", f"boolq,mmlu_anatomy,quiz,{file}", "-L", "1", "-f", f"boolq=1,quiz=3,{file}=2,0")
+        self.assertEqual([done["results"]["n-shot"][task] for task in ("boolq", "mmlu_anatomy", "sums")], [1, 0, 2])
         self.assertEqual(done["results"]["configs"]["quiz"]["request"]["task_fewshot"], {"quiz": 3})
-        self.assertIn("num_fewshot: piqa=1,quiz=3,0", done["table"])
+        self.assertIn("num_fewshot: boolq=1,quiz=3,0", done["table"])
         self.assertIn("reused", done["table"])
         self.assert_fails(self.attempt("--tasks", "hellaswag,mmlu", "-f", "10"), 78, "hellaswag=10,mmlu=5")
-        self.assertIn("names 'mmlu', which", self.attempt("--tasks", "piqa", "-f", "mmlu=1").stderr)
+        self.assertIn("names 'mmlu', which", self.attempt("--tasks", "boolq", "-f", "mmlu=1").stderr)
 
     def test_the_client_builds_tasks_with_metadata(self):
         self.begin(**CHILD)
