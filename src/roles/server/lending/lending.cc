@@ -15,9 +15,9 @@
 #include "roles/server/state/leaving.h"
 #include "wire/authority.h"
 #include "wire/model/model_needs.h"
+#include "wire/model/placement.h"
 #include "wire/owner.h"
 #include "wire/records/run_key.h"
-#include "wire/task_options.h"
 
 namespace muster::roles::server {
 namespace {
@@ -62,8 +62,7 @@ bool has_checking_store(const Situation& pool, const pb::JobRow& job) {
     return node != nullptr && is_full_checker(pool, store.machine(), *node) &&
            may_take(pool, job, store.machine(), *node);
   };
-  return std::any_of(stores.begin(), stores.end(), can_check) &&
-         wire::has_kind(job.request(), pb::REQUEST_KIND_GENERATE);
+  return wire::generates(job.model()) && std::any_of(stores.begin(), stores.end(), can_check);
 }
 
 // Whether fewer machines than the job wants votes could compute for it and do not store. In a large

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "roles/server/lending/next_jobs.h"
+#include "roles/server/lending/voting_group.h"
 #include "roles/server/state/pool_for_test.h"
 #include "wire/model/capabilities.h"
 
@@ -248,6 +249,32 @@ TEST(NextLoans, CompleteAGroupThatGeneratesBeforeTheyFollowAPlan) {
   pool.loans.plan("a", "k");
   pool.loans.plan("b", "j");
   EXPECT_EQ(next(pool), "a:k b:k");
+}
+
+TEST(NextLoans, IncludeACurrentStoreToCheckTheTextsOfOlderWorkers) {
+  PoolForTest pool({"s"});
+  for (const std::string machine : {"a", "b", "s"}) {
+    pb::Hello hello;
+    hello.set_role_flag(pb::ROLE_FLAG_AUTO);
+    hello.set_store_id("s");
+    hello.set_release(2);
+    hello.mutable_abilities()->add_engines("native");
+    if (machine == "s") *hello.mutable_capabilities() = wire::own_capabilities();
+    pool.nodes.join(kStart, machine, hello);
+    pool.loans.join(machine, true);
+  }
+  pool.commit("j", [](pb::JobRow& row) {
+    row.mutable_model()->add_features(pb::FEATURE_GENERATION);
+    row.set_total_items(4);
+    row.mutable_activity()->set_items_done(2);
+  });
+  pool.want("j", 9);
+  EXPECT_EQ(next(pool), "a:j b:j s:j");
+  EXPECT_EQ(message(pool, "j").checker_owners_size(), 1);
+  const Situation situation = pool.situation();
+  const VotingGroup group(situation, pool.jobs.at("j").row);
+  EXPECT_FALSE(group.has_place_for("a"));
+  EXPECT_TRUE(group.has_place_for("s"));
 }
 
 }  // namespace
