@@ -137,7 +137,10 @@ TEST_F(DraftsTest, OneReferenceMachineGeneratesAndAnotherChecks) {
   EXPECT_EQ(drafts_for("x1"), (Drafts{{1, 2}}));
   reply("x1", generated({1, 2}, -3.0001, false));
   EXPECT_EQ(charged(), MachineNames{});
-  EXPECT_EQ(wire::join_notes(job_notes(situation())), "");
+  // These answers have no single log-probabilities.
+  EXPECT_EQ(wire::join_notes(job_notes(situation())),
+            "1 generated text was checked by an untrusted machine older than muster 0.3, whose "
+            "check cannot be verified, because no other machine was available");
 }
 
 TEST_F(DraftsTest, AWrongFirstTextIsCharged) {
