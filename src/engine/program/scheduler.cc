@@ -1,6 +1,8 @@
 #include "engine/program/scheduler.h"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -18,14 +20,33 @@ constexpr size_t kMaxBatchWindows = 4096;
 
 using SortKey = std::pair<std::string_view, std::string_view>;
 
-SortKey sort_key(const Item& item) {
-  if (item.requests.empty()) return {};
-  const Request& first = item.requests.front();
-  if (const auto* pair = std::get_if<LoglikelihoodRequest>(&first)) {
+SortKey texts_of(const Request& request) {
+  if (const auto* pair = std::get_if<LoglikelihoodRequest>(&request)) {
     return {pair->context, pair->continuation};
   }
-  if (const auto* rolling = std::get_if<RollingRequest>(&first)) return {"", rolling->text};
-  return {std::get<GenerateRequest>(first).context, ""};
+  if (const auto* rolling = std::get_if<RollingRequest>(&request)) return {"", rolling->text};
+  return {std::get<GenerateRequest>(request).context, ""};
+}
+
+SortKey sort_key(const Item& item) {
+  return item.requests.empty() ? SortKey() : texts_of(item.requests.front());
+}
+
+// Tokenizing megabytes as one word takes longer than a lease may be silent. The reports end after
+// five minutes, so the lease of a hung engine still expires.
+Status encode_with_progress(const Request& request, const std::function<Status()>& encode,
+                            const std::function<void()>& report) {
+  constexpr size_t kMaxQuickBytes = 256U << 10;
+  constexpr std::chrono::milliseconds kInterval{200};
+  report();
+  const auto [context, text] = texts_of(request);
+  if (context.size() + text.size() <= kMaxQuickBytes) return encode();
+  std::future<Status> encoded = std::async(std::launch::async, encode);
+  for (auto left = std::chrono::minutes(5) / kInterval; left > 0; --left) {
+    if (encoded.wait_for(kInterval) == std::future_status::ready) break;
+    report();
+  }
+  return encoded.get();
 }
 
 }  // namespace
@@ -61,11 +82,12 @@ std::vector<Answer> Scheduler::step(const Progress& progress) {
 void Scheduler::open(const Item& item, const Progress& progress) {
   OpenItem opened{.responses = std::vector<Response>(item.requests.size())};
   for (size_t index = 0; index < item.requests.size(); ++index) {
-    progress(item.id);  // Each choice tokenizes the context again, which can take seconds.
     const auto enqueue_one = [&](const auto& one) {
       return enqueue({item.id, index}, one, opened);
     };
-    const Status queued = std::visit(enqueue_one, item.requests[index]);
+    const Request& request = item.requests[index];
+    const Status queued = encode_with_progress(
+        request, [&] { return std::visit(enqueue_one, request); }, [&] { progress(item.id); });
     if (!queued) return close({item.id, fail(queued.error()), index});
   }
   if (opened.missing == 0) return close({item.id, std::move(opened.responses)});
