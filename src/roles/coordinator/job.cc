@@ -11,6 +11,7 @@
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/voters.h"
+#include "wire/bounds.h"
 #include "wire/envelope.h"
 #include "wire/failure.h"
 #include "wire/model/capabilities.h"
@@ -420,6 +421,15 @@ void Job::send_finish(Instant now) {
   report_.add_events(now, last);
   *finish_.mutable_key() = key_;
   *finish_.mutable_events() = last.events();
+  // Otherwise it would be dropped and repeated for ever. An older server takes no fragments.
+  constexpr size_t kAddressBytes = 256;
+  const size_t max_bytes = server_keeps_partial_ ? kMaxMessageBytes : kMaxEnvelopeBytes;
+  if (finish_.ByteSizeLong() + kAddressBytes > max_bytes) {
+    finish_.clear_result();
+    *finish_.mutable_failure() = to_failure(
+        {Code::kUnsupported, "the result exceeds the " + std::to_string(max_bytes >> 20) +
+                                 " MiB that the server takes; run fewer tasks at once"});
+  }
   pb::Envelope finish = envelope_to_server();
   *finish.mutable_finish() = std::move(finish_);
   request_.say(std::move(finish));
