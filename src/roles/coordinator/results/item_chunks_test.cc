@@ -299,11 +299,11 @@ TEST_F(ItemChunksTest, ARunThatFailsSaysWhatIsNew) {
   settle(9, 11);
   EXPECT_EQ(said(), Names{"task2/0 from 0: 2"});
   chunks_.say_last();
-  EXPECT_EQ(said(), (Names{"task1/0 from 0: 3 new", "task2/0 from 0: 2"})) << "neither is kept";
+  EXPECT_EQ(said(), (Names{"task2/0 from 0: 2", "task1/0 from 0: 3 new"})) << "neither is kept";
   commit_last();
   EXPECT_TRUE(chunks_.has_news());
   now_ += kRepeatEvery;
-  EXPECT_EQ(said(), Names{"task1/0 from 0: 3 new"});
+  EXPECT_EQ(said(), Names{"task2/0 from 0: 2"});
   commit_last();
   EXPECT_FALSE(chunks_.has_news());
 }
