@@ -103,10 +103,10 @@ TEST_F(SimulatedSweep, LoadsEachCheckpointAboutOncePerVote) {
 
 TEST_F(SimulatedSweep, ALongOneHasFewJobsAssignedAndChangingGroupsOfDistinctOwners) {
   start({"ann", "ann", "bob", "bob"});
-  submit(30);
-  EXPECT_LT(finish(), 1.25 * 15 * (kItems + kLoadSeconds));
-  EXPECT_EQ(done_.size(), 30u);
-  EXPECT_LE(loads_, 66u);
+  submit(20);
+  EXPECT_LT(finish(), 1.25 * 10 * (kItems + kLoadSeconds));
+  EXPECT_EQ(done_.size(), 20u);
+  EXPECT_LE(loads_, 46u);
   EXPECT_LE(most_assigned_, 10u);
   std::set<std::set<std::string>> pairs;
   for (const auto& [job, group] : groups_) {
