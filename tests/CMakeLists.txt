@@ -151,7 +151,7 @@ if(MUSTER_WHOLE)
   # These would take CI past an hour on two slow cores. ./dev test runs them only by name or with `all`.
   get_property(long DIRECTORY PROPERTY TESTS)
   string(JOIN "|" pattern "insider.(duties|lines|malformed|office|says_what_others_say)" "faults.tokens.05_every_code_point"
-    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages")
+    "models.(architectures|lm_eval_pool)" "system.(accounts_test|contract_test|failed_routes_test|gated_data_test|gpu_benchmark_test|long_text_test|chaos)" "website.pages")
   list(FILTER long INCLUDE REGEX "^(${pattern})")
   set_tests_properties(${long} PROPERTIES LABELS long)
 endif()

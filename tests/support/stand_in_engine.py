@@ -6,6 +6,7 @@
 The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at each message:
 
     engine    the real muster-engine, which is asked; without it every request scores -1
+    info      a real muster-engine that answers only the command `info`
     load      a FIFO: a load goes on when whoever opened it for writing has closed it; with "refuse" written into it, it fails
     score     a FIFO: each item likewise; with "crash" written into it, the child ends instead, and with "nan" it scores NaN
     fail      a text: each item that contains it fails
@@ -301,8 +302,9 @@ def start_engine(worker):
 def main():
     if sys.argv[1] == "installed":
         return print("{}")
-    if sys.argv[1] == "info" and is_there("engine"):
-        os.execv(os.path.join(os.environ["MUSTER_STAND_IN"], "engine"), sys.argv)
+    for real in ("engine", "info"):
+        if sys.argv[1] == "info" and is_there(real):
+            os.execv(os.path.join(os.environ["MUSTER_STAND_IN"], real), sys.argv)
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)  # As muster-engine: killed with its worker.
     with open(os.path.join(os.environ["MUSTER_STAND_IN"], "starts"), "a") as starts:
         starts.write("start\n")

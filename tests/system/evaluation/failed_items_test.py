@@ -1,4 +1,4 @@
-"""What a job has finished reaches every view, although an item fails, the job is cancelled or its scorer crashes."""
+"""What a job has finished reaches every view, although an item fails or the job is cancelled."""
 
 import contextlib
 import gzip
@@ -26,7 +26,7 @@ CAUSE = "out of memory"
 CATCH = """
 import muster, sys
 try:
-    muster.Job(sys.argv[1]).wait()
+    muster.Job(sys.argv[1], quiet=True).wait()
 except muster.JobFailedError as error:
     print(error.partial["easy"]["acc"].value, error.partial["hard"].metrics)
     print("%.3f %.3f" % error.partial["hard"].incomplete.ranges["acc"])
@@ -37,7 +37,9 @@ def parse_lines(text: str) -> list[Any]:
     return [json.loads(line) for line in text.splitlines()]
 
 
-class FailedItems(PagesTest):
+class FailingPool(PagesTest):
+    """Its workers, also those of --local, share one stand-in engine's settings."""
+
     reuse = True
 
     def setUp(self) -> None:
@@ -46,14 +48,15 @@ class FailedItems(PagesTest):
         StandInEngine.install(self.path("bin"))
         self.program = shutil.copy2(MUSTER, self.path("bin"))
         self.engine = StandInEngine(self.path("engine"))
+        os.symlink(Path(MUSTER).with_name("muster-engine"), self.path("engine", "info"))
         self.environment |= self.engine.env | {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
         self.cookie = ""
 
     def job_flags(self, easy: int, hard: int) -> tuple[str, ...]:
         """Every choice scores alike, so the first wins and the even items are right. `hard` fills several pages."""
         for task, count in (("easy", easy), ("hard", hard)):
-            row = {"choices": ["a", "b"], "remark": "." * (6000 if task == "hard" else 0)}
-            rows = [row | {"context": f"{task} {n}?", "gold": n % 2} for n in range(count)]
+            padding = "." * (2500 if task == "hard" else 0)
+            rows = [{"context": f"{task} {n}?{padding}", "choices": ["a", "b"], "gold": n % 2} for n in range(count)]
             Path(self.path(f"{task}.jsonl")).write_text("".join(json.dumps(row) + "\n" for row in rows))
         tasks = f"{self.path('easy.jsonl')},{self.path('hard.jsonl')}"
         return ("--llm_name", NEOX, "--tasks", tasks, "--quorum_wait", "1", "-so", self.path("out"))
@@ -76,6 +79,8 @@ class FailedItems(PagesTest):
         reply, _ = self.request("/auth/sign-in", json.dumps({"login": USER, "password": PASSWORD}))
         self.cookie = reply.headers["Set-Cookie"].partition(";")[0]
 
+
+class FailedItems(FailingPool):
     def check_files(self) -> dict[str, Any]:
         results = json.loads(self.written("results"))
         self.assertEqual(results["results"]["easy"]["acc,none"], 0.5)
@@ -160,35 +165,6 @@ class FailedItems(PagesTest):
         samples = parse_lines(self.written("samples_hard"))
         self.assertIn("missing", samples[39])
         self.assertTrue(any("acc" in line for line in samples))
-
-    def test_lm_eval_tasks_and_ask(self) -> None:
-        self.start_pool([[], []])
-        self.engine.fail_items("quiz 1")
-        model = ("--llm_name", NEOX, "--quorum_wait", "1")
-        for route in ((), ("--score_locally",)):
-            flags = (*model, "-so", self.path("out"), *route)
-            done = self.muster("run", *flags, "--tasks", "exam,quiz")
-            self.assert_fails(done, 1, CAUSE)
-            self.assertRegex(done.stdout, r"\|exam .*0\.5000\|±.*\n\|quiz .*incomplete.*\[0\.5000, 1\.0000\]")
-            self.assertEqual([line.get("acc") for line in parse_lines(self.written("samples_quiz"))], [1, None])
-            self.assert_fails(self.muster("run", *flags, "--tasks", "score_crashes"), 1, "MemoryError")
-            samples = parse_lines(self.written("samples_score_crashes"))
-            self.assertEqual([line["resps"] for line in samples], [[["aa"]]] * 2)
-            shutil.rmtree(self.path("out"))
-
-        requests = [{"kind": "loglikelihood_rolling", "text": f"quiz {n}"} for n in range(3)]
-        typed = "".join(json.dumps({"task": "quiz", "doc_id": 0, "requests": [one]}) + "\n" for one in requests)
-        for flags, expected in (((), []), (("--partial",), ["answer", "missing", "answer"])):
-            done = self.muster("ask", *model, "--json", *flags, typed=typed)
-            types = [line["type"] for line in parse_lines(done.stdout) if line["type"] != "progress"]
-            self.assertEqual((done.returncode, types), (1, ["accepted", *expected, "done"]))
-
-    def test_without_a_pool(self) -> None:
-        self.engine.fail_items("hard 1?")
-        done = self.muster("run", "--local", *self.job_flags(2, 4))
-        self.assert_fails(done, 1, CAUSE)
-        self.assertIn("[0.5000, 0.7500]", done.stdout)
-        self.assertIn("missing", parse_lines(self.written("samples_hard"))[1])
 
 
 if __name__ == "__main__":
