@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { add_to_query, request_fields, setting_problems, settings_from, settings_of_run } from './run_settings.ts';
+import { add_to_query, request_fields, setting_problems, settings_from, settings_of_run, shot_fields, shots_text } from './run_settings.ts';
 
 test('a link to the form repeats the settings of a run', () => {
   const shared = { apply_chat_template: true, system_instruction: 'A & B\n', think_end_token: '</think>', repeats: 8, gen_kwargs: { do_sample: true, temperature: 0.6, min_p: 0 } };
@@ -16,4 +16,14 @@ test('invalid and inactive values are not sent', () => {
   const settings = settings_from(new URLSearchParams('temperature=0,6&repeats=2.5&thinking=true'));
   expect(Object.keys(setting_problems(settings))).toEqual(['temperature', 'repeats']);
   expect(request_fields(settings)).toEqual({});
+});
+
+test('the shots of a run survive the link to the form', () => {
+  expect(shot_fields(shots_text(0, { hellaswag: 10, mmlu: 5 }))).toEqual({ num_fewshot: 0, task_fewshot: { hellaswag: 10, mmlu: 5 } });
+  expect(shot_fields(shots_text(5))).toEqual({ num_fewshot: 5 });
+  expect(shot_fields(shots_text(null))).toEqual({ num_fewshot: null });
+});
+
+test.each(['many', '1,2', 'a=1,a=2', '=1', 'a=', '-1'])('%s is refused', (text) => {
+  expect(shot_fields(text)).toBeNull();
 });

@@ -27,8 +27,7 @@
   import { linked } from '../lib/linked.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
-  import { add_to_query, settings_of_run } from '../lib/run_settings.ts';
-  import { shots_text } from '../lib/shots.ts';
+  import { add_to_query, settings_of_run, shots_text } from '../lib/run_settings.ts';
   import { task_names } from '../lib/task_tree.ts';
   import { about, span } from '../lib/time.ts';
   import { because, capital, item_path, kJobWords, progress, run_path, run_word } from '../lib/words.ts';

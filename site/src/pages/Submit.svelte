@@ -12,8 +12,7 @@
   import { Form } from '../lib/form.svelte.ts';
   import { bytes, counted, parameters } from '../lib/format.ts';
   import { resource } from '../lib/resource.svelte.ts';
-  import { add_to_query, kPromptTexts, request_fields, setting_problems, settings_from } from '../lib/run_settings.ts';
-  import { shot_fields } from '../lib/shots.ts';
+  import { add_to_query, kPromptTexts, request_fields, setting_problems, settings_from, shot_fields } from '../lib/run_settings.ts';
   import { session } from '../lib/session.svelte.ts';
   import { local, span } from '../lib/time.ts';
   import { sign_in_path } from '../lib/way_back.ts';
