@@ -413,7 +413,7 @@ TEST_P(PagedRunsTest, CountedSamplesShowThePromptOfTheirDocument) {
   save(done_run(kFirst), {{task, generated("#### 18")}});
   for (size_t number = 0; number < 6; ++number) {
     const Json item = of_run("/items/gsm8k/" + std::to_string(number));
-    EXPECT_TRUE(get_or_null(item, "prompt") == documents[number / 2].context) << number;
+    EXPECT_EQ(item.at("prompt_characters"), documents[number / 2].context.size()) << number;
   }
 }
 
