@@ -86,10 +86,11 @@ def build_report(tasks: list[Entry], groups: Iterable[Any], with_incomplete_grou
             ordered.pop(one.name, None)
             ordered[one.name] = one
     complete = [group for group in ordered.values() if all(pool_task_name(name) in by_name for name in _leaves(group))]
+    listed = list(ordered.values()) if with_incomplete_groups else complete
     return {
         "source": f"lm-eval {lm_eval.__version__}",
         "tasks": tasks,
-        "groups": [_group_scores(group, by_name) for group in (ordered.values() if with_incomplete_groups else complete)],
+        "groups": [_group_scores(group, by_name) for group in listed],
     }
 
 

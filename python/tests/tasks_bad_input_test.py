@@ -115,7 +115,10 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
     ("request_", "error"),
     [
         ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
-        ({"tasks": ["global_mmlu_full_*", "mmmlu_*", "afri*_prompt_?", "include_base_44_*"]}, ("invalid argument", "more than 4096")),
+        (
+            {"tasks": ["global_mmlu_full_*", "mmmlu_*", "afri*_prompt_?", "include_base_44_*"]},
+            ("invalid argument", "more than 4096"),
+        ),
         ({"tasks": ["sciq"], "task_fewshot": {"copa": 1}}, ("invalid argument", "names 'copa', which --tasks")),
         ({"tasks": ["sciq"], "metadata": {"a": 1}}, ("unsupported", "--metadata", True)),
         ({"tasks": "ifeval"}, ("invalid argument", "tasks must be")),
