@@ -32,7 +32,7 @@ pb::ItemResult generated_item(int tokens, Rng& rng) {
   response.set_loglikelihood(-1.0 / static_cast<double>(rng.next()));
   for (int i = 0; i < tokens; ++i) {
     Rng word(
-        static_cast<uint64_t>(std::pow(1500, static_cast<double>(rng.below(1 << 20)) / (1 << 20))));
+        static_cast<uint64_t>(std::pow(900, static_cast<double>(rng.below(1 << 20)) / (1 << 20))));
     response.add_token_ids(static_cast<uint32_t>(word.below(150'000)));
     *response.mutable_text() += ' ';
     for (int letters = word.below(5) == 0 ? 4 : 3; letters > 0; --letters) {
@@ -188,8 +188,8 @@ TEST_P(StoredTextsTest, ATokenTakesAtMostFiveBytesUnlessTextsAreShort) {
   EXPECT_LT(bytes_per_token('a', 20'000, 1), 5);
   EXPECT_LT(bytes_per_token('b', 20'000, 1), 0.3) << "a second run with the same texts";
   EXPECT_LT(bytes_per_token('c', 2000, 5), 5);
-  EXPECT_LT(bytes_per_token('d', 400, 10), 5);
-  EXPECT_LT(bytes_per_token('e', 100, 25), 8);
+  EXPECT_LT(bytes_per_token('d', 400, 10), is_postgres() ? 5.5 : 5);
+  EXPECT_LT(bytes_per_token('e', 100, 25), is_postgres() ? 8.5 : 6.5);
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include "base/cause.h"
 #include "base/digest.h"
 #include "io/database/connection/databases_for_test.h"
-#include "io/database/jobs/answer_rows.h"
+#include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/page_rows.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
