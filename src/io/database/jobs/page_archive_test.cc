@@ -261,7 +261,8 @@ TEST_P(PageArchiveTest, NothingIsFoundWithoutReuse) {
   result.set_marks(wire::item_mark::kSettled);
   result.set_request_digest(std::string(32, 'd'));
   for (int vote = 0; vote < 2; ++vote) result.add_votes()->set_agrees(true);
-  write_answers(connection->session(), earlier, {});
+  earlier.chunk.set_items(1);
+  write_items(connection->session(), earlier);
   pb::FindAnswers asked;
   asked.set_job("aa");
   asked.add_request_digests(result.request_digest());
