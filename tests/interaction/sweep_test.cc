@@ -92,13 +92,13 @@ class SimulatedSweep : public testing::Test, private Observer {
   std::map<std::string, std::string> loaded_;  // Jobs, by worker.
 };
 
-// The first and the last checkpoints also get the machines that would otherwise idle.
+// Machines that would otherwise idle add a few loads, however long the sweep is.
 TEST_F(SimulatedSweep, LoadsEachCheckpointAboutOncePerVote) {
   start({"", "", "", ""});
   submit(8);
   EXPECT_LT(finish(), 1.25 * 4 * (kItems + kLoadSeconds));
   EXPECT_EQ(done_.size(), 8u);
-  EXPECT_LE(loads_, 20u);
+  EXPECT_LE(loads_, 22u);
 }
 
 TEST_F(SimulatedSweep, ALongOneHasFewJobsAssignedAndChangingGroupsOfDistinctOwners) {

@@ -118,27 +118,17 @@ class JobChooser {
                              [](const VotingGroup& group) { return group.job().accepted_at_ms(); });
   }
 
-  // `due` is a job that can use the machine, so even one without a place or a plan gets work.
+  // `due` gets a machine that has neither a place in a group nor a plan, so that it does not idle.
   Wish* choose(const Free& one, Wish* due, const Rng& rng) {
     if (VotingGroup* group = group_for(one.machine, rng)) {
       Wish* wish = wish_for(one, group->job().job());
       if (wish != nullptr && group->add(one.machine)) return wish;
     }
     Wish* planned = wish_for(one, pool_.loans.next_job(one.machine));
-    if (planned != nullptr) return planned;
-    for (const auto& [job, wish] : wishes_) {
-      if (rank(*wish) < rank(*due) && wish_for(one, job) != nullptr) due = wish;
-    }
-    return due;
+    return planned != nullptr ? planned : due;
   }
 
  private:
-  // A job that is nearly done comes last, because it may end before the model has loaded.
-  [[nodiscard]] std::pair<bool, size_t> rank(const Wish& wish) const {
-    const pb::JobRow& job = pool_.jobs.at(wish.job).row;
-    return {job.activity().items_done() > 0.75 * static_cast<double>(job.total_items()), wish.lent};
-  }
-
   VotingGroup* group_for(const std::string& machine, const Rng& rng) {
     VotingGroup* planned = nullptr;
     for (VotingGroup& group : groups_) {
