@@ -10,7 +10,6 @@ The folder MUSTER_STAND_IN says what; each where it is there, looked for anew at
     load      a FIFO: a load goes on when whoever opened it for writing has closed it; with "refuse" written into it, it fails
     score     a FIFO: each item likewise; with "crash" written into it, the child ends instead, and with "nan" it scores NaN
     fail      a text: each item that contains it fails
-    hold      a text: each item that contains it waits, and the others pass it
     sleep     the seconds that each item takes; read once
     progress  while a score is held back, the item moves on all the same
     model     names the folder that is loaded instead of the one asked for
@@ -111,10 +110,6 @@ class StandInEngine:
 
     def fail_items(self, text: str) -> None:
         with open(os.path.join(self.folder, "fail"), "w") as file:
-            file.write(text)
-
-    def hold_items(self, text: str) -> None:
-        with open(os.path.join(self.folder, "hold"), "w") as file:
             file.write(text)
 
     def swap_best_choices(self):
@@ -252,14 +247,8 @@ def result_of(request, score):
             "draft": drafts.index(ids) if ids in drafts else -1, "repairable": []}
 
 
-def is_listed(name: str, message: dict) -> bool:
-    """Whether an item contains the text of this file."""
-    text = told(name)
-    return bool(text) and text in str(message.get("requests", ""))
-
-
 def answer(message, words):
-    if is_listed("fail", message):
+    if (text := told("fail")) and text in str(message.get("requests", "")):
         return {"type": "failed", "id": message["id"], "code": "failed", "message": "out of memory"}
     if words == "refuse" or (is_there("native") and "--engine" not in sys.argv):
         return {"type": "failed", "id": message["id"], "code": "unsupported", "message": message["model"] + "/config.json: odd"}
@@ -321,10 +310,6 @@ def main():
             else:  # A `score` message of release 1 is one item.
                 queue += [{"type": "score", **item} for item in message["items"]] if "items" in message else [message]
         message = queue.pop(0)
-        if is_listed("hold", message):
-            queue.append(message)
-            select.select([worker], [], [], 0.05)
-            continue
         words = hold_back(message, worker)
         if message["type"] == "load" and (model := told("model")):
             message["model"] = model

@@ -150,21 +150,22 @@ class FailedItems(FailingPool):
     def test_early_scores_and_samples_survive_a_cancellation(self) -> None:
         self.start_pool([[], []])
         self.open_website()
-        self.engine.hold_items("hard 39?")
+        self.assertEqual(self.muster("run", *self.job_flags(4, 2)).returncode, 0)
+        self.engine.scores.close()  # The next job settles only the six items that it reuses.
         running = self.begin_run(*self.job_flags(4, 40), "--json")
         running.wait_for(r"^score of easy: acc\S* 0\.5000")
         job = json.loads(running.printed[0])["job"]
         page = self.tell(f"/jobs/{job}")
         self.assertEqual((page["ended_at_ms"], page["partial"]["scores"][0]["value"]), (None, 0.5))
-        eventually(lambda: json.loads(running.printed[-1]).get("settled", 0) > 4, "no item of the second task settles")
+        eventually(lambda: json.loads(running.printed[-1]).get("settled", 0) == 6, "the answers are not reused")
         self.muster("cancel", job)
         code, printed, _ = running.end()
         last = parse_lines(printed)[-1]
         self.assertEqual((code, last["state"], "results" in last), (1, "cancelled", False))
         self.assertEqual(last["partial"]["results"]["muster"]["partial"]["unfinished"], ["hard"])
         samples = parse_lines(self.written("samples_hard"))
+        self.assertEqual([line.get("acc") for line in samples], [1, 0] + [None] * 38)
         self.assertIn("missing", samples[39])
-        self.assertTrue(any("acc" in line for line in samples))
 
 
 if __name__ == "__main__":
