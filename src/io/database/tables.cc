@@ -166,6 +166,8 @@ Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& fin
   MUSTER_TRY(auto kept, read_chunks(connection_.session(), row.job(), row.run(), find.task,
                                     find.from, find.from + 1));
   if (!kept.empty()) found.chunk = std::move(kept.front().chunk);
+  // They hold the log-probabilities that a later checker has to compute.
+  for (pb::ItemResult& item : *found.chunk.mutable_results()) item.clear_first_votes();
   gated_.withhold(connection_.session(), find.viewer, row, found.chunk);
   return found;
 }

@@ -346,10 +346,13 @@ void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& e
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
+  // Whoever may see an earlier run can read its log-likelihoods.
+  const bool was_shown =
+      !item.generates() && std::ranges::any_of(item.votes.all(), &Vote::is_reused);
   // A storage node could have copied a plain answer, unless it answered first.
-  const bool earns_trust =
-      item.is_first(vote.machine) || (!parts_.machines.reads_answers(vote.machine) &&
-                                      !vote.could_copy && !is_weak_check(parts_.machines, vote));
+  const bool earns_trust = item.is_first(vote.machine) ||
+                           (!parts_.machines.reads_answers(vote.machine) && !vote.could_copy &&
+                            !was_shown && !is_weak_check(parts_.machines, vote));
   if (!earns_trust) MUSTER_PROBE("an answer that could have been copied earns no trust");
   parts_.standings.on_agreed(item.index(), vote.machine, earns_trust);
 }

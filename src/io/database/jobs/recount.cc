@@ -50,7 +50,7 @@ void recount_task(Connection& connection, const RunId& id, const std::set<std::s
     const int64_t revoked_before = task.items_revoked();
     for (pb::ItemResult& item : *chunk.mutable_results()) {
       recount_item(revoked, item, task);
-      if ((item.marks() & wire::item_mark::kBelow) != 0) ++below;
+      if (wire::is_settled(item.marks()) && (item.marks() & wire::item_mark::kBelow) != 0) ++below;
     }
     if (task.items_revoked() > revoked_before) write_items(sql, {id.job, id.run, at_ms, chunk, {}});
   }
@@ -65,9 +65,10 @@ void recount_run(Connection& connection, const RunId& id) {
   set_recounted(sql, id, true);
   const std::string of_run = " WHERE job = :job AND run = " + std::to_string(id.run);
   pb::JobRow row = lock_run(sql, id);
-  if (!row.has_result()) return;
+  if (!row.has_result() && !row.has_partial()) return;
+  pb::JobResult& scores = row.has_result() ? *row.mutable_result() : *row.mutable_partial();
   const std::set<std::string> revoked = revoked_voters(sql, id.job, id.run);
-  for (pb::TaskResult& task : *row.mutable_result()->mutable_tasks()) {
+  for (pb::TaskResult& task : *scores.mutable_tasks()) {
     recount_task(connection, id, revoked, task);
   }
   sql << "DELETE FROM results" + of_run, soci::use(id.job);

@@ -79,6 +79,17 @@ class RecountTest : public DatabaseTest {
 INSTANTIATE_TEST_SUITE_P(Both, RecountTest, ::testing::Values(Kind::kSqlite, Kind::kPostgres),
                          name_of_kind);
 
+TEST_P(RecountTest, AFailedRunsScoresLoseTheVotesToo) {
+  finish("first", {"ab", "bc"});
+  pb::JobRow row = lock_run(sql(), {"first", 1});
+  row.set_state(pb::JOB_STATE_FAILED);
+  row.set_allocated_partial(row.release_result());
+  write_row(sql(), row);
+  set_quarantined("a", true);
+  while (const auto run = next_run_to_recount(sql())) recount_run(*connection_, *run);
+  EXPECT_EQ(lock_run(sql(), {"first", 1}).partial().tasks(0).items_revoked(), 1);
+}
+
 TEST_P(RecountTest, ARunAndThoseThatReusedItLoseTheVotesForGood) {
   finish("first", {"ab", "bc", "cd", "acd"});
   finish("second", {"", "", "", ""});
