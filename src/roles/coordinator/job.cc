@@ -104,6 +104,12 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
   if (const std::string& why = items_.frozen().too_large(); !why.empty()) {
     return give_up({Code::kUnsupported, why}, effects);
   }
+  if (frozen.has_sections && !server_keeps_partial_) {
+    return give_up(
+        {Code::kUnsupported,
+         "the server runs an older release of muster, which takes no job of this size; upgrade it"},
+        effects);
+  }
   chunks_.cut(items_);
   if (!row_.frozen_digest().empty() && row_.frozen_digest() != items_.frozen().digest()) {
     return give_up({Code::kFailed,
