@@ -95,6 +95,14 @@ TEST(IncompleteScores, ACrashedScorerIsCalledAgain) {
   EXPECT_EQ(calls, 2);
 }
 
+TEST(IncompleteScores, ANoteSaysThatTheScorerNeverSawAWholeGroup) {
+  const auto job = score_job(job_with({"r", "w"}), [&](const auto& tasks) -> Result<JobScores> {
+    if (tasks.size() > 1) return fail(Code::kFailed, "out of memory");
+    return score_with_group(tasks);
+  });
+  EXPECT_NE(job.value().result.tasks(0).note().find("muster pooled"), std::string::npos);
+}
+
 TEST(IncompleteScores, AScorersErrorSparesTheOtherTasks) {
   const auto scorer = [](const std::vector<AnsweredTask>& tasks) -> Result<JobScores> {
     for (const AnsweredTask& task : tasks) {

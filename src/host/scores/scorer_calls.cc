@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "host/scores/group_results.h"
+#include "wire/results/notes.h"
 
 namespace muster::host {
 namespace {
@@ -45,6 +46,17 @@ void add_call(const std::vector<AnsweredTask>& batch, Result<JobScores> scores,
   add_call_groups(std::move(scores->groups), std::move(absent), outcome.groups);
 }
 
+// The scorer may aggregate a group in ways that pooling its tasks does not reproduce.
+void note_pooled_groups(ScorerOutcome& outcome) {
+  if (std::ranges::all_of(outcome.groups, &GroupScores::has_values)) return;
+  const pb::Note note = wire::make_note(pb::Note::OTHER,
+                                        "the scorer failed on all tasks together, so muster pooled "
+                                        "the groups' scores, which may differ from lm-eval's");
+  for (auto& [name, scores] : outcome.tasks) {
+    if (scores) wire::add_notes({note}, scores->result);
+  }
+}
+
 bool failed_with(const Result<JobScores>& scores, Code code) {
   return !scores && scores.error().code == code;
 }
@@ -56,7 +68,8 @@ Result<ScorerOutcome> call_scorer(const Scorer& scorer, std::vector<AnsweredTask
   ScorerOutcome outcome;
   std::deque<std::vector<AnsweredTask>> batches;
   if (!tasks.empty()) batches.push_back(std::move(tasks));
-  for (int splits = 0; !batches.empty(); batches.pop_front()) {
+  int splits = 0;
+  for (; !batches.empty(); batches.pop_front()) {
     std::vector<AnsweredTask>& batch = batches.front();
     Result<JobScores> scores = scorer(batch);
     if (splits == 0 && failed_with(scores, Code::kFailed)) scores = scorer(batch);
@@ -72,6 +85,7 @@ Result<ScorerOutcome> call_scorer(const Scorer& scorer, std::vector<AnsweredTask
     batches.emplace_back(first, middle);
     batches.emplace_back(middle, first + std::ssize(batch));
   }
+  if (splits > 0) note_pooled_groups(outcome);
   return outcome;
 }
 
