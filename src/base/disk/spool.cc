@@ -11,12 +11,6 @@
 namespace muster {
 namespace {
 
-std::string spool_folder() {
-  const char* chosen = std::getenv("TMPDIR");
-  if (chosen != nullptr && *chosen != '\0') return chosen;
-  return ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-}
-
 Error spool_error() {
   const std::string why = std::generic_category().message(errno);
   return {Code::kDisk, "cannot write a temporary file in " + spool_folder() + ": " + why +
@@ -24,6 +18,12 @@ Error spool_error() {
 }
 
 }  // namespace
+
+std::string spool_folder() {
+  const char* chosen = std::getenv("TMPDIR");
+  if (chosen != nullptr && *chosen != '\0') return chosen;
+  return ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
+}
 
 Status Spool::append(std::string_view bytes) {
   buffer_ += bytes;

@@ -12,14 +12,16 @@
 
 namespace muster {
 
+// For large temporary files: TMPDIR, or else /var/tmp if possible, since /tmp is often memory.
+std::string spool_folder();
+
 // Collects bytes that may not fit in memory. Beyond kMemoryBytes they go to a nameless file, which
 // is then mapped. The kernel can evict its pages, and frees it even if the process is killed.
 class Spool {
  public:
   static constexpr size_t kMemoryBytes = 4U << 20;
 
-  // The file is in TMPDIR. By default it is in /var/tmp if possible, since /tmp is often memory.
-  // kDisk if it cannot be written; the spool is then of no further use.
+  // kDisk if the file cannot be written; the spool is then of no further use.
   Status append(std::string_view bytes);
   [[nodiscard]] size_t size() const { return written_ + buffer_.size(); }
   // All that was appended. Call it once.

@@ -12,6 +12,7 @@
 
 #include "base/cause.h"
 #include "base/child_process.h"
+#include "base/disk/spool.h"
 #include "base/printable.h"
 
 namespace muster::host {
@@ -112,9 +113,7 @@ Error task_child_error(const Json& error) {
 }  // namespace
 
 Result<TaskProcess> TaskProcess::prepare() {
-  std::error_code error;
-  const Path parent = std::filesystem::temp_directory_path(error);
-  std::string folder = (error ? Path("/tmp") : parent) / "muster-lm-eval-XXXXXX";
+  std::string folder = spool_folder() + "/muster-lm-eval-XXXXXX";
   if (::mkdtemp(folder.data()) != nullptr) return TaskProcess(folder);
   return fail(Code::kDisk,
               "cannot create " + folder + ": " + std::strerror(errno) + "; set TMPDIR");
