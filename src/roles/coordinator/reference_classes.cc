@@ -35,7 +35,10 @@ std::string fastest_class(const Situation& s) {
   for (uint32_t i : s.items.demand().wanting()) {
     if (!speeds.empty() && !s.machines.lent().empty()) break;
     if (!s.items[i].votes.lacks_candidate()) continue;
-    for (const Vote& vote : s.items[i].votes.all()) speeds[vote.numeric_class] += 1;
+    for (const Vote& vote : s.items[i].votes.all()) {
+      // A vote of an earlier run does not choose the first class: its machine may be gone.
+      if (!vote.is_reused || !s.items.rules().classes.empty()) speeds[vote.numeric_class] += 1;
+    }
   }
   const bool nobody = speeds.empty();
   for (const auto& [name, known] : s.machines.known()) {
