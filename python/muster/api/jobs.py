@@ -20,7 +20,7 @@ from muster.api.options import (
     run_arguments,
 )
 from muster.api.program import Event, call
-from muster.api.results import Result, job_id, read_result
+from muster.api.results import Result, job_id, read_partial, read_result
 
 State = Literal["running", "failed", "cancelled", "done"]
 
@@ -98,11 +98,18 @@ class Job:
         def is_late(part: str) -> bool:
             return time.monotonic() > deadline and not is_being_scored(part)
 
+        failure: JobFailedError | None = None
         for part in self._parts:
             arguments = [part, "--wait", *self._connection, *flags(options)]
-            output = call("results", arguments, self._quiet, functools.partial(is_late, part)).check(lines)
+            output = call("results", arguments, self._quiet, functools.partial(is_late, part))
+            try:
+                warnings += output.check(lines).warnings
+            except JobFailedError as error:
+                failure = failure or error
             lines += output.events("done")
-            warnings += output.warnings
+        if failure:
+            failure.partial = read_partial(lines, warnings)
+            raise failure
         if options.get("score_locally"):
             self._scoring = {}
         return read_result(lines, warnings)

@@ -39,8 +39,10 @@ bool is_task_finished(const Items& items, size_t task, size_t& finished) {
 void EarlyScores::begin(Instant now, std::shared_ptr<const FrozenTasks> tasks) {
   tasks_ = std::move(tasks);
   const bool by_lm_eval = wire::route_of(row_).scored_by == wire::ScoredBy::kLmEval;
+  // After a cancellation, such a client scores the tasks that are listed as finished.
+  const bool by_client = wire::route_of(row_).scored_by == wire::ScoredBy::kClient;
   for (size_t i = 0; i < tasks_->size(); ++i) {
-    if (by_lm_eval || !(*tasks_)[i].scoring.metrics.empty()) waiting_[i] = 0;
+    if (by_lm_eval || by_client || !(*tasks_)[i].scoring.metrics.empty()) waiting_[i] = 0;
   }
   // Starting lm-eval takes about this long, which a short job should not spend twice.
   due_ = now + (by_lm_eval ? seconds(10) : kMinPause);

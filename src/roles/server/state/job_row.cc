@@ -183,7 +183,7 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
     row.set_settled_items(row.total_items());  // What was last heard is older.
     row.clear_partial();
   } else if (finish.has_result()) {
-    *row.mutable_partial() = finish.result();
+    set_final_partial_scores(finish.result(), row);
     int64_t settled = row.total_items();
     for (const pb::TaskResult& task : finish.result().tasks())
       settled -= std::min(settled, std::max<int64_t>(0, task.incomplete().failed_items()));

@@ -33,6 +33,18 @@ void add_partial_scores(const pb::JobResult& scores, pb::JobRow& row) {
     *partial.add_groups() = *groups.at(group.group());
 }
 
+void set_final_partial_scores(pb::JobResult scores, pb::JobRow& row) {
+  drop_uncertain_scores(row);
+  std::map<std::string, const pb::TaskResult*> complete;
+  for (const pb::TaskResult& task : row.partial().tasks()) complete[task.task()] = &task;
+  for (pb::TaskResult& task : *scores.mutable_tasks()) {
+    if (!task.has_incomplete() || task.incomplete().failed_items() > 0) continue;
+    if (const auto earlier = complete.find(task.task()); earlier != complete.end())
+      task = *earlier->second;
+  }
+  *row.mutable_partial() = std::move(scores);
+}
+
 void drop_uncertain_scores(pb::JobRow& row) {
   if (!row.has_partial()) return;
   auto& tasks = *row.mutable_partial()->mutable_tasks();

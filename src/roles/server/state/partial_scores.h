@@ -8,6 +8,9 @@ namespace muster::roles::server {
 // job's order, and a group precedes its children. Tasks of other jobs are ignored.
 void add_partial_scores(const pb::JobResult& scores, pb::JobRow& row);
 
+// Replaces `row.partial`. A task on which only the scorer failed keeps its complete earlier score.
+void set_final_partial_scores(pb::JobResult scores, pb::JobRow& row);
+
 // Removes the scores that another coordinator may find to be different: the incomplete and
 // provisional ones, and those of their groups.
 void drop_uncertain_scores(pb::JobRow& row);

@@ -24,6 +24,16 @@ std::string names_in(const pb::JobRow& row) {
   return names;
 }
 
+TEST(PartialScores, ALaterCrashOfTheScorerErasesNoScore) {
+  pb::JobRow row;
+  *row.mutable_partial() = scores_of("a", "Aa");
+  pb::JobResult last = scores_of("ab", "Aa");
+  for (pb::TaskResult& task : *last.mutable_tasks()) task.mutable_incomplete()->set_cause("killed");
+  set_final_partial_scores(last, row);
+  EXPECT_FALSE(row.partial().tasks(0).has_incomplete());
+  EXPECT_TRUE(row.partial().tasks(1).has_incomplete());
+}
+
 TEST(PartialScores, KeepsItsOrderAndLosesOnlyUncertainScores) {
   pb::JobRow row;
   for (const char* task : {"a", "b", "c"}) row.mutable_request()->add_tasks(task);
