@@ -282,7 +282,8 @@ void Job::run(Instant now, Effects& effects) {
     leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
   give_up_if(failing_.settle_what_waited(now, effects), effects);
-  if (classes_.is_asking() || classes_.is_lost()) item_failures_.excuse(now);
+  const bool may_add_class = items_.rules().classes.size() < Items::kMostClasses;
+  if (may_add_class && (classes_.is_asking() || classes_.is_lost())) item_failures_.excuse(now);
   item_failures_.watch(now, effects);
   standings_.send_due(now, effects);
 }

@@ -32,9 +32,8 @@ Speeds speeds_here(const Situation& s) {
 // come again. Empty: there is none.
 std::string fastest_class(const Situation& s) {
   Speeds speeds = speeds_here(s);
-  for (uint32_t i : s.items.demand().wanting()) {
+  for (uint32_t i : s.items.demand().tried_without_candidate()) {
     if (!speeds.empty() && !s.machines.lent().empty()) break;
-    if (!s.items[i].votes.lacks_candidate()) continue;
     for (const Vote& vote : s.items[i].votes.all()) {
       // A vote of an earlier run does not choose the first class: its machine may be gone.
       if (!vote.is_reused || !s.items.rules().classes.empty()) speeds[vote.numeric_class] += 1;
