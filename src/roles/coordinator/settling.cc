@@ -310,7 +310,7 @@ void Settling::recount_all(Instant now, Effects& effects) {
 }
 
 void Settling::look_again_at_disputes() {
-  for (uint32_t i : parts_.items.demand().wanting()) {
+  for (uint32_t i : parts_.items.demand().by_lot()) {
     if (parts_.items[i].votes.disputed()) disputes_to_recount_.insert(i);
   }
 }

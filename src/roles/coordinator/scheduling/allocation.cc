@@ -149,8 +149,16 @@ void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
 }
 
 void Allocator::offer_range(Position from, Position to, Scope scope, LeaseDraft& draft) const {
-  for (; from != to && !draft.is_full(); ++from)
-    offer(situation_.items.at_position(*from), scope, draft);
+  const std::set<uint32_t>& begun = situation_.items.demand().begun_positions();
+  while (from != to && !draft.is_full()) {
+    const Item& item = situation_.items.at_position(*from++);
+    offer(item, scope, draft);
+    if (!draft.takes_only_begun() || draft.contains(item)) continue;
+    // A machine with a full batch still looks for checks, in every round.
+    const auto next = begun.upper_bound(item.position);
+    if (next == begun.end() || (to != open().end() && *next >= *to)) return;
+    from = open().lower_bound(*next);
+  }
 }
 
 void Allocator::offer_from(uint32_t position, Scope scope, LeaseDraft& draft) const {

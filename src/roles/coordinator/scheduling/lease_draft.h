@@ -23,6 +23,10 @@ class LeaseDraft {
 
   // Whether the item is of the lease's kind, and the machine's batch has room for a lengthy one.
   [[nodiscard]] bool takes(const Item& item) const;
+  // Whether takes() is false for every item that has not begun, apart from the next sample.
+  [[nodiscard]] bool takes_only_begun() const {
+    return (joins_batch_ || lease_.is_lengthy()) && !batch_.has_room_for_new_text();
+  }
   // Returns false, from then on, if the item does not fit. The first item always fits.
   bool add(const Item& item);
 

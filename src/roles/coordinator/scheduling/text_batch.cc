@@ -24,8 +24,10 @@ TextBatch::TextBatch(const Situation& s, const Pace& pace, const std::string& ma
 
 bool TextBatch::has_room(const Item& item, bool is_cached) const {
   // Other texts may have taken a text's place while its previous segment was checked.
-  const size_t limit = is_cached ? capacity_ + capacity_ / 2 : share_;
-  const size_t kind = kind_of(item);
+  return is_below(kind_of(item), is_cached ? capacity_ + capacity_ / 2 : share_);
+}
+
+bool TextBatch::is_below(size_t kind, size_t limit) const {
   return added_[kind] < limit && held_[kind] + added_[kind] < limit * engines_;
 }
 

@@ -19,11 +19,13 @@ class TextBatch {
 
   // An item whose prompt or earlier segments the machine has cached may exceed its share.
   [[nodiscard]] bool has_room(const Item& item, bool is_cached) const;
+  [[nodiscard]] bool has_room_for_new_text() const { return is_below(0, share_); }
   // Adds it to the new lease, which one engine will compute.
   void add(const Item& item) { ++added_[kind_of(item)]; }
 
  private:
   static size_t kind_of(const Item& item) { return item.votes.size() == 0 ? 0 : 1; }
+  [[nodiscard]] bool is_below(size_t kind, size_t limit) const;
 
   std::array<size_t, 2> held_{}, added_{};  // Texts and checks.
   size_t share_ = 1, capacity_ = 1;         // Of one engine.

@@ -9,6 +9,10 @@ void put(ItemIndices& items, uint32_t index, bool in) {
   in ? void(items.insert(index)) : void(items.erase(index));
 }
 
+bool has_begun(const Item& item) {
+  return item.is_lengthy && (item.votes.size() > 0 || item.segment > 0);
+}
+
 }  // namespace
 
 size_t VoteDemand::needed(const Item& item, size_t enough) const {
@@ -23,6 +27,7 @@ void VoteDemand::refresh(Item& item) {
   const bool provisional = item.is_open() && enough < redundancy_ && item.votes.wanted(enough) == 0;
   // A settled segment shares its position with the open one, and must not remove it.
   if (wants != item.needed) put(positions_, item.position, wants > 0);
+  if (wants > 0 || item.needed > 0) put(begun_, item.position, wants > 0 && has_begun(item));
   votes_wanted_ += wants - item.needed;
   provisional_ += (provisional ? 1 : 0) - (item.provisional ? 1 : 0);
   item.needed = wants;
@@ -44,6 +49,7 @@ void VoteDemand::check(const std::vector<Item>& items) const {
   VoteDemand fresh(redundancy_, enough_);
   for (const Item& item : items) {
     MUSTER_CHECK(positions_.contains(item.position) == (item.needed > 0));
+    MUSTER_CHECK(begun_.contains(item.position) == (item.needed > 0 && has_begun(item)));
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
     MUSTER_CHECK(!item.provisional || (item.is_open() && item.needed == 0));
     fresh.votes_wanted_ += item.needed;

@@ -33,6 +33,8 @@ class VoteDemand {
   // The items that need votes, by index and by Item::position.
   [[nodiscard]] const ItemIndices& wanting() const { return wanting_; }
   [[nodiscard]] const std::set<uint32_t>& wanting_positions() const { return positions_; }
+  // Those of the positions whose item is lengthy, and has a vote or an earlier segment.
+  [[nodiscard]] const std::set<uint32_t>& begun_positions() const { return begun_; }
   // Subsets of wanting(): Item::needs_lot(); later segments; tried, but no answer can give a value.
   [[nodiscard]] const ItemIndices& by_lot() const { return by_lot_; }
   [[nodiscard]] const ItemIndices& continued() const { return continued_; }
@@ -54,7 +56,7 @@ class VoteDemand {
   size_t redundancy_;
   Enough enough_;
   ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_;
-  std::set<uint32_t> positions_;
+  std::set<uint32_t> positions_, begun_;
   size_t votes_wanted_ = 0, provisional_ = 0;
   uint64_t changes_ = 0;
 };
