@@ -40,12 +40,13 @@ class Reuse(test_cases.HubPoolTest):
         self.assertEqual(self.job(first, "lab/tiny", 5)[0], 5, "no machine is needed for known answers")
 
     def test_an_answer_with_one_vote_is_its_researchers_first_vote(self):
-        self.start_hub_pool()
+        self.start_pool([["--role", "storage"], ["--role", "compute"]], env=self.env)  # No idle machine copies a lease.
         first, second = self.researcher("first"), self.researcher("second")
         self.job(first, "lab/tiny", 2, "--redundancy", "1")
         self.assertEqual(self.job(second, "lab/tiny", 1, "--redundancy", "1")[0], 0)
         reused, accuracy = self.job(first, "lab/tiny", 3, "--redundancy", "1")
         self.assertEqual(reused, 2)
+        self.start("worker", "--role", "compute", env=self.env).wait_for("connected to the server")
         self.assertEqual(self.job(first, "lab/tiny", 3, "--redundancy", "2"), (0, accuracy))
         with contextlib.closing(sqlite3.connect(Path(self.server.state, "server.db"))) as database:
             computed = database.execute("SELECT SUM(items) FROM machine_shares GROUP BY job ORDER BY MIN(at_ms)")
