@@ -154,7 +154,8 @@ void Allocator::offer_range(Position from, Position to, Scope scope, LeaseDraft&
     const Item& item = situation_.items.at_position(*from++);
     offer(item, scope, draft);
     if (!draft.takes_only_begun() || draft.contains(item)) continue;
-    // A machine with a full batch still looks for checks, in every round.
+    // A machine with a full batch still looks for checks, unless it has no room for those either.
+    if (item.is_lengthy && item.votes.size() > 0 && !draft.takes(item)) return;
     const auto next = begun.upper_bound(item.position);
     if (next == begun.end() || (to != open().end() && *next >= *to)) return;
     from = open().lower_bound(*next);
