@@ -124,6 +124,7 @@ def reference(model, tasks, data, cache, manager=None, **arguments):
         mock.patch.object(nltk.data, "path", [str(data)]),
         mock.patch.object(evaluate, "load", lambda _: _PlainCodeEval()),
         mock.patch("lm_eval.evaluator.add_env_info"),  # It takes seconds.
+        mock.patch("signal.alarm"),  # On a busy machine, the math tasks would count a slow comparison as wrong.
     ):
         return lm_eval.simple_evaluate(
             model, tasks=tasks, task_manager=manager or _manager(), confirm_run_unsafe_code=True, **arguments
