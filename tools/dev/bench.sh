@@ -44,7 +44,7 @@ cmd_bench() {
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
     engine) setup_tests; setup_transformers transformers,test; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
-    large) setup_tests; setup_transformers transformers,test; measure $transformers full_size "$@" ;;
+    large) setup_tests; setup_transformers transformers,test; measure $transformers full_size.cases "$@" ;;
     machines) measure python3 machines "$@" ;;
     native_memory) setup_models; debian time; measure python3 native_memory "$@" ;;
     parity)
