@@ -407,7 +407,7 @@ TEST(Report, OptionalFieldsHaveDefaults) {
 
 TEST(Report, AnythingElseIsRefused) {
   const std::pair<std::string, const char*> cases[] = {
-      {R"({"metrics": []})", "1 to 4096"},
+      {R"({"metrics": []})", "1 to 32768"},
       {R"({"results": {}})", "'results' is not known"},
       {R"({"metrics": [{"task": "t", "metric": "m", "value": "1"}]})", "metric 1: value"},
       {R"({"metrics": [{"task": "t", "metric": "m", "value": 1e999}]})", "JSON"},
