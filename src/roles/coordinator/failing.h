@@ -35,7 +35,7 @@ class Failing {
         settling_(settling),
         classes_(classes) {}
 
-  // The machine says that the model cannot work, whoever tries.
+  // Records a machine's report that the model would fail on every machine.
   [[nodiscard]] std::optional<Error> object(const std::string& machine, const Error& error);
   // The model is a directory that nothing will deliver. If no machine has it, the job fails after
   // kMissingDirectoryWait instead of the quorum wait.

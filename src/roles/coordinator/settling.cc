@@ -346,7 +346,7 @@ void Settling::judge(Instant now, const Item& item, const Vote& vote, Effects& e
 }
 
 void Settling::credit(const Item& item, const Vote& vote) {
-  // Whoever may see an earlier run can read its log-likelihoods.
+  // Any user with access to an earlier run can read its log-likelihoods.
   const bool was_shown =
       !item.generates() && std::ranges::any_of(item.votes.all(), &Vote::is_reused);
   // A storage node could have copied a plain answer, unless it answered first.

@@ -108,7 +108,7 @@ TEST_F(SupervisingTest, WhoFailsTwiceOnAnItemAloneIsExcludedFromIt) {
   EXPECT_FALSE(items[0].excludes("a1")) << "in a list it may have been another item";
   fails("a1", hold("a1", {0}), 0);
   EXPECT_TRUE(items[0].excludes("a1"));
-  EXPECT_NE(item_failures.waiting_reason(), "") << "whoever could try it is looked for";
+  EXPECT_NE(item_failures.waiting_reason(), "") << "the job waits for another machine";
 }
 
 TEST_F(SupervisingTest, TwoMachinesThatBlameTheItemFailItWithoutAPause) {

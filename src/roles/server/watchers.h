@@ -21,7 +21,7 @@ class Watchers {
   // applies once to the owner and operators, and once to all others.
   static constexpr size_t kMaxOfWideJob = 32;
   [[nodiscard]] bool has_room_at(const pb::JobRow& row, const wire::JobViewer& viewer) const;
-  // `token`: the id of the one that let him in. `takes_changes` is as in pb::Watch.
+  // `token` is the id of the client's token. `takes_changes` is as in pb::Watch.
   void add(const std::string& job, const std::string& client, const std::string& token = "",
            const wire::JobViewer& viewer = {}, bool takes_changes = false) {
     by_job_[job].clients.emplace(client, Watcher{token, viewer, takes_changes});

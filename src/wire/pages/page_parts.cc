@@ -92,7 +92,7 @@ Status read_parts(const pb::PageRef& ref, const PageReader& read, google::protob
     MUSTER_TRY(const std::string part, unpack_page(parts[i], packed));
     bytes += part;
   }
-  // Several parts may hold more text than one, but no more values.
+  // Splitting a page raises its size limit, but not its limit on the number of values.
   if (parts.size() > 1 && count_page_values(bytes, *out.GetDescriptor()) > kMostPageBytes) {
     return fail(malformed);
   }
