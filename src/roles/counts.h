@@ -36,6 +36,12 @@ struct Gauges {
   uint64_t wanted_workers = 0;  // Of the server; see server/lending/demand.h.
   bool is_busy = false;  // Of a worker: it has items to score, or is loading its job's model.
   uint64_t answers = 0;  // Of a worker, since it started.
+  // Of a worker: as in pb::EngineLoad, and how many texts the batches of its engines can hold.
+  uint64_t generated_tokens = 0, running_texts = 0, max_texts = 0;
+  // Of the server: the sums of pb::Activity over the live jobs, and those jobs by phase.
+  double pool_tokens_per_second = 0;
+  uint64_t pool_running_texts = 0, pool_max_texts = 0;
+  std::map<std::string, uint64_t> job_phases;
 };
 
 }  // namespace muster::roles

@@ -171,9 +171,11 @@ struct ModelLoaded {
   uint32_t engines = 1;    // As in pb::Ready.
   std::string fallback{};  // As in pb::Ready.
   bool depends_on_generation = false;  // Jobs with and without generation get different engines.
+  pb::TextCapacity capacity{};         // Of each engine. Without texts: unknown.
 };
 struct Scoring {  // A ScoreItem is under way and has moved on.
   uint64_t id = 0;
+  pb::EngineLoad load{};
 };
 struct Scores {
   std::vector<pb::Response> responses;  // One per request.
