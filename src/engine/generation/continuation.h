@@ -41,6 +41,9 @@ class Continuation {
   [[nodiscard]] std::span<const TokenId> given() const { return std::span(tokens_).first(given_); }
   // How many positions the next step predicts.
   [[nodiscard]] size_t outputs() const { return steps_.size() - done_; }
+  [[nodiscard]] bool has_drafts() const { return !drafts_.empty(); }
+  // Whether the next step checks a draft, rather than generates a token.
+  [[nodiscard]] bool checks_draft() const { return draft_ < drafts_.size(); }
   [[nodiscard]] size_t max_new_tokens() const { return stop_rule_.max_new_tokens(); }
 
  private:
@@ -49,7 +52,6 @@ class Continuation {
     double slack = 0;  // In tolerances. Infinite also if the prediction is not finite.
     double log_probability = 0;
   };
-  [[nodiscard]] bool checks_draft() const { return draft_ < drafts_.size(); }
   void start_draft(size_t first);
   void restart(std::vector<Step> kept);
   void plan_step();

@@ -1,5 +1,7 @@
 #include "engine/generation/generator.h"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 #include "engine/scoring/checked_predictions.h"
@@ -8,12 +10,14 @@
 namespace muster::engine {
 
 void Generator::add(RequestId id, Continuation continuation) {
-  waiting_.push_back({id, std::move(continuation)});
+  std::deque<Row>& queue = continuation.has_drafts() ? checks_ : texts_;
+  queue.push_back({id, std::move(continuation)});
 }
 
 void Generator::withdraw(int64_t item) {
   const auto is_withdrawn = [&](const Row& row) { return row.id.item == item; };
-  std::erase_if(waiting_, is_withdrawn);
+  std::erase_if(checks_, is_withdrawn);
+  std::erase_if(texts_, is_withdrawn);
   std::erase_if(running_, is_withdrawn);
 }
 
@@ -24,6 +28,7 @@ std::vector<Generator::Finished> Generator::step(const std::function<void(int64_
   std::vector<Row> rest;
   for (size_t index = 0; index < running_.size(); ++index) {
     Row& row = running_[index];
+    if (statuses[index] && !row.continuation.checks_draft()) ++generated_tokens_;
     if (!statuses[index]) {
       finished.push_back({row.id, fail(statuses[index].error())});
     } else if (auto outcome = row.continuation.end_step()) {
@@ -36,30 +41,52 @@ std::vector<Generator::Finished> Generator::step(const std::function<void(int64_
   return finished;
 }
 
-// A step takes about one batch of new tokens, so that the caller regains control in time. Counting
-// only what a row shares with its predecessor never underestimates the cache that is needed.
-void Generator::admit() {
-  if (waiting_.empty()) return;
-  const auto shared_with_previous = [&](size_t index, const Continuation& next) {
-    return index == 0 ? 0 : common_prefix(running_[index - 1].continuation.given(), next.given());
-  };
-  size_t reserved = 0, new_tokens = 0;
-  for (size_t index = 0; index < running_.size(); ++index) {
-    const Continuation& row = running_[index].continuation;
-    reserved += row.given().size() + row.max_new_tokens() - shared_with_previous(index, row);
-    new_tokens += row.outputs();
+// The running rows' tokens once they are complete. In lexicographic order, a row shares the most
+// with its predecessor.
+size_t Generator::reserved_tokens() const {
+  std::vector<std::span<const TokenId>> prompts;
+  size_t tokens = 0;
+  for (const Row& row : running_) {
+    prompts.push_back(row.continuation.given());
+    tokens += prompts.back().size() + row.continuation.max_new_tokens();
   }
-  while (!waiting_.empty()) {
-    const Continuation& next = waiting_.front().continuation;
-    const size_t shared = shared_with_previous(running_.size(), next);
-    reserved += next.given().size() + next.max_new_tokens() - shared;
+  std::ranges::sort(prompts, std::ranges::lexicographical_compare);
+  for (size_t i = 1; i < prompts.size(); ++i) tokens -= common_prefix(prompts[i - 1], prompts[i]);
+  return tokens;
+}
+
+size_t Generator::shared_with_running(const Continuation& next) const {
+  size_t shared = 0;
+  for (const Row& row : running_) {
+    shared = std::max(shared, common_prefix(row.continuation.given(), next.given()));
+  }
+  return shared;
+}
+
+// A step takes about one batch of new tokens, so that the caller regains control in time.
+void Generator::admit() {
+  int64_t texts = 0;
+  size_t new_tokens = 0;
+  for (const Row& row : running_) {
+    texts += row.continuation.has_drafts() ? 0 : 1;
+    new_tokens += row.continuation.outputs();
+  }
+  const auto has_candidate = [&] {
+    return !checks_.empty() || (!texts_.empty() && texts < max_texts_);
+  };
+  if (!has_candidate()) return;
+  for (size_t reserved = reserved_tokens(); has_candidate();) {
+    std::deque<Row>& queue = checks_.empty() ? texts_ : checks_;
+    const Continuation& next = queue.front().continuation;
+    const size_t unshared = next.given().size() - shared_with_running(next);
+    reserved += unshared + next.max_new_tokens();
     const bool has_room = static_cast<int64_t>(new_tokens) < decoder_->efficient_batch_tokens() &&
-                          decoder_->cache_holds(static_cast<int64_t>(running_.size() + 1),
-                                                static_cast<int64_t>(reserved));
+                          decoder_->cache_holds(running() + 1, static_cast<int64_t>(reserved));
     if (!has_room && !running_.empty()) return;
-    new_tokens += next.given().size() + next.outputs() - shared;
-    running_.push_back(std::move(waiting_.front()));
-    waiting_.pop_front();
+    new_tokens += unshared + next.outputs();
+    texts += next.has_drafts() ? 0 : 1;
+    running_.push_back(std::move(queue.front()));
+    queue.pop_front();
   }
 }
 

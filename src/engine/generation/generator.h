@@ -18,7 +18,8 @@ struct RequestId {
 };
 
 // Continuous batching: each step advances all running continuations in one call of the model.
-// Waiting ones join in order as soon as the KV cache has room for them.
+// Waiting ones join in order as soon as the KV cache has room for them. Checks, which are those
+// with drafts, join ahead of new texts and do not count towards `max_texts`.
 class Generator {
  public:
   struct Finished {
@@ -26,11 +27,15 @@ class Generator {
     Result<Generation> outcome;
   };
 
-  explicit Generator(Decoder& decoder) : decoder_(&decoder) {}
+  Generator(Decoder& decoder, int64_t max_texts) : decoder_(&decoder), max_texts_(max_texts) {}
 
   void add(RequestId id, Continuation continuation);
   void withdraw(int64_t item);
-  [[nodiscard]] bool has_work() const { return !running_.empty() || !waiting_.empty(); }
+  [[nodiscard]] bool has_work() const { return !running_.empty() || has_waiting(); }
+  // Texts and checks. It does not change while a step calls `progress`.
+  [[nodiscard]] int64_t running() const { return std::ssize(running_); }
+  // The tokens of drafts do not count.
+  [[nodiscard]] int64_t generated_tokens() const { return generated_tokens_; }
 
   // `progress` receives the item of a running continuation.
   std::vector<Finished> step(const std::function<void(int64_t item)>& progress);
@@ -40,12 +45,16 @@ class Generator {
     RequestId id;
     Continuation continuation;
   };
+  [[nodiscard]] bool has_waiting() const { return !checks_.empty() || !texts_.empty(); }
+  [[nodiscard]] size_t reserved_tokens() const;
+  [[nodiscard]] size_t shared_with_running(const Continuation& next) const;
   void admit();
   // The status of each running row.
   std::vector<Status> predict(const std::function<void()>& progress);
 
   Decoder* decoder_;
-  std::deque<Row> waiting_;
+  int64_t max_texts_, generated_tokens_ = 0;
+  std::deque<Row> checks_, texts_;  // Those that wait.
   std::vector<Row> running_;
 };
 

@@ -75,6 +75,12 @@ bool Decoder::cache_holds(int64_t sequences, int64_t tokens) const {
   return state_->network->cache().holds(sequences, tokens);
 }
 
+int64_t Decoder::cache_tokens() const { return state_->network->cache().max_tokens(); }
+
+void Decoder::limit_cache(int64_t tokens) { state_->network->cache().limit_tokens(tokens); }
+
+int64_t Decoder::efficient_texts() const { return state_->network->efficient_texts(); }
+
 int64_t Decoder::efficient_batch_tokens() const {
   return state_->network->efficient_batch_tokens();
 }

@@ -49,6 +49,13 @@ class Decoder {
   void clear_cache();
   // Whether sequences with so many distinct tokens in all stay in the cache from call to call.
   [[nodiscard]] bool cache_holds(int64_t sequences, int64_t tokens) const;
+  // How many distinct tokens the cache holds.
+  [[nodiscard]] int64_t cache_tokens() const;
+  // Lowers that number. The cache then reuses its memory, which is cheaper than new pages.
+  void limit_cache(int64_t tokens);
+  // How many texts to generate at once on the current threads, from 1 to 1,024. More would make a
+  // step longer and a token hardly cheaper.
+  [[nodiscard]] int64_t efficient_texts() const;
   // About how many new tokens a call needs to run at full speed on the current threads.
   [[nodiscard]] int64_t efficient_batch_tokens() const;
   // How many tokens went through the layers since loading.

@@ -91,6 +91,20 @@ int64_t Network::efficient_batch_tokens() const {
   return divide_up(blocks * usable_runners(0) * max_block_rows_ * 3, 4);
 }
 
+int64_t Network::efficient_texts() const {
+  // What a slow core computes in half a second: 2 GHz with two FMA units of eight lanes.
+  constexpr int64_t kStepMultiplyAdds = 16'000'000'000;
+  // With so many, reading the weights and waiting for other threads are a small part of a step.
+  constexpr int64_t kTextsPerThread = kMinBlockRows / 2;
+  constexpr int64_t kMaxTexts = 1024, kShortTextTokens = 128;
+  const int64_t in_time = kStepMultiplyAdds * compute_.pool.threads() / compute_.spec.parameters();
+  // Up to kFewRows texts take about as long as reading the weights for one.
+  int64_t texts = std::clamp(in_time / kLanes * kLanes, kFewRows,
+                             std::min(kMaxTexts, kTextsPerThread * compute_.pool.threads()));
+  while (texts > 1 && !cache_.holds(texts, texts * kShortTextTokens)) --texts;
+  return texts;
+}
+
 void Network::report_progress() {
   if (!observer_->progress) return;
   const std::unique_lock lock(reporting_, std::try_to_lock);

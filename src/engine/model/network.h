@@ -30,6 +30,7 @@ class Network {
 
   [[nodiscard]] PrefixCache& cache() { return cache_; }
   [[nodiscard]] int64_t efficient_batch_tokens() const;
+  [[nodiscard]] int64_t efficient_texts() const;
   [[nodiscard]] int64_t computed_tokens() const { return computed_tokens_; }
 
  private:

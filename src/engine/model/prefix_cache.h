@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -30,6 +31,8 @@ class PrefixCache {
   // The size at which a cache holds one sequence of so many tokens.
   static int64_t bytes_for(const CacheLayout& layout, int64_t tokens);
   [[nodiscard]] bool holds(int64_t sequences, int64_t tokens) const;
+  [[nodiscard]] int64_t max_tokens() const { return max_tokens_; }
+  void limit_tokens(int64_t tokens) { max_tokens_ = std::min(max_tokens_, tokens); }
 
   // Between batches: makes the cached beginning of `tokens` the most recently used.
   void refresh(std::span<const TokenId> tokens, bool is_long);

@@ -35,7 +35,7 @@ GenerateRequest sampling(std::string context, int64_t tokens) {
 
 // By item: the responses as JSON text, which keeps all bits, or the failure.
 std::map<int64_t, std::string> answers(LoadedModel& model, std::vector<Item> items) {
-  Scheduler scheduler(model, {.tolerance = 1e-4});
+  Scheduler scheduler(model, {.tolerance = 1e-4}, 8);
   scheduler.add(std::move(items));
   std::map<int64_t, std::string> texts;
   while (scheduler.has_work()) {
@@ -80,7 +80,7 @@ TEST(Scheduler, AnAnswerDependsOnlyOnItsItem) {
 
 TEST(Scheduler, ScoresBesideGenerationsAndDropsWithdrawnItems) {
   LoadedModel model = load_model(kModel, 0).value();
-  Scheduler scheduler(model, {.tolerance = 1e-4});
+  Scheduler scheduler(model, {.tolerance = 1e-4}, 8);
   std::vector<int64_t> finished, reported;
   const auto step = [&] {
     for (const Answer& answer : scheduler.step([&](int64_t item) { reported.push_back(item); })) {
@@ -99,6 +99,55 @@ TEST(Scheduler, ScoresBesideGenerationsAndDropsWithdrawnItems) {
   while (scheduler.has_work()) step();
   EXPECT_THAT(finished, ElementsAre(3, 2));
   EXPECT_EQ(model.decoder.computed_tokens() - computed, 2);
+}
+
+// The items that finish in each step, until none is left.
+std::vector<std::vector<int64_t>> finished_by_step(Scheduler& scheduler) {
+  std::vector<std::vector<int64_t>> steps;
+  while (scheduler.has_work()) {
+    steps.emplace_back();
+    for (const Answer& answer : scheduler.step([](int64_t) {})) steps.back().push_back(answer.item);
+  }
+  return steps;
+}
+
+TEST(Scheduler, TextsWaitInOrderAndChecksPassThem) {
+  LoadedModel model = load_model(kModel, 0).value();
+  Scheduler scheduler(model, {.tolerance = 1e-4}, 2);
+  GenerateRequest check = sampling("e", 1);
+  scheduler.add({{0, {check}}});
+  const std::vector<Answer> first = scheduler.step([](int64_t) {});
+  check.drafts = {{std::get<Generation>(first.at(0).responses->at(0)).tokens, ""}};
+
+  scheduler.add({{1, {sampling("d", 2)}}, {2, {sampling("c", 4)}}, {3, {sampling("b", 1)}}});
+  scheduler.add({{4, {sampling("a", 1)}}, {5, {sampling("a", 1)}}, {6, {check}}});
+  int64_t running = 0;
+  const auto answers = scheduler.step([&](int64_t) { running = scheduler.generator().running(); });
+  EXPECT_EQ(running, 3);
+  EXPECT_EQ(answers.at(0).item, 6);
+  EXPECT_EQ(scheduler.generator().running(), 2);
+  scheduler.withdraw(4);
+  EXPECT_THAT(finished_by_step(scheduler),
+              ElementsAre(ElementsAre(1), ElementsAre(3), ElementsAre(2, 5)));
+  EXPECT_EQ(scheduler.generator().generated_tokens(), 1 + 2 + 4 + 1 + 1);
+}
+
+TEST(Scheduler, SamplesShareTheirPromptInAnyOrder) {
+  const DecoderSpec spec = read_decoder_spec(kModel).value();
+  LoadedModel model = load_model(kModel, cache_bytes_for(spec, 100)).value();
+  EXPECT_EQ(model.decoder.cache_tokens(), 100);
+  Scheduler scheduler(model, {.tolerance = 1e-4}, 8);
+  for (int id = 0; id < 6; ++id) scheduler.add({{id, {sampling(words(40, id % 2), 2)}}});
+  EXPECT_THAT(finished_by_step(scheduler), ElementsAre(ElementsAre(), ::testing::SizeIs(6)));
+}
+
+TEST(LoadedModel, ThreadsAndTheCacheBoundTheBatchOfTexts) {
+  LoadedModel model = load_model(kModel, 0).value();
+  const int64_t alone = model.decoder.efficient_texts();
+  model.decoder.set_threads(2);
+  EXPECT_GT(model.decoder.efficient_texts(), alone);
+  const LoadedModel cramped = load_model(kModel, cache_bytes_for(model.decoder.spec(), 64)).value();
+  EXPECT_EQ(cramped.decoder.efficient_texts(), 1);
 }
 
 TEST(LoadedModel, TheDigestCoversTheWeights) {

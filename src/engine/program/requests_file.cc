@@ -51,7 +51,7 @@ Result<std::vector<Item>> read_score_requests(const Path& path) {
 }
 
 Result<std::vector<Item>> read_generate_requests(const Path& path, const GenerationConfig& config) {
-  return read_requests(path, [&](const Json& line) -> Result<Request> {
+  auto items = read_requests(path, [&](const Json& line) -> Result<Request> {
     MUSTER_TRY(GenerateRequest request, parse_generate_request(line));
     if (!line.contains("end_tokens")) request.end_tokens = config.end_tokens;
     if (!line.contains("repetition_penalty")) {
@@ -59,13 +59,25 @@ Result<std::vector<Item>> read_generate_requests(const Path& path, const Generat
     }
     return request;
   });
+  // Texts start in the order of their items, and those that run together share their prefixes.
+  const auto context = [](const Item& item) -> const std::string& {
+    return std::get<GenerateRequest>(item.requests.front()).context;
+  };
+  if (items) std::ranges::stable_sort(*items, {}, context);
+  return items;
 }
 
 Status answer_requests(LoadedModel& model, std::vector<Item> items, const CommandLine& command) {
   const size_t total = items.size();
-  Scheduler scheduler(model, {});
-  scheduler.add(std::move(items));
   CoreShare share(command.threads);
+  model.decoder.set_threads(share.begin());
+  if (command.what == CommandLine::What::kScore) {
+    // All requests are sorted together, so a prefix that the next batch lacks will not come again.
+    model.decoder.limit_cache(2 * model.decoder.efficient_batch_tokens() +
+                              model.decoder.spec().max_positions);
+  }
+  Scheduler scheduler(model, {}, model.decoder.efficient_texts());
+  scheduler.add(std::move(items));
   std::map<int64_t, std::string> lines;
   size_t cut = 0;
   while (scheduler.has_work()) {

@@ -29,7 +29,9 @@ SortKey texts_of(const Request& request) {
 }
 
 SortKey sort_key(const Item& item) {
-  return item.requests.empty() ? SortKey() : texts_of(item.requests.front());
+  const bool keeps_order =
+      item.requests.empty() || std::holds_alternative<GenerateRequest>(item.requests.front());
+  return keeps_order ? SortKey() : texts_of(item.requests.front());
 }
 
 // Tokenizing megabytes as one word takes longer than a lease may be silent. The reports end after
@@ -51,12 +53,12 @@ Status encode_with_progress(const Request& request, const std::function<Status()
 
 }  // namespace
 
-Scheduler::Scheduler(LoadedModel& model, Precision precision)
+Scheduler::Scheduler(LoadedModel& model, Precision precision, int64_t max_texts)
     : model_(&model),
       precision_(std::move(precision)),
       encoder_(model.tokenizer, model.decoder.spec().max_positions,
                model.decoder.spec().vocabulary),
-      generator_(model.decoder) {}
+      generator_(model.decoder, max_texts) {}
 
 void Scheduler::add(std::vector<Item> items) {
   std::stable_sort(items.begin(), items.end(),

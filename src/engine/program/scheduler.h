@@ -32,14 +32,17 @@ class Scheduler {
  public:
   using Progress = std::function<void(int64_t item)>;
 
-  // `precision` applies to drafts. The model must outlive the scheduler.
-  Scheduler(LoadedModel& model, Precision precision);
+  // `precision` applies to drafts. At most `max_texts` texts are generated at once. The model must
+  // outlive the scheduler.
+  Scheduler(LoadedModel& model, Precision precision, int64_t max_texts);
 
-  // The items go behind earlier ones, in an order that makes common prefixes adjacent. Their ids
-  // must differ from each other and from those of unanswered items.
+  // The items go behind earlier ones. Those that generate keep their order, and the others are
+  // sorted to make common prefixes adjacent. Their ids must differ from each other and from those
+  // of unanswered items.
   void add(std::vector<Item> items);
   void withdraw(int64_t item);
   [[nodiscard]] bool has_work() const { return !waiting_.empty() || !open_.empty(); }
+  [[nodiscard]] const Generator& generator() const { return generator_; }
 
   // Scores one batch and advances the generations by one step. Returns the items that finished.
   // `progress` is called very often, by one thread at a time.

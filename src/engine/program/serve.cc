@@ -120,7 +120,9 @@ class Session {
     const double tolerance =
         model_tolerance(*model_, get_string(message, "dtype").value_or("float32"));
     tokens_at_load_ = model_->decoder.computed_tokens();
-    scheduler_ = std::make_unique<Scheduler>(*model_, Precision{tolerance, check.numeric_class});
+    const int64_t max_texts = model_->decoder.efficient_texts();
+    scheduler_ =
+        std::make_unique<Scheduler>(*model_, Precision{tolerance, check.numeric_class}, max_texts);
     return Json{{"type", "ready"},
                 {"id", id},
                 {"engine", "native"},
@@ -131,6 +133,8 @@ class Session {
                 {"kinds", request_kinds(model_->tokenizer)},
                 {"parameters", model_->decoder.spec().parameters()},
                 {"memory_bytes", model_->memory_bytes},
+                {"max_texts", max_texts},
+                {"cache_tokens", model_->decoder.cache_tokens()},
                 {"tolerance", tolerance},
                 {"note", model_->note}};
   }
@@ -165,12 +169,19 @@ class Session {
     }
     Json results = Json::array();
     for (const Response& response : *answer.responses) results.push_back(to_protocol(response));
-    return Json{{"type", "scores"},
-                {"id", answer.item},
-                {"model_digest", digest_},
-                {"results", std::move(results)},
-                {"cut_to", answer.is_cut ? model_->decoder.spec().max_positions : 0},
-                {"computed_tokens", model_->decoder.computed_tokens() - tokens_at_load_}};
+    return with_load(
+        Json{{"type", "scores"},
+             {"id", answer.item},
+             {"model_digest", digest_},
+             {"results", std::move(results)},
+             {"cut_to", answer.is_cut ? model_->decoder.spec().max_positions : 0},
+             {"computed_tokens", model_->decoder.computed_tokens() - tokens_at_load_}});
+  }
+
+  [[nodiscard]] Json with_load(Json message) const {
+    message["running_texts"] = scheduler_->generator().running();
+    message["generated_tokens"] = scheduler_->generator().generated_tokens();
+    return message;
   }
 
   void report_progress(int64_t id) {
@@ -178,7 +189,7 @@ class Session {
     if (now - reported_ < kProgressEvery) return;
     reported_ = now;
     // A worker that is gone is noticed at the next read.
-    (void)write_frame(fd_, Json{{"type", "progress"}, {"id", id}});
+    (void)write_frame(fd_, with_load(Json{{"type", "progress"}, {"id", id}}));
   }
 
   int fd_;
