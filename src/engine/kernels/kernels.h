@@ -32,7 +32,8 @@ struct Product {
 };
 
 // A Product for one panel that reads the weights where they are stored. Input k of a row is
-// in[k * in_step + row], and its result o is out[o * out_step + row * out_row_step].
+// in[k * in_step + row], and its result o is out[o * out_step + row * out_row_step]. With more
+// than kFewRows rows, `in` and `out` must be panels, and all their lanes may be written.
 struct StreamedProduct {
   CachedVectors weights;  // Aligned to their elements.
   int64_t upcoming;       // weights.tokens has so many further entries, to prefetch.

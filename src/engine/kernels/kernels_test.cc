@@ -136,7 +136,8 @@ class KernelTest : public testing::Test {
     in.resize(rows, depth);
     std::generate_n(in.panel(0), in.stride(), [&] { return random(); });
     const int64_t last = in.panels() - 1, used = rows - last * kLanes;
-    std::vector<float> out(outputs * used, 0.5F);
+    const int64_t step = used > kFewRows ? kLanes : used;
+    std::vector<float> out(outputs * step, 0.5F);
     kernels.stream({{addresses.data(), outputs, 0, depth},
                     0,
                     dtype,
@@ -144,7 +145,7 @@ class KernelTest : public testing::Test {
                     used,
                     in.step(),
                     out.data(),
-                    used,
+                    step,
                     1,
                     accumulate});
     for (int64_t n = 0; n < outputs * used; ++n) {
@@ -152,7 +153,7 @@ class KernelTest : public testing::Test {
       for (int64_t k = 0; k < depth; ++k) {
         sum = multiply_add(weights.at(n / used, k), in.row(n % used)[k * in.step()], sum);
       }
-      ASSERT_EQ(out[n], sum) << rows << " rows, depth " << depth;
+      ASSERT_EQ(out[n / used * step + n % used], sum) << rows << " rows, depth " << depth;
     }
   }
 

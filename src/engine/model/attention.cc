@@ -75,11 +75,21 @@ void attend_in_lanes(const Compute& compute, const TileView& view, const Number*
   kernels.mix(weights, view.lanes, view.values, mixed);
 }
 
+// The kernels prefetch only the vectors that follow the ones which they read.
+void prefetch_start(const CachedVectors& vectors) {
+  for (int64_t j = 0; j < std::min(kLanes, vectors.count); ++j) {
+    const auto* vector = reinterpret_cast<const float*>(vectors.tokens[j] + vectors.offset);
+    for (int64_t i = 0; i < vectors.size; i += kLanes) __builtin_prefetch(vector + i, 0, 2);
+  }
+}
+
 // For few queries. `queries` is [dimension][query], and `mixed` is [query][dimension].
 void attend_streamed(const Compute& compute, const TileView& view, const float* queries,
                      TileBuffers<float>& buffers, float* mixed, float* sums) {
   const int64_t lines = divide_up(view.keys.count, kLanes), stride = lines * kLanes;
   float* scores = buffers.scores.reserve(view.lanes * lines);
+  prefetch_start(view.keys);
+  prefetch_start(view.values);
   compute.kernels.stream({.weights = view.keys,
                           .upcoming = 0,
                           .dtype = Dtype::kFloat32,
@@ -137,18 +147,20 @@ void Attention::read_head(const Input& input, const Panels& from, const Linear& 
 void Attention::store(const Input& input) {
   project_heads(input.weights.key, input.weights.key_norm, input.x, projected_);
   compute_.project(input.weights.value, input.x, values_);
-  if (compute_.spec.float64_attention) {
-    store_rows<double>(input);
-  } else {
-    store_rows<float>(input);
-  }
+  compute_.pool.for_each_in_runs(input.x.panels(), [&](int64_t panel) {
+    if (compute_.spec.float64_attention) {
+      store_rows<double>(input, panel);
+    } else {
+      store_rows<float>(input, panel);
+    }
+  });
 }
 
 template <typename Number>
-void Attention::store_rows(const Input& input) {
+void Attention::store_rows(const Input& input, int64_t panel) {
   const int64_t size = compute_.spec.head_dim;
   for (int64_t head = 0; head < compute_.spec.kv_heads; ++head) {
-    for (int64_t r = 0; r < input.x.rows(); ++r) {
+    for (int64_t r = panel * kLanes; r < std::min(input.x.rows(), (panel + 1) * kLanes); ++r) {
       const Row& row = input.rows[r];
       if (!row.is_new) continue;
       char* token = input.paths.of(row)[row.position];

@@ -47,7 +47,7 @@ class Attention {
   void read_head(const Input& input, const Panels& from, const Linear& linear, int64_t row,
                  int64_t head, Number* out, int64_t stride) const;
   template <typename Number>
-  void store_rows(const Input& input);
+  void store_rows(const Input& input, int64_t panel);
   template <typename Number>
   void attend_tile(const Input& input, const Tile& tile, int64_t kv_head);
 

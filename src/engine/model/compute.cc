@@ -92,10 +92,12 @@ void stream_block(const Kernels& kernels, const Matrix& weight, const WeightBloc
 }
 
 // Calls task(first, count) for blocks of outputs. Streamed blocks are smaller, because the threads
-// meet after each product.
+// meet after each product. Each size is a multiple of the outputs of its kernel's tile.
 template <typename Task>
 void for_each_block(const Compute& compute, int64_t rows, int64_t outputs, const Task& task) {
-  const int64_t size = rows <= compute.kernels.max_streamed_rows ? 2 * kLanes : kOutputBlock;
+  const int64_t size = rows <= kFewRows                            ? 2 * kLanes
+                       : rows <= compute.kernels.max_streamed_rows ? 3 * kLanes
+                                                                   : kOutputBlock;
   compute.pool.for_each_in_runs(divide_up(outputs, size), [&](int64_t block) {
     task(block * size, std::min(size, outputs - block * size));
   });
@@ -195,12 +197,12 @@ void Compute::normalize(const Scales& scales, const Panels& in, Panels& out) con
                            spec.norm_epsilon,
                            spec.norm == Norm::kLayer,
                            in.step()};
-  for (int64_t p = 0; p < in.panels(); ++p) {
+  pool.for_each(in.panels(), [&](int64_t p) {
     if (group == 0) std::copy_n(in.panel(p), in.lines() * kLanes, out.panel(p));
     for (int64_t c = 0; group > 0 && c < in.columns(); c += group) {
       kernels.normalize(norm, in.panel(p) + c * in.step(), out.panel(p) + c * in.step());
     }
-  }
+  });
   add_noise(out);
 }
 

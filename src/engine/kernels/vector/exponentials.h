@@ -13,23 +13,33 @@ namespace muster::engine::HWY_NAMESPACE {
 inline constexpr float kExpRange = 60;
 inline constexpr float kMinusInfinity = -std::numeric_limits<float>::infinity();
 
-// For x <= kExpRange, within 2 units in the last place.
-HWY_INLINE Floats exp(Floats x) {
+// For x <= kExpRange, within 2 units in the last place. Each operation needs the previous one's
+// result, so several vectors take turns.
+template <int kCount>
+HWY_INLINE void exp_each(Floats (&x)[kCount]) {
+  constexpr float kTerms[] = {8.3687101e-3F, 4.1668389e-2F, 1.6666521e-1F, 4.9999994e-1F, 1, 1};
   const Floats rounder = splat(0x1.8p23F + 127);  // Adding it leaves the biased exponent's bits.
-  const Floats shifted = fused(x, splat(1.44269504F), rounder);
-  const Floats exponent = hn::Sub(shifted, rounder);
-  const Floats rest =
-      fused(exponent, splat(2.12194440e-4F), fused(exponent, splat(-0.693359375F), x));
-  Floats sum = splat(1.3814613e-3F);
-  sum = fused(sum, rest, splat(8.3687101e-3F));
-  sum = fused(sum, rest, splat(4.1668389e-2F));
-  sum = fused(sum, rest, splat(1.6666521e-1F));
-  sum = fused(sum, rest, splat(4.9999994e-1F));
-  sum = fused(sum, rest, splat(1.0F));
-  sum = fused(sum, rest, splat(1.0F));
-  const Floats power =
-      hn::BitCast(Tag<float>(), hn::ShiftLeft<23>(hn::BitCast(Tag<uint32_t>(), shifted)));
-  return hn::IfThenZeroElse(hn::Lt(x, splat(-kExpRange)), hn::Mul(sum, power));
+  Floats shifted[kCount], rest[kCount], sum[kCount];
+  MUSTER_UNROLL for (int n = 0; n < kCount; ++n) {
+    shifted[n] = fused(x[n], splat(1.44269504F), rounder);
+    const Floats exponent = hn::Sub(shifted[n], rounder);
+    rest[n] = fused(exponent, splat(2.12194440e-4F), fused(exponent, splat(-0.693359375F), x[n]));
+    sum[n] = splat(1.3814613e-3F);
+  }
+  MUSTER_UNROLL for (const float term : kTerms) {
+    MUSTER_UNROLL for (int n = 0; n < kCount; ++n) sum[n] = fused(sum[n], rest[n], splat(term));
+  }
+  MUSTER_UNROLL for (int n = 0; n < kCount; ++n) {
+    const Floats power =
+        hn::BitCast(Tag<float>(), hn::ShiftLeft<23>(hn::BitCast(Tag<uint32_t>(), shifted[n])));
+    x[n] = hn::IfThenZeroElse(hn::Lt(x[n], splat(-kExpRange)), hn::Mul(sum[n], power));
+  }
+}
+
+HWY_INLINE Floats exp(Floats x) {
+  Floats one[] = {x};
+  exp_each(one);
+  return one[0];
 }
 
 // 1 + exp(-x)
@@ -91,14 +101,32 @@ HWY_INLINE void find_largest(const Number* x, int64_t count,
   }
 }
 
+// For one vector of lanes in kLines lines. Adds the weights to `sum`.
+template <int kLines>
+HWY_INLINE void exponentiate_lines(const float* scores, Floats top, float scale, float* weights,
+                                   Floats& sum) {
+  Floats x[kLines];
+  MUSTER_UNROLL for (int64_t n = 0; n < kLines; ++n) {
+    x[n] = hn::Mul(hn::Sub(load(scores + n * kLanes), top), splat(scale));
+  }
+  exp_each(x);
+  MUSTER_UNROLL for (int64_t n = 0; n < kLines; ++n) {
+    store(x[n], weights + n * kLanes);
+    sum = hn::Add(sum, x[n]);
+  }
+}
+
 // For one vector of lanes. Returns the sum of the weights.
 HWY_INLINE Floats exponentiate(const float* scores, int64_t count, Floats top, float scale,
                                float* weights) {
+  constexpr int kLines = 4;
   Floats sum = splat(0.0F);
-  for (int64_t i = 0; i < count * kLanes; i += kLanes) {
-    const Floats weight = exp(hn::Mul(hn::Sub(load(scores + i), top), splat(scale)));
-    store(weight, weights + i);
-    sum = hn::Add(sum, weight);
+  int64_t j = 0;
+  for (; j + kLines <= count; j += kLines) {
+    exponentiate_lines<kLines>(scores + j * kLanes, top, scale, weights + j * kLanes, sum);
+  }
+  for (; j < count; ++j) {
+    exponentiate_lines<1>(scores + j * kLanes, top, scale, weights + j * kLanes, sum);
   }
   return sum;
 }

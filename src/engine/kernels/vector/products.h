@@ -2,7 +2,6 @@
 
 // Matrix products. Each result is one chain of fused multiply-adds, however the work is tiled.
 #include <algorithm>
-#include <type_traits>
 
 #include "engine/kernels/vector/lanes.h"
 #include "engine/weights/matrix.h"
@@ -39,11 +38,21 @@ struct Prefetcher {
   }
 };
 
+// Into the first-level cache: those of `count` vectors from `first` on that exist.
+template <typename Number>
+HWY_INLINE void prefetch_vectors(const CachedVectors& vectors, int64_t first, int64_t count) {
+  for (int64_t j = first; j < std::min(first + count, vectors.count); ++j) {
+    const auto* vector = reinterpret_cast<const Number*>(vectors.tokens[j] + vectors.offset);
+    for (int64_t i = 0; i < vectors.size; i += 64 / sizeof(Number)) __builtin_prefetch(vector + i);
+  }
+}
+
 // Three sources of the numbers that multiply all lanes. at(first, i, k) is factor k of output
-// first + i.
+// first + i. look_ahead(first, count) is called before each tile.
 struct WidenedWeights {
   const float* data;
   Prefetcher* prefetcher;
+  HWY_INLINE void look_ahead(int64_t /*first*/, int /*count*/) const { prefetcher->advance(); }
   [[nodiscard]] HWY_INLINE float at(int64_t first, int i, int64_t k) const {
     return (data + first * kWeightStride + k)[i * kWeightStride];
   }
@@ -51,12 +60,20 @@ struct WidenedWeights {
 template <typename Number>
 struct Keys {
   CachedVectors cached;
+  HWY_INLINE void look_ahead(int64_t first, int count) const {
+    constexpr int64_t kKeysAhead = 12;
+    prefetch_vectors<Number>(cached, first + kKeysAhead, count);
+  }
   [[nodiscard]] HWY_INLINE Number at(int64_t first, int i, int64_t k) const {
     return reinterpret_cast<const Number*>(cached.tokens[first + i] + cached.offset)[k];
   }
 };
 struct Values {
-  CachedVectors cached;
+  CachedVectors cached;  // The values after the first `depth` are the next block's.
+  int64_t depth, ahead_per_output;
+  HWY_INLINE void look_ahead(int64_t first, int count) const {
+    prefetch_vectors<float>(cached, depth + first * ahead_per_output, count * ahead_per_output);
+  }
   [[nodiscard]] HWY_INLINE float at(int64_t first, int i, int64_t k) const {
     return (reinterpret_cast<const float*>(cached.tokens[k] + cached.offset) + first)[i];
   }
@@ -73,15 +90,12 @@ HWY_INLINE void multiply_tile(const Strip<Number> strip, const Factors factors, 
     }
   }
   for (int64_t k = 0; k < strip.depth; ++k) {
-    Vector<Number> in[kVectors];
-    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-      in[v] = load(strip.in + k * kLanes + v * strip.in_step);
-    }
-    MUSTER_UNROLL for (int i = 0; i < kOutputs; ++i) {
-      const Vector<Number> factor = splat(factors.at(first, i, k));
-      MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-        sums[i][v] = fused(factor, in[v], sums[i][v]);
-      }
+    // Only the operands of the inner loop stay in registers, so it is the shorter one.
+    MUSTER_UNROLL for (int n = 0; n < kOutputs * kVectors; ++n) {
+      const int i = kVectors <= kOutputs ? n / kVectors : n % kOutputs;
+      const int v = kVectors <= kOutputs ? n % kVectors : n / kOutputs;
+      const Vector<Number> in = load(strip.in + k * kLanes + v * strip.in_step);
+      sums[i][v] = fused(splat(factors.at(first, i, k)), in, sums[i][v]);
     }
   }
   MUSTER_UNROLL for (int i = 0; i < kOutputs; ++i) {
@@ -96,13 +110,14 @@ HWY_NOINLINE void multiply_strip(const Strip<Number>& strip, const Factors& fact
                                  int64_t outputs) {
   constexpr int kOutputs = std::min(8, kTileSums / kVectors);
   int64_t done = 0;
-  for (; done + kOutputs <= outputs; done += kOutputs) {
-    if constexpr (std::is_same_v<Factors, WidenedWeights>) factors.prefetcher->advance();
+  // A tile of two outputs is slow, so six and two are computed as four and four.
+  for (; done + kOutputs <= outputs && (kOutputs != 6 || done + 8 != outputs); done += kOutputs) {
+    factors.look_ahead(done, kOutputs);
     multiply_tile<kVectors, kOutputs>(strip, factors, done);
   }
-  if (done + 4 <= outputs) {
+  for (; kOutputs > 4 && done + 4 <= outputs; done += 4) {
+    factors.look_ahead(done, 4);
     multiply_tile<kVectors, 4>(strip, factors, done);
-    done += 4;
   }
   if (done + 2 <= outputs) {
     multiply_tile<kVectors, 2>(strip, factors, done);
@@ -132,7 +147,7 @@ HWY_INLINE void multiply_panel(const Number* in, int64_t lanes, int64_t depth,
                                const Factors& factors, int64_t outputs, bool accumulate,
                                Number* out) {
   constexpr int64_t kStep = kWidth<Number>;
-  multiply_vectors<std::min<int>(kTileVectors, kLanes / kStep)>(
+  multiply_vectors<std::min<int>(4, kLanes / kStep)>(
       Strip<Number>{in, out, kStep, kStep, depth, accumulate}, divide_up(lanes, kStep), factors,
       outputs);
 }
@@ -160,11 +175,11 @@ void score(const Number* queries, int64_t lanes, const CachedVectors& keys, Numb
 
 inline void mix(const float* weights, int64_t lanes, const CachedVectors& values, float* out) {
   constexpr int64_t kBlock = 64;  // Tokens whose values stay in the first-level cache.
+  const int64_t ahead_per_output = divide_up(kBlock, values.size);
   for (int64_t done = 0; done < values.count; done += kBlock) {
-    const CachedVectors block{values.tokens + done, std::min(kBlock, values.count - done),
-                              values.offset, values.size};
-    multiply_panel(weights + done * kLanes, lanes, block.count, Values{block}, values.size,
-                   done > 0, out);
+    const CachedVectors rest{values.tokens + done, values.count - done, values.offset, values.size};
+    const Values block{rest, std::min(kBlock, rest.count), ahead_per_output};
+    multiply_panel(weights + done * kLanes, lanes, block.depth, block, values.size, done > 0, out);
   }
 }
 

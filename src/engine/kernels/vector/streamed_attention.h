@@ -80,7 +80,7 @@ void mix_block(const RowMix& m, MixBlock block) {
 
 inline void mix_rows(const RowMix& m) {
   constexpr int64_t kBlock = 16;  // Tokens whose values stay in the first-level cache.
-  constexpr int kRows = HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_NEON ? 4 : 2;
+  constexpr int kRows = HWY_TARGET == HWY_AVX3 || HWY_TARGET == HWY_NEON ? 4 : 3;
   std::fill_n(m.out, m.rows * m.values.size, 0.0F);
   std::fill_n(m.sums, m.rows, 0.0F);
   for (int64_t begin = 0; begin < m.values.count; begin += kBlock) {

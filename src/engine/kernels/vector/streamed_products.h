@@ -7,13 +7,16 @@
 #include "engine/kernels/vector/lanes.h"
 #include "engine/weights/matrix.h"
 #if HWY_TARGET != HWY_SCALAR
+#include "engine/kernels/vector/streamed_panel.h"
 #include "engine/kernels/vector/transposition.h"
 #endif
 
 HWY_BEFORE_NAMESPACE();
 namespace muster::engine::HWY_NAMESPACE {
 
-inline constexpr int64_t kMaxStreamedRows = HWY_TARGET == HWY_AVX3 ? 3 * kLanes : kLanes;
+inline constexpr int64_t kMaxStreamedRows = HWY_TARGET == HWY_AVX2   ? 6 * kLanes
+                                            : HWY_TARGET == HWY_AVX3 ? 3 * kLanes
+                                                                     : kLanes;
 
 #if HWY_TARGET == HWY_SCALAR
 
@@ -36,23 +39,37 @@ inline void stream(const StreamedProduct& p) {
 // kLanes outputs of a product.
 struct alignas(64) OutputGroup {
   float sums[kLanes][kLanes];  // [row][output]
-  const char* const* weights;  // Of this group, and then of the next one.
+  const char* const* weights;
   int64_t offset, depth;
   const float* in;
+  // While column k is read, ahead[i] + k x ahead_step is prefetched.
+  const char* ahead[kLanes];
+  int64_t ahead_step;
 };
 
-using Quarter = Vector<uint32_t>[kLineVectors<float>][4];
+// Prefetches the `next` vectors. If they are adjacent, it does so in order of address, which the
+// CPU's own prefetcher then follows.
+inline void plan_prefetches(const char* const* next, Dtype dtype, OutputGroup& group) {
+  const int64_t bytes = dtype == Dtype::kFloat32 ? 4 : 2;
+  const int64_t tile_bytes = dtype == Dtype::kFloat16 ? 2 * kLanes : 4 * kLanes;
+  const auto span =
+      reinterpret_cast<intptr_t>(next[kLanes - 1]) - reinterpret_cast<intptr_t>(next[0]);
+  const bool are_adjacent = span == (kLanes - 1) * group.depth * bytes;
+  group.ahead_step = are_adjacent ? kLanes * bytes : bytes;
+  for (int64_t i = 0; i < kLanes; ++i) {
+    group.ahead[i] = (are_adjacent ? next[0] + i * tile_bytes : next[i]) + group.offset;
+  }
+}
 
 // `sums` is [kRows][kLineVectors].
 template <Dtype kType, int kRows, int64_t kStep>
-HWY_INLINE void add_word(const Quarter& words, int64_t word, const float* in, Floats* sums) {
+HWY_INLINE void add_word(const Vector<uint32_t>* words, const float* in, Floats* sums) {
   constexpr int kColumns = TileShape<kType>::kWordColumns, kVectors = kLineVectors<float>;
   MUSTER_UNROLL for (int c = 0; c < kColumns; ++c) {
     Floats column[kVectors];
-    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) column[v] =
-        column_of<kType>(words[v][word], c);
+    MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) column[v] = column_of<kType>(words[v], c);
     MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-      const Floats factor = splat(in[(word * kColumns + c) * kStep + row]);
+      const Floats factor = splat(in[c * kStep + row]);
       MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
         sums[row * kVectors + v] = fused(column[v], factor, sums[row * kVectors + v]);
       }
@@ -64,19 +81,24 @@ template <Dtype kType, int kRows, int64_t kStep>
 HWY_INLINE void add_quarter(const StagedTile& tile, int64_t quarter, const float* in,
                             Floats* sums) {
   constexpr int kVectors = kLineVectors<float>;
-  Quarter words;
-  MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
-    read_quarter(tile, quarter, v * kWidth<float>, words[v]);
-  }
-  if constexpr (kVectors == 1 || kRows <= 2) {
-    MUSTER_UNROLL for (int w = 0; w < 4; ++w) add_word<kType, kRows, kStep>(words, w, in, sums);
-  } else {  // Registers are scarce. These loops keep the words in memory instead of the sums.
+  constexpr int64_t kWordStep = TileShape<kType>::kWordColumns * kStep;
+  if constexpr (kVectors == 1) {
+    Vector<uint32_t> words[4];
+    read_quarter(tile, quarter, 0, words);
+    MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
+      add_word<kType, kRows, kStep>(&words[w], in + w * kWordStep, sums);
+    }
+  } else {  // Registers are scarce, so eight rows take two passes.
     constexpr int kPassRows = kRows % 4 == 0 ? 4 : kRows, kSums = kPassRows * kVectors;
     MUSTER_NO_UNROLL for (int row = 0; row < kRows; row += kPassRows, sums += kSums) {
       Floats part[kSums];
       MUSTER_UNROLL for (int n = 0; n < kSums; ++n) part[n] = sums[n];
       MUSTER_NO_UNROLL for (int w = 0; w < 4; ++w) {
-        add_word<kType, kPassRows, kStep>(words, w, in + row, part);
+        Vector<uint32_t> words[kVectors];
+        MUSTER_UNROLL for (int v = 0; v < kVectors; ++v) {
+          words[v] = hn::BitCast(Tag<uint32_t>(), load(tile.words[quarter][w] + v * kWidth<float>));
+        }
+        add_word<kType, kPassRows, kStep>(words, in + w * kWordStep + row, part);
       }
       MUSTER_UNROLL for (int n = 0; n < kSums; ++n) sums[n] = part[n];
     }
@@ -90,6 +112,7 @@ HWY_NOINLINE void add_tiles(OutputGroup& group, int64_t first, int64_t tiles) {
   const char* const* const weights = group.weights;
   const float* in = group.in + first * kStep;
   int64_t offset = group.offset + first * Shape::kElementBytes;
+  int64_t ahead = first * group.ahead_step;
   const int64_t last = offset + (tiles - 1) * Shape::kBytes;
   StagedTile staged[2], *current = &staged[0], *next = &staged[1];
   stage_tile<kType>(weights, offset, *current);
@@ -102,12 +125,11 @@ HWY_NOINLINE void add_tiles(OutputGroup& group, int64_t first, int64_t tiles) {
   for (; offset <= last; offset += Shape::kBytes, std::swap(current, next)) {
     MUSTER_NO_UNROLL for (int64_t quarter = 0; quarter < 4; ++quarter) {
       if (offset < last) stage_vectors<kType>(weights, offset + Shape::kBytes, quarter, *next);
-      MUSTER_UNROLL for (int i = 0; i < kLanes; i += 4) {
-        prefetch(weights[kLanes + quarter + i] + offset);
-      }
+      MUSTER_UNROLL for (int i = 0; i < 4; ++i) prefetch(group.ahead[4 * quarter + i] + ahead);
       add_quarter<kType, kRows, kStep>(*current, quarter, in, sums);
       in += Shape::kQuarterColumns * kStep;
     }
+    ahead += Shape::kColumns * group.ahead_step;
   }
   MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
     MUSTER_UNROLL for (int v = 0; v < kLineVectors<float>; ++v) {
@@ -122,9 +144,7 @@ template <Dtype kType>
 HWY_NOINLINE const float* read_edge(const OutputGroup& group, int64_t first, float* buffer) {
   using Shape = TileShape<kType>;
   const int64_t start = std::min(first, group.depth - Shape::kColumns);
-  for (int64_t i = 0; i < kLanes; ++i) {
-    prefetch(group.weights[kLanes + i] + group.offset + first * Shape::kElementBytes);
-  }
+  for (const char* ahead : group.ahead) prefetch(ahead + first * group.ahead_step);
   if (start >= 0) {
     transpose_tile<kType>(group.weights, group.offset + start * Shape::kElementBytes, buffer);
     return buffer + (first - start) * kLanes;
@@ -141,16 +161,23 @@ HWY_NOINLINE const float* read_edge(const OutputGroup& group, int64_t first, flo
 
 template <int kRows, int64_t kStep>
 HWY_NOINLINE void add_edge(OutputGroup& group, const float* columns, int64_t first, int64_t end) {
-  for (int64_t lane = 0; lane < kLanes; lane += kWidth<float>) {
-    Floats sums[kRows];
-    MUSTER_UNROLL for (int row = 0; row < kRows; ++row) sums[row] = load(group.sums[row] + lane);
+  // As many sums as the registers hold, because each waits for its previous addition.
+  constexpr int kVectors = kRows * kLineVectors<float> <= kTileSums ? kLineVectors<float> : 1;
+  for (int64_t lane = 0; lane < kLanes; lane += kVectors * kWidth<float>) {
+    const auto place = [&](int n) { return lane + n % kVectors * kWidth<float>; };
+    Floats sums[kRows * kVectors];
+    MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
+      sums[n] = load(group.sums[n / kVectors] + place(n));
+    }
     for (int64_t k = first; k < end; ++k) {
-      const Floats column = load(columns + (k - first) * kLanes + lane);
-      MUSTER_UNROLL for (int row = 0; row < kRows; ++row) {
-        sums[row] = fused(column, splat(group.in[k * kStep + row]), sums[row]);
+      MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
+        const Floats column = load(columns + (k - first) * kLanes + place(n));
+        sums[n] = fused(column, splat(group.in[k * kStep + n / kVectors]), sums[n]);
       }
     }
-    MUSTER_UNROLL for (int row = 0; row < kRows; ++row) store(sums[row], group.sums[row] + lane);
+    MUSTER_UNROLL for (int n = 0; n < kRows * kVectors; ++n) {
+      store(sums[n], group.sums[n / kVectors] + place(n));
+    }
   }
 }
 
@@ -183,19 +210,26 @@ GroupKernel group_kernel(int64_t rows, int64_t step) {
                                           add_columns<kType, 3, 3>, add_columns<kType, 4, 4>,
                                           add_columns<kType, 5, 5>, add_columns<kType, 6, 6>,
                                           add_columns<kType, 8, 7>, add_columns<kType, 8, 8>};
-  constexpr GroupKernel kInLanes[] = {add_columns<kType, 4, kLanes>, add_columns<kType, 8, kLanes>,
-                                      add_columns<kType, 12, kLanes>,
-                                      add_columns<kType, 16, kLanes>};
-  return step < kLanes ? kFew[step - 1] : kInLanes[(rows - 1) / 4];
+  if (step < kLanes) return kFew[step - 1];
+  if constexpr (kWidth<float> == kLanes) {
+    if (rows > 12) return add_columns<kType, 16, kLanes>;
+    if (rows > kFewRows) return add_columns<kType, 12, kLanes>;
+  }
+  return rows > 4 ? add_columns<kType, 8, kLanes> : add_columns<kType, 4, kLanes>;
 }
 
 inline void stream(const StreamedProduct& product) {
+  // Unless a line is one vector, the sums of so many rows would not fit into the registers.
+  if (kWidth<float> < kLanes && product.rows > kFewRows) return stream_panel(product);
   const StreamedProduct p = product;
   const GroupKernel kernel =
       p.dtype == Dtype::kBFloat16  ? group_kernel<Dtype::kBFloat16>(p.rows, p.in_step)
       : p.dtype == Dtype::kFloat16 ? group_kernel<Dtype::kFloat16>(p.rows, p.in_step)
                                    : group_kernel<Dtype::kFloat32>(p.rows, p.in_step);
-  OutputGroup group{.offset = p.weights.offset, .depth = p.weights.size, .in = p.in};
+  OutputGroup group;  // Its arrays are filled before each use.
+  group.offset = p.weights.offset;
+  group.depth = p.weights.size;
+  group.in = p.in;
   const char* padded[2 * kLanes];
   for (int64_t first = 0; first < p.weights.count; first += kLanes) {
     const int64_t count = std::min(kLanes, p.weights.count - first);
@@ -205,6 +239,7 @@ inline void stream(const StreamedProduct& product) {
       for (int64_t i = 0; i < 2 * kLanes; ++i) padded[i] = group.weights[std::min(i, known - 1)];
       group.weights = padded;
     }
+    plan_prefetches(group.weights + kLanes, p.dtype, group);
     float* const out = p.out + first * p.out_step;
     for (int64_t row = 0; row < p.rows; ++row) {
       for (int64_t o = 0; o < kLanes; o += kWidth<float>) store(splat(0.0F), group.sums[row] + o);

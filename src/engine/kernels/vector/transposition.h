@@ -19,8 +19,9 @@ struct TileShape {
   static constexpr int64_t kQuarterColumns = kColumns / 4;
 };
 
-// Half of the transposition is done. words[q][i] holds quarter q of the vectors i, i + 4, i + 8 and
-// i + 12, so the other half needs only shuffles within 128 bits.
+// With AVX-512, half of the transposition is done: words[q][i] holds quarter q of the vectors i,
+// i + 4, i + 8 and i + 12, so the other half needs only shuffles within 128 bits. Otherwise
+// words[q][i] is word 4 q + i of all vectors.
 struct alignas(64) StagedTile {
   float words[4][4][kLanes];
 };
@@ -39,16 +40,32 @@ HWY_INLINE auto load_words(WordTag tag, const char* from) {
   }
 }
 
-// Fills tile.words[q][i] for each q. It reads each vector's part at once, because the rows of a
-// matrix often share one cache set and evict each other.
+// Transposes each block of 128 bits of four vectors.
+HWY_INLINE void transpose_blocks(Vector<uint32_t> (&words)[4]) {
+  const Tag<uint32_t> singles;
+  const Tag<uint64_t> doubles;
+  Vector<uint64_t> pairs[2][2];
+  MUSTER_UNROLL for (int64_t i = 0; i < 2; ++i) {
+    const auto even = words[2 * i], odd = words[2 * i + 1];
+    pairs[0][i] = hn::BitCast(doubles, hn::InterleaveLower(singles, even, odd));
+    pairs[1][i] = hn::BitCast(doubles, hn::InterleaveUpper(singles, even, odd));
+  }
+  MUSTER_UNROLL for (int64_t i = 0; i < 2; ++i) {
+    words[2 * i] = hn::BitCast(singles, hn::InterleaveLower(doubles, pairs[i][0], pairs[i][1]));
+    words[2 * i + 1] = hn::BitCast(singles, hn::InterleaveUpper(doubles, pairs[i][0], pairs[i][1]));
+  }
+}
+
+// Stages four vectors, which are part i of four. It reads each vector's words at once, because the
+// rows of a matrix often share one cache set and evict each other.
 template <Dtype kType>
 HWY_INLINE void stage_vectors(const char* const* vectors, int64_t offset, int64_t i,
                               StagedTile& tile) {
   constexpr int64_t kWordBytes = TileShape<kType>::kWordBytes;
   const Tag<float> tag;
-  vectors += i;
 #if HWY_TARGET == HWY_AVX3
   const hn::Half<Tag<float>> half;
+  vectors += i;
   MUSTER_UNROLL for (int q = 0; q < 4; q += 2) {
     const int64_t at = offset + kWordBytes * 4 * q;
     const Floats low = hn::Combine(tag, load_words<kType>(half, vectors[4] + at),
@@ -61,17 +78,23 @@ HWY_INLINE void stage_vectors(const char* const* vectors, int64_t offset, int64_
           tile.words[q + 1][i]);
   }
 #else
-  MUSTER_UNROLL for (int64_t lane = 0; lane < kLanes; lane += kWidth<float>) {
-    MUSTER_UNROLL for (int64_t q = 0; q < 4; ++q) {
-      const int64_t at = offset + 4 * q * kWordBytes;
+  const char* const from[4] = {vectors[4 * i] + offset, vectors[4 * i + 1] + offset,
+                               vectors[4 * i + 2] + offset, vectors[4 * i + 3] + offset};
+  MUSTER_UNROLL for (int64_t q = 0; q < 4; q += kWidth<float> / 4) {
+    Vector<uint32_t> words[4];
+    MUSTER_UNROLL for (int v = 0; v < 4; ++v) {
+      words[v] = hn::BitCast(Tag<uint32_t>(), load_words<kType>(tag, from[v] + 4 * q * kWordBytes));
+    }
+    transpose_blocks(words);
+    MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
+      const Floats word = hn::BitCast(tag, words[w]);
 #if HWY_TARGET == HWY_AVX2
       const hn::Half<Tag<float>> half;
-      const Floats words = hn::Combine(tag, load_words<kType>(half, vectors[lane + 4] + at),
-                                       load_words<kType>(half, vectors[lane] + at));
+      hn::Store(hn::LowerHalf(half, word), half, tile.words[q][w] + 4 * i);
+      hn::Store(hn::UpperHalf(half, word), half, tile.words[q + 1][w] + 4 * i);
 #else
-      const Floats words = load_words<kType>(tag, vectors[lane] + at);
+      store(word, tile.words[q][w] + 4 * i);
 #endif
-      store(words, tile.words[q][i] + lane);
     }
   }
 #endif
@@ -85,19 +108,10 @@ HWY_NOINLINE void stage_tile(const char* const* vectors, int64_t offset, StagedT
 // The four words of one quarter, for the vectors from `lane` on.
 HWY_INLINE void read_quarter(const StagedTile& tile, int64_t quarter, int64_t lane,
                              Vector<uint32_t> (&words)[4]) {
-  const Tag<uint32_t> singles;
-  const Tag<uint64_t> doubles;
-  Vector<uint64_t> pairs[2][2];
-  MUSTER_UNROLL for (int64_t i = 0; i < 2; ++i) {
-    const auto even = hn::BitCast(singles, load(tile.words[quarter][2 * i] + lane));
-    const auto odd = hn::BitCast(singles, load(tile.words[quarter][2 * i + 1] + lane));
-    pairs[0][i] = hn::BitCast(doubles, hn::InterleaveLower(singles, even, odd));
-    pairs[1][i] = hn::BitCast(doubles, hn::InterleaveUpper(singles, even, odd));
+  MUSTER_UNROLL for (int w = 0; w < 4; ++w) {
+    words[w] = hn::BitCast(Tag<uint32_t>(), load(tile.words[quarter][w] + lane));
   }
-  MUSTER_UNROLL for (int64_t i = 0; i < 2; ++i) {
-    words[2 * i] = hn::BitCast(singles, hn::InterleaveLower(doubles, pairs[i][0], pairs[i][1]));
-    words[2 * i + 1] = hn::BitCast(singles, hn::InterleaveUpper(doubles, pairs[i][0], pairs[i][1]));
-  }
+  if constexpr (HWY_TARGET == HWY_AVX3) transpose_blocks(words);
 }
 
 template <Dtype kType>
