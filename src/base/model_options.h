@@ -37,6 +37,8 @@ inline constexpr ModelOption kModelOptions[] = {
      "Whether to start each text with the BOS token: true or false"},
     {"prefix_token_id", "prefix_token_id", ModelOption::Type::kNumber,
      "Token that stands for an empty context", "give a token's id as a whole number, such as 0"},
+    {"tensor_parallel_size", "tensor_parallel_size", ModelOption::Type::kNumber,
+     "Number of GPUs for each copy of the model", "give a number of GPUs, such as 2"},
 };
 
 }  // namespace muster

@@ -80,6 +80,7 @@ TEST(ModelArgs, ArgumentsThatChangeScoresAreApplied) {
       {"add_bos_token=True", "add_bos_token: true"},
       {"prefix_token_id=0", "prefix_token_id: 0"},
       {"prefix_token_id=None", ""},
+      {"tensor_parallel_size=4", "tensor_parallel_size: 4"},
       {R"({"add_bos_token": false, "max_length": 8})", "max_length: 8 add_bos_token: false"},
       {"tokenizer=None,peft=None,max_length=None,add_bos_token=None,subfolder=", ""},
   };

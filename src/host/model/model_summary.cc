@@ -60,6 +60,26 @@ int64_t context_length_of(const Json& config) {
   return 0;
 }
 
+// Layers with a window or a recurrent state do not grow with the text, so they do not count.
+uint64_t cache_values_of(const Json& whole) {
+  constexpr int64_t kMaxSize = 1 << 16;
+  const Json& nested = get_or_null(whole, "text_config");
+  const Json& config = nested.is_object() ? nested : whole;
+  const auto size = [&](const char* key, int64_t otherwise = 0) {
+    return std::clamp<int64_t>(get_int(config, key).value_or(otherwise), 0, kMaxSize);
+  };
+  const Json& types = get_or_null(config, "layer_types");
+  const int64_t layers = types.is_array() ? std::count(types.begin(), types.end(), "full_attention")
+                                          : size("num_hidden_layers");
+  const int64_t heads = size("num_attention_heads");
+  const int64_t head_size = size("head_dim", size("hidden_size") / std::max<int64_t>(1, heads));
+  // Latent attention stores one compressed vector in place of the keys and values.
+  const int64_t width = size("kv_lora_rank") > 0
+                            ? size("kv_lora_rank") + size("qk_rope_head_dim")
+                            : 2 * size("num_key_value_heads", heads) * head_size;
+  return static_cast<uint64_t>(layers * width);
+}
+
 std::string native_obstacle_of(const Json& config, const ModelLayout& layout) {
   std::string packages;
   for (const std::string& package : wire::packages_for(quantization_of(config))) {
@@ -176,6 +196,8 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   const int64_t length = requested.max_length() > 0 ? requested.max_length() : context_length;
   if (length > 0 && pin.generation().max_tokens() >= length)
     pin.mutable_generation()->clear_max_tokens();
+  pin.set_cache_values_per_token(cache_values_per_token);
+  pin.set_text_tokens(static_cast<uint32_t>(std::clamp<int64_t>(length, 0, UINT32_MAX)));
 }
 
 Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders headers) {
@@ -192,7 +214,8 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                            get_string(quantization_of(config), "quant_method").value_or(""), 50),
                        .family = printable(get_string(config, "model_type").value_or(""), 50),
                        .uses_yarn = eval::uses_yarn(config),
-                       .context_length = context_length_of(config)};
+                       .context_length = context_length_of(config),
+                       .cache_values_per_token = cache_values_of(config)};
   summary.has_chat_template = finds_chat_template(reader);
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);

@@ -40,7 +40,8 @@ struct ModelSummary {
   std::string quantization;           // As in pb::ModelPin.
   std::string family;                 // config.json's model_type.
   bool uses_yarn = false;
-  int64_t context_length = 0;  // In tokens. 0: config.json does not state it.
+  int64_t context_length = 0;           // In tokens. 0: config.json does not state it.
+  uint64_t cache_values_per_token = 0;  // As in pb::ModelPin.
   bool has_chat_template = false;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.

@@ -64,6 +64,30 @@ TEST(ModelLayout, PrefersTokenizerJsonAndSafetensors) {
               ElementsAre("merges.txt", "vocab.json", "pytorch_model.bin", "config.json"));
 }
 
+TEST(ModelSummary, CountsTheCacheOfLayersThatGrowWithTheText) {
+  const Json plain = {{"model_type", "new"},
+                      {"num_hidden_layers", 3},
+                      {"hidden_size", 64},
+                      {"num_attention_heads", 8},
+                      {"max_position_embeddings", 900}};
+  const std::pair<const char*, uint64_t> cases[] = {
+      {"{}", 3 * 2 * 64},
+      {R"({"num_key_value_heads": 2, "head_dim": 16})", 3 * 2 * 32},
+      {R"({"layer_types": ["sliding_attention", "full_attention", "linear_attention"]})", 2 * 64},
+      {R"({"kv_lora_rank": 20, "qk_rope_head_dim": 4})", 3 * 24},
+      {R"({"num_attention_heads": -1})", 0}};
+  for (const auto& [changes, values] : cases) {
+    Json config = plain;
+    config.update(Json::parse(changes));
+    pb::ModelPin pin;
+    summarize({{"config.json", config.dump()}, {"model.safetensors", safetensors({{"w", {1}}})}})
+        .value()
+        .fill({}, pin);
+    EXPECT_EQ(pin.cache_values_per_token(), values) << changes;
+    EXPECT_EQ(pin.text_tokens(), 900u);
+  }
+}
+
 TEST(ModelLayout, AdvisesOnWhatCannotWork) {
   const std::pair<std::set<std::string>, const char*> cases[] = {
       {{}, "no config.json"},

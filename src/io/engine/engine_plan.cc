@@ -62,13 +62,6 @@ std::string faults_text(const EnginePlan::Faults& faults, bool with_messages) {
   return text;
 }
 
-// vLLM divides a model evenly, so the fullest card sets the limit.
-uint64_t even_room(const pb::Engine& engine, const std::vector<int>& cards) {
-  uint64_t least = UINT64_MAX;
-  for (const int card : cards) least = std::min(least, engine.card_free_bytes(card));
-  return wire::card_room(least) * cards.size();
-}
-
 }  // namespace
 
 EnginePlan::EnginePlan(const pb::Abilities& abilities, const pb::ModelPin& model,
@@ -99,8 +92,7 @@ const pb::Engine& EnginePlan::gpu_offer() const {
 void EnginePlan::choose_cards() {
   current_ = placements_.at(index_);
   if (!current_.on_gpu()) return;
-  current_.copies =
-      wire::group_cards(gpu_offer(), wire::weight_memory(model_, gpu_offer()), failed_cards_);
+  current_.copies = wire::copies_on_cards(gpu_offer(), model_, failed_cards_);
   current_.copies.resize(std::min(current_.copies.size(), max_copies_));
 }
 
@@ -115,7 +107,7 @@ bool EnginePlan::try_spare_cards() {
 EnginePlan::Copies EnginePlan::spread(const std::vector<int>& cards, const Faults& faults) const {
   if (!may_spread_) return {};
   pb::Engine offer = gpu_offer();
-  const uint64_t room = even_room(offer, cards);
+  const uint64_t room = wire::even_room(offer, cards);
   for (const Faults* list : {&faults_, &faults}) {
     for (const EngineGroup::Fault& fault : *list) {
       if (!fault.is_dropped || fault.engine != current_.engine) continue;
@@ -126,7 +118,7 @@ EnginePlan::Copies EnginePlan::spread(const std::vector<int>& cards, const Fault
   for (const uint64_t free_bytes : offer.card_free_bytes()) total += wire::card_room(free_bytes);
   // Slightly less than twice, because equal cards differ in their free memory.
   Copies copies = wire::group_cards(offer, std::min(total, 2 * room - room / 8));
-  std::erase_if(copies, [&](const auto& copy) { return even_room(offer, copy) <= room; });
+  std::erase_if(copies, [&](const auto& copy) { return wire::even_room(offer, copy) <= room; });
   copies.resize(std::min(copies.size(), max_copies_));
   return copies;
 }

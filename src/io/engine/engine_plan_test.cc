@@ -11,7 +11,8 @@ namespace {
 using CardGroups = std::vector<std::vector<int>>;
 
 // The sizes are in gigabytes.
-EnginePlan plan_for(uint64_t weights, const std::vector<uint64_t>& cards, uint64_t memory = 0) {
+EnginePlan plan_for(uint64_t weights, const std::vector<uint64_t>& cards, uint64_t memory = 0,
+                    pb::ModelPin pin = {}) {
   constexpr uint64_t kUnit = 1'000'000'000;
   pb::Abilities abilities;
   abilities.set_memory_bytes(memory * kUnit);
@@ -23,7 +24,6 @@ EnginePlan plan_for(uint64_t weights, const std::vector<uint64_t>& cards, uint64
       offer.set_memory_bytes(offer.memory_bytes() + free * kUnit);
     }
   }
-  pb::ModelPin pin;
   pin.set_dtype("bfloat16");
   pin.set_parameters(weights * kUnit / 2);
   pin.add_features(pb::FEATURE_GENERATION);
@@ -45,6 +45,31 @@ CardGroups after_long_text(EnginePlan& plan, EnginePlan::Faults faults = {}) {
   faults.push_back({"vllm", cards, {Code::kFailed, "", Cause::kCacheTooSmall}});
   EXPECT_TRUE(plan.advance(faults));
   return plan.current().copies;
+}
+
+// The model has the cache of Qwen3-32B, which takes 256 KiB per token.
+CardGroups copies_for(uint64_t weights, const std::vector<uint64_t>& cards, uint32_t text_tokens,
+                      uint32_t tensor_parallel_size = 0) {
+  pb::ModelPin pin;
+  pin.set_cache_values_per_token(131'072);
+  pin.set_text_tokens(text_tokens);
+  pin.mutable_options()->set_tensor_parallel_size(tensor_parallel_size);
+  return plan_for(weights, cards, 0, pin).current().copies;
+}
+
+TEST(EnginePlan, CopiesHaveRoomForTheCacheOfLongTexts) {
+  EXPECT_EQ(copies_for(64, {80, 80, 80, 80}, 2048), (CardGroups{{0}, {1}, {2}, {3}}));
+  EXPECT_EQ(copies_for(64, {80, 80, 80, 80}, 32768), (CardGroups{{0, 1}, {2, 3}}));
+  EXPECT_EQ(copies_for(64, {80, 80, 80}, 32768), (CardGroups{{0, 1}, {2}}));
+  EXPECT_EQ(copies_for(64, {80, 80}, UINT32_MAX), (CardGroups{{0, 1}}));
+  EXPECT_EQ(copies_for(64, {80, 10}, 32768), CardGroups(1, {0}));
+}
+
+TEST(EnginePlan, TensorParallelSizeAppliesAsFarAsTheCardsAllow) {
+  EXPECT_EQ(copies_for(10, {24, 24, 24, 24}, 0, 2), (CardGroups{{0, 1}, {2, 3}}));
+  EXPECT_EQ(copies_for(64, {80, 80}, 32768, 1), (CardGroups{{0}, {1}}));
+  EXPECT_EQ(copies_for(10, {24, 24}, 0, 8), (CardGroups{{0, 1}}));
+  EXPECT_EQ(copies_for(30, {24, 24}, 0, 1), (CardGroups{{0, 1}}));
 }
 
 TEST(EnginePlan, EachEngineGetsOneMoreAttemptOnSpareCards) {

@@ -150,6 +150,7 @@ bool needs_look_up(const pb::JobRequest& request) {
 pb::ModelPin pin_for_tasks(const pb::JobRequest& request) {
   pb::ModelPin pin = request.directory_pin();
   if (pin.has_generation()) *pin.mutable_generation() = wire::applicable_defaults(request);
+  pin.set_text_tokens(wire::text_tokens_of(request));
   std::set<int> features(pin.features().begin(), pin.features().end());
   if (wire::has_kind(request, pb::REQUEST_KIND_GENERATE)) features.insert(pb::FEATURE_GENERATION);
   if (wire::has_kind(request, pb::REQUEST_KIND_ROLLING)) features.insert(pb::FEATURE_ROLLING);

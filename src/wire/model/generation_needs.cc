@@ -42,4 +42,17 @@ bool needs_long_generation(const pb::JobRequest& request) {
          defaults.max_tokens() > eval::kSegmentTokens;
 }
 
+uint32_t text_tokens_of(const pb::JobRequest& request) {
+  constexpr int64_t kPromptTokens =
+      2048;  // The prompts and the tasks' own limits are not known yet.
+  if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) return 0;
+  const Json kwargs = gen_kwargs_of(request);
+  const std::vector<std::string> keys = eval::token_limit_keys(kwargs);
+  const int64_t limit = keys.empty() ? applicable_defaults(request).max_tokens()
+                                     : get_int(kwargs, keys.front().c_str()).value_or(0);
+  const int64_t context = request.directory_pin().text_tokens();
+  return static_cast<uint32_t>(
+      std::min(context, kPromptTokens + std::clamp<int64_t>(limit, 0, context)));
+}
+
 }  // namespace muster::wire

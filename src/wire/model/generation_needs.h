@@ -11,4 +11,8 @@ pb::Generation applicable_defaults(const pb::JobRequest& request);
 // Whether the job's settings, requests or pinned model need FEATURE_LONG_GENERATION.
 bool needs_long_generation(const pb::JobRequest& request);
 
+// ModelPin.text_tokens of the job: a prompt and the limit of the user or the model, within the
+// context that the request's pin states. 0 if the job does not generate.
+uint32_t text_tokens_of(const pb::JobRequest& request);
+
 }  // namespace muster::wire

@@ -55,5 +55,18 @@ TEST(GenerationNeeds, NewSettingsChangeTheDigestUnlessTheyAreNeutral) {
   }
 }
 
+TEST(GenerationNeeds, TextsReachTheirLimitWithinTheContext) {
+  pb::JobRequest request;
+  request.mutable_directory_pin()->set_text_tokens(40'000);
+  request.add_kinds(pb::REQUEST_KIND_ROLLING);
+  EXPECT_EQ(text_tokens_of(request), 0u);
+  request.add_kinds(pb::REQUEST_KIND_GENERATE);
+  EXPECT_EQ(text_tokens_of(request), 2048u);
+  request.mutable_directory_pin()->mutable_generation()->set_max_tokens(1000);
+  EXPECT_EQ(text_tokens_of(request), 3048u);
+  request.set_gen_kwargs(R"({"max_gen_toks": 39000})");
+  EXPECT_EQ(text_tokens_of(request), 40'000u);
+}
+
 }  // namespace
 }  // namespace muster::wire

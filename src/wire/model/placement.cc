@@ -8,6 +8,41 @@
 #include "wire/model/model_needs.h"
 
 namespace muster::wire {
+namespace {
+
+using CardGroups = std::vector<std::vector<int>>;
+
+// A pin comes from a client, so the product must not overflow.
+uint64_t cache_memory(const pb::ModelPin& model) {
+  constexpr uint64_t kMaxValues = uint64_t{1} << 28, kMaxTokens = uint64_t{1} << 24;
+  return kMinBatchTexts * (model.dtype() == "float32" ? 4 : 2) *
+         std::min(model.cache_values_per_token(), kMaxValues) *
+         std::min<uint64_t>(model.text_tokens(), kMaxTokens);
+}
+
+CardGroups groups_of_size(const pb::Engine& engine, size_t size, const std::multiset<int>& failed) {
+  const CardGroups singles = group_cards(engine, 1, failed);
+  size = std::min(size, singles.size());
+  CardGroups groups(size == 0 ? 0 : singles.size() / size);
+  for (size_t i = 0; i < groups.size() * size; ++i) groups[i / size].push_back(singles[i].front());
+  for (std::vector<int>& group : groups) std::ranges::sort(group);
+  return groups;
+}
+
+// A small card beside a large one would take room away.
+CardGroups groups_with_cache(const pb::Engine& engine, uint64_t bytes,
+                             const std::multiset<int>& failed) {
+  uint64_t total = 0;
+  for (const uint64_t free_bytes : engine.card_free_bytes()) total += card_room(free_bytes);
+  CardGroups groups = group_cards(engine, std::min(bytes, total), failed);
+  std::erase_if(groups, [&](const std::vector<int>& group) {
+    return std::ranges::any_of(
+        group, [&](int card) { return even_room(engine, {card}) > even_room(engine, group); });
+  });
+  return groups;
+}
+
+}  // namespace
 
 std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t bytes,
                                           const std::multiset<int>& failed) {
@@ -36,6 +71,31 @@ std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t byt
   return copies;
 }
 
+uint64_t even_room(const pb::Engine& engine, const std::vector<int>& cards) {
+  uint64_t least = UINT64_MAX;
+  for (const int card : cards) least = std::min(least, engine.card_free_bytes(card));
+  return card_room(least) * cards.size();
+}
+
+std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
+                                              const std::multiset<int>& failed) {
+  const uint64_t weights = weight_memory(model, engine), cache = cache_memory(model);
+  CardGroups copies;
+  if (const uint32_t size = model.options().tensor_parallel_size(); size > 0) {
+    copies = groups_of_size(engine, size, failed);
+  } else if (cache > 0) {
+    copies = groups_with_cache(engine, weights + cache, failed);
+  }
+  std::erase_if(copies, [&](const auto& copy) { return even_room(engine, copy) < weights; });
+  pb::Engine rest = engine;
+  for (const std::vector<int>& copy : copies) {
+    for (const int card : copy) rest.set_card_free_bytes(card, 0);
+  }
+  for (std::vector<int>& copy : group_cards(rest, weights, failed))
+    copies.push_back(std::move(copy));
+  return copies;
+}
+
 bool generates(const pb::ModelPin& model) {
   return std::count(model.features().begin(), model.features().end(), pb::FEATURE_GENERATION) > 0;
 }
@@ -44,8 +104,7 @@ std::vector<Placement> placements(const pb::Abilities& abilities, const pb::Mode
   std::vector<Placement> found;
   for (const pb::Engine& engine : abilities.offers()) {
     if (!can_run(engine, model)) continue;
-    auto copies = engine.on_gpu() ? group_cards(engine, weight_memory(model, engine))
-                                  : std::vector<std::vector<int>>(1);
+    auto copies = engine.on_gpu() ? copies_on_cards(engine, model) : CardGroups(1);
     if (!copies.empty()) found.push_back({engine.name(), std::move(copies)});
   }
   std::ranges::stable_sort(found, {}, [&](const Placement& placement) {

@@ -23,11 +23,20 @@ struct Placement {
 std::vector<std::vector<int>> group_cards(const pb::Engine& engine, uint64_t bytes,
                                           const std::multiset<int>& failed = {});
 
+// The cards of each copy of the model. Every group holds the weights. As far as the cards suffice,
+// a group also has tensor_parallel_size cards, or without that option room for the KV cache of
+// kMinBatchTexts texts of the job's full length.
+inline constexpr uint64_t kMinBatchTexts = 8;
+std::vector<std::vector<int>> copies_on_cards(const pb::Engine& engine, const pb::ModelPin& model,
+                                              const std::multiset<int>& failed = {});
+
+// The room of cards that share a model evenly, as in vLLM. The fullest card sets the limit.
+uint64_t even_room(const pb::Engine& engine, const std::vector<int>& cards);
+
 bool generates(const pb::ModelPin& model);
 
 // In the order in which a worker tries them: GPUs before the CPU, and on GPUs an engine for
-// generation first if the job generates. Each card that can hold the model gets a copy. The other
-// cards are joined into groups that can.
+// generation first if the job generates.
 std::vector<Placement> placements(const pb::Abilities& abilities, const pb::ModelPin& model);
 
 }  // namespace muster::wire
