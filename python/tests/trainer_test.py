@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 import tiny
+import torch
 import transformers
 
 import muster
@@ -54,6 +55,14 @@ def make_trainer(folder, steps=6, **options):
     callback = MusterCallback(trainer, folder / "text.jsonl", redundancy=1, **options)
     trainer.add_callback(callback)
     return trainer, callback, logger
+
+
+@pytest.mark.parametrize(("device", "used"), [(None, "cpu"), ("auto", "cpu"), ("cuda:1", "cuda:1")])
+def test_a_local_evaluation_takes_a_gpu_only_if_it_is_named(device, used, tmp_path, monkeypatch):
+    trainer, callback, _ = make_trainer(tmp_path, local=True, device=device)
+    assert callback._options["device"] == device
+    monkeypatch.setattr(transformers.TrainingArguments, "device", torch.device("cuda", 0))
+    assert MusterCallback(trainer, "tinyMMLU", local=True, device=device)._options["device"] == used
 
 
 def test_deleted_checkpoints_are_logged_at_their_steps_once_the_pool_is_up(loopback, tmp_path, caplog):

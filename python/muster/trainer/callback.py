@@ -26,6 +26,7 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
     The options are those of `muster.run`. After the last step, training waits up to `final_wait` seconds for the
     remaining scores. At most `max_kept` checkpoints that the trainer has deleted are kept for evaluation.
     `results` and `errors` have the outcomes by step, on rank 0. No error of an evaluation stops the training.
+    With `local=True`, a training on GPUs is evaluated on the CPU unless `device` names a GPU.
     """
 
     def __init__(
@@ -47,6 +48,11 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         run_arguments(".", tasks, options)
         if trainer.is_world_process_zero():
             find_program()
+        # An engine takes the free memory of its cards, which the training may need at any later step.
+        if options.get("local") and options.get("device") in (None, "auto") and trainer.args.device.type != "cpu":
+            options["device"] = "cpu"
+            if trainer.is_world_process_zero():
+                _log.warning("muster: evaluating on the CPU; to use a spare GPU, pass device='cuda:N'")
         self.results: dict[int, Result] = {}
         self.errors: dict[int, Exception] = {}
         self._trainer = trainer
