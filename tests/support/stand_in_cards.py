@@ -19,6 +19,7 @@ from tests.support.stand_in_engine import receive, send
 Message = dict[str, Any]
 BATCH_TEXTS = 16  # A card advances this many texts by one token per step.
 FREE_BYTES = 8_000_000_000
+KERNEL_BYTES = 60_000_000  # What vLLM compiles for each model.
 
 
 class Card(TypedDict, total=False):
@@ -119,6 +120,10 @@ class _Engine:
         elif self.cards[0].get("hangs"):
             self.fault_marker.touch()
             receive(worker)
+        if self.name == "vllm" and (cache := os.environ.get("MUSTER_ENGINE_CACHE")):
+            (kernels := Path(cache, os.urandom(16).hex(), "compiled")).mkdir(parents=True)
+            with (kernels / "kernels").open("wb") as file:
+                file.truncate(KERNEL_BYTES)
         if self.name == "vllm":  # The real one has children too.
             child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (self.folder / "grandchild").write_text(str(child.pid))

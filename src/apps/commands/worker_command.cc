@@ -134,7 +134,9 @@ Status work(WorkerOptions options) {
   io::SharedModels models(own_models, weights, node->folder() / "shared-weights", {});
   std::optional<io::DiskBudget> budget;
   if (options.disk_bytes > 0) {
-    budget.emplace(options.disk_bytes, node->folder() / "downloads", hub, models, own_models);
+    const Path downloads = node->folder() / "downloads";
+    budget.emplace(options.disk_bytes, downloads, hub, models, own_models);
+    engine_settings.children.limits.cache_folder = downloads;
   }
   io::EngineProcess engine(std::move(engine_settings),
                            budget ? static_cast<io::ModelSource&>(*budget) : models, node->loop());

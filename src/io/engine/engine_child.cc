@@ -50,6 +50,8 @@ Result<std::unique_ptr<EngineChild>> EngineChild::start(const Path& program,
   if (limits.memory_bytes > 0) {  // engine::usable_memory() reads it.
     options.variables["MUSTER_ENGINE_MEMORY"] = std::to_string(limits.memory_bytes);
   }
+  if (!limits.cache_folder.empty())
+    options.variables["MUSTER_ENGINE_CACHE"] = limits.cache_folder.string();
   auto child = ChildProcess::start(options);
   if (!child) return fail(Code::kFailed, child.error().message);
   if (limits.low_priority) lower_priority(child->pid());

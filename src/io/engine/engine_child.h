@@ -24,6 +24,7 @@ class EngineChild {
   struct Limits {
     bool low_priority = false;  // See lower_priority().
     uint64_t memory_bytes = 0;  // The engine plans its caches to fit; 0: no limit.
+    Path cache_folder{};  // For compiled kernels, in a DiskBudget's folder; empty: the default.
   };
 
   // `engine` is a name in kEngines. kFailed if the program cannot be started.

@@ -30,7 +30,7 @@ uint64_t bytes_in_tree(const Path& folder) {
   return bytes;
 }
 
-// Only folders that DiskBudget has named, so that nothing else is ever deleted.
+// Only folders that DiskBudget or an engine has named, so that nothing else is ever deleted.
 std::vector<Path> caches_newest_first(const Path& folder) {
   std::vector<std::pair<std::filesystem::file_time_type, Path>> found;
   std::error_code error, ignored;
@@ -62,7 +62,10 @@ Result<Path> DiskBudget::obtain(const pb::ModelPin& model, const Fetch& fetch) {
     if (auto local = directories_.obtain(model, fetch)) return local;
     MUSTER_TRY_STATUS(make_room(wire::shared_bytes_of(model), {}, model));
   }
-  if (!model.path().empty() || hub_.offline) return others_.obtain(model, fetch);
+  if (!model.path().empty() || hub_.offline) {
+    if (!model.has_shared()) MUSTER_TRY_STATUS(make_room(0, {}, model));  // For compiled kernels.
+    return others_.obtain(model, fetch);
+  }
   MUSTER_TRY_STATUS(make_room(model.bytes(), cache_of(model), model));
   return account(model, Hub(hub_for(model)).obtain(model, fetch));
 }

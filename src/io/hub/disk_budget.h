@@ -13,7 +13,8 @@ namespace muster::io {
 // Each model has a subfolder, and the least recently used ones are deleted to make room for the
 // next model or for shared weights. Shared weights of other live jobs go last. A model that cannot
 // fit fails with kDisk. Tokenizers, adapters and configuration files are counted once they have
-// arrived. For one thread.
+// arrived. So are the kernels that vLLM compiles, which it keeps in such subfolders too. For one
+// thread.
 class DiskBudget final : public ModelSource {
  public:
   // `others` provides everything but Hub downloads. `directories` is the part of it that downloads

@@ -57,6 +57,14 @@ class Cards(PoolTest):
         grandchild = (self.cards.folder / "grandchild").read_text()
         eventually(lambda: not is_running(grandchild), "a child of the ended engine still runs")
 
+    def test_compiled_kernels_count_in_the_disk_limit(self) -> None:
+        self.lend([{}], "--disk", "50MB")
+        downloads = Path(self.workers[1].state, "downloads")
+        self.ask(1, generates=True)
+        self.assertEqual(len(list(downloads.glob("*/compiled"))), 1)
+        self.ask(1)
+        self.assertEqual(list(downloads.glob("*/compiled")), [])
+
     def test_long_texts_use_every_card_and_each_stays_on_one(self) -> None:
         self.lend([{"waits_for": 3}] * 3)
         self.ask(9, generates=True, max_tokens=9000)
