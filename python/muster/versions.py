@@ -28,9 +28,10 @@ class Range(NamedTuple):
 
 # Machines compare their answers, so the packages that define a model have closed ranges: transformers 5.22 tokenizes
 # some models differently, and PEFT ignores the settings of later versions. Another PyTorch only rounds differently.
+_ENGINE_TRANSFORMERS = Range("transformers", "5.23", "5.28")
 ENGINE = (
     Range("torch", "2.6"),  # Before that, a pickle can run code despite weights_only.
-    Range("transformers", "5.23", "5.28"),
+    _ENGINE_TRANSFORMERS,
     Range("peft", "0.22", "0.23"),
     Range("accelerate", "1.3"),
     Range("cbor2", "5.6"),
@@ -40,8 +41,8 @@ ENGINE = (
     Range("safetensors", "0.8"),
     Range("sentencepiece", "0.2"),
 )
-# muster attaches to vLLM's internals. vLLM pins the other packages, including an older transformers.
-VLLM = (Range("vllm", "0.33", "0.34"), Range("transformers", "5.20"), Range("accelerate", "1.3"))
+# muster attaches to vLLM's internals. vLLM pins PyTorch, and transformers computes the reference of the self-check.
+VLLM = (Range("vllm", "0.36", "0.37"), _ENGINE_TRANSFORMERS, Range("accelerate", "1.3"))
 # The plugin uses transformers only for tokenizers, and the callback only for its Trainer.
 _CLIENT_TRANSFORMERS = Range("transformers", "4.50")
 LM_EVAL = Range("lm_eval", "0.4.13", is_exact=True)  # lm_eval_adapter.py uses its private parts.

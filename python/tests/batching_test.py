@@ -89,6 +89,22 @@ def test_samples_and_their_checks_compute_the_prompt_once(family):
     assert [ids.shape for ids in inputs] == [(8, 5)]
 
 
+def test_checks_start_first_and_texts_in_order_of_arrival(llama):
+    engine, check = tiny.load(llama), sample("check", 3)
+    check = replace(check, drafts=(tiny.results(engine, [check])[0].token_ids,))
+    engine._texts._capacity.rows.maximum = engine._texts._capacity.rows.value = 2
+    lease, order, (_, before) = Lease({0: [sample("long", 30)], 1: [sample("first", 3)]}), [], engine.load()
+    while engine.load()[0] < 2:
+        lease.step(engine)
+    for item, request in enumerate([sample("ab", 3), sample("withdrawn", 3), sample("a longer one", 3), check], 2):
+        lease.extend({item: [request]})
+        lease.step(engine)
+    lease.withdraw([3])
+    while not lease.is_finished:
+        order += [answer.item for answer in lease.step(engine)]
+    assert (order, engine.load()) == ([1, 5, 2, 4, 0], (0, before + 39))
+
+
 def test_segments_continue_from_the_cache_in_bounded_passes(family, saved):
     made, generator = family
     checker, prefix = tiny.load(saved[1]), ()

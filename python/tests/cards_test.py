@@ -41,7 +41,7 @@ def four_cards(monkeypatch):
             raise RuntimeError(["CUDA error: no kernel image\nAdvice", "CUDA error: out of memory"][device.index])
 
     def properties(index):
-        return SimpleNamespace(name=f"Card {index}", total_memory=24 * GB, major=6 + index, minor=1)
+        return SimpleNamespace(name=f"Card {index}", total_memory=24 * GB, major=6 + index, minor=1, uuid=index)
 
     monkeypatch.setattr(cards, "try_kernel", try_kernel)
     monkeypatch.setattr(torch.cuda, "is_available", lambda: True)
@@ -128,7 +128,10 @@ def test_free_memory_obeys_a_parent_cgroup(tmp_path):
 def test_a_sound_device_passes_the_self_check(model_type, options, as_gpu, tmp_path, tokenizer_directory):
     fields = {"layer_types": ["linear_attention", "full_attention"]} if model_type == "qwen3_5_text" else {}
     tiny.model(model_type, **fields).save_pretrained(tmp_path)
-    assert "-cuda-" in tiny.load(tmp_path, tokenizer=tokenizer_directory, **options).numeric_class
+    engine = tiny.load(tmp_path, tokenizer=tokenizer_directory, **options)
+    assert "-cuda-" in engine.numeric_class
+    assert ("dtype=bfloat16 is faster" in engine.note) == ("dtype" not in options)
+    assert engine.capacity()[0] == (1 if model_type == "bert" or "max_length" in options else 256)
 
 
 @pytest.mark.parametrize(
@@ -137,7 +140,7 @@ def test_a_sound_device_passes_the_self_check(model_type, options, as_gpu, tmp_p
         (torch.nn.functional, "linear", lambda f, x, *rest: f(x if x.itemsize == 8 else x * 1.001, *rest), "products"),
         (torch.nn.functional, "silu", lambda f, x: f(x) + torch.randn_like(x), "identical passes"),
         (network, "token_scores", lambda f, logits, *rest: f(logits * 1.01, *rest), "scores differ"),
-        (sampling, "_gumbel_noise", lambda f, steps, tokens: f(steps, tokens + 1), "sampling chooses"),
+        (sampling, "gumbel_noise", lambda f, steps, tokens: f(steps, tokens + 1), "sampling chooses"),
         (batch, "advance", lambda f, rows, logits: f(rows, logits.flip(0)), "of generated tokens differ"),
         (continuation, "choose", lambda f, steps, logits: f(steps[::-1], logits), r"\d generated tokens differ"),
         (continuation.Continuation, "check", lambda f, row, logits: f(row, logits.flip(0)), "rejects its own"),

@@ -11,6 +11,7 @@ from muster.engine.base.requests import Decoding
 from muster.engine.generation import sampling
 from muster.engine.generation.choice import Choice
 from muster.engine.generation.sampling import History, choose, matches_reference
+from tests.support.step_meter import as_on_gpu
 
 
 def random_decoding(source: random.Random) -> Decoding:
@@ -44,6 +45,8 @@ def test_rows_with_different_settings(dtype: torch.dtype, group: int, monkeypatc
         expected.append(Choice(decoding, row.double().numpy(), len(generated), prompt + generated, generated).best())
         history.append(expected[-1])
     assert choose(steps, logits).tolist() == expected
+    with as_on_gpu():
+        assert choose(steps, logits).tolist() == expected
     assert torch.equal(logits, before)
     logits[:150], logits[150:300, 58] = math.nan, math.inf
     assert choose(steps, logits).tolist()[300:] == expected[300:]

@@ -27,6 +27,7 @@ def test_answers_all_three_kinds(worker, llama):
     assert ready["kinds"] == ["loglikelihood", "rolling", "generate"]
     assert ready["memory_bytes"] > 4 * ready["parameters"] > 0
     assert ready["tolerance"] == 1e-4
+    assert ready["max_texts"] == 64 and ready["cache_tokens"] > 64 * 64
     generate = {"kind": "generate", "context": "Once", "until": ["\n"], "max_gen_toks": 5}
     worker.score({7: [["One", " two"], {"kind": "rolling", "text": "three " * 20}, generate]})
     answer = worker.answer()
@@ -43,7 +44,9 @@ def test_answers_all_three_kinds(worker, llama):
     expected["is_greedy"] = True
     assert answer["results"][2] == expected | {"draft": -1}
     worker.score({8: [generate | {"drafts": [[2**32 - 1], expected["token_ids"]]}]})
-    assert worker.answer()["results"] == [expected | {"draft": 1}]
+    checked = worker.answer()
+    assert checked["results"] == [expected | {"draft": 1}]
+    assert (checked["running_texts"], checked["generated_tokens"]) == (0, generation.tokens)
 
 
 def test_prefix_token_id_may_be_0(worker, llama):
@@ -82,7 +85,7 @@ def test_reports_progress_answers_early_and_obeys_withdrawal(worker, llama):
     worker.score({1: ENDLESS, 2: [["!", "!"]]})
     worker.score({3: [["a", "b"]], 4: [["c", "d"]]})
     assert worker.answer()["id"] == 2
-    assert worker.receive() == {"type": "progress", "id": 1}
+    assert worker.receive() == {"type": "progress", "id": 1, "running_texts": 0, "generated_tokens": 0}
     assert Path(f"/proc/{worker.process.pid}/comm").read_text() == "muster-scoring\n"
     worker.send(type="withdraw", ids=[1, 3, 99])
     worker.score({5: [["e", "f"]]})

@@ -24,8 +24,7 @@ std::string transformers_engine_conflict();
 std::string transformers_engine_advice();
 
 inline constexpr char kInstallVllmEngine[] =
-    "install the wheel's extra [vllm] in an environment of its own, and set MUSTER_VLLM_ENGINE to "
-    "its muster-engine-vllm";
+    "install it with the wheel's extra [vllm], or in a checkout with './dev setup vllm'";
 std::filesystem::path find_vllm_engine();
 std::string vllm_engine_advice();
 

@@ -1,4 +1,4 @@
-"""With both of vLLM's model runners, the answers are those of the native engine."""
+"""With and without asynchronous scheduling, the answers are those of the native engine."""
 
 import pytest
 import tiny
@@ -8,13 +8,13 @@ from tests.vllm_engine.engines import STORY, Engine, Vllm, assert_same, generati
 LAYERS, BLOCK = 2, 32
 
 
-@pytest.fixture(scope="module", params=["V1", "V2"], autouse=True)
+@pytest.fixture(scope="module", params=[True, False], ids=["asynchronous", "synchronous"], autouse=True)
 def loaded(
     request: pytest.FixtureRequest, shared_vllm: Vllm, native: Engine, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     """The cache holds little more than one input of full length."""
     model = tiny.save(tiny.model("llama", head_dim=32), tmp_path_factory.mktemp("llama"))
-    shared_vllm.configure(runner=request.param, num_gpu_blocks_override=19)
+    shared_vllm.configure(is_asynchronous=request.param, num_gpu_blocks_override=19)
     shared_vllm.start(model)
     native.start(model)
 
@@ -73,6 +73,12 @@ def test_segments_continue_from_the_cache_until_the_context_is_full(vllm: Vllm, 
         assert not prefix or computed_tokens(vllm) <= BLOCK + 8
         prefix += result["token_ids"]
     assert prefix == native.results([request])[0]["token_ids"]
+
+
+def test_samples_share_their_prompt(vllm: Vllm) -> None:
+    computed_tokens(vllm)
+    vllm.results([generation("Samples: " + STORY, 2, noise_seed=seed) for seed in range(4)])
+    assert computed_tokens(vllm) <= len(STORY) + 4 * BLOCK
 
 
 def test_a_withdrawn_text_stops(vllm: Vllm, native: Engine) -> None:

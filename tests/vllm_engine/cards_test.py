@@ -6,9 +6,14 @@ from types import SimpleNamespace
 
 import psutil
 import pytest
+import tiny
 
 from muster.engine.base.errors import EngineError
+from muster.engine.base.options import Options
 from muster.engine.model.cards import Card, Cards
+from muster.engine.model.description import describe
+from muster.engine.scoring.sequences import Sequence
+from muster.vllm_engine import preflight, reference
 from muster.vllm_engine.placement import for_cards
 from tests.support.descendants import processes_with
 from tests.support.waiting import eventually
@@ -46,6 +51,35 @@ def test_the_cache_holds_no_more_than_a_full_batch(vllm: Vllm, llama: Path) -> N
     vllm.start(llama)
     assert vllm.ready["room_tokens"] == 0
     assert vllm.take_records("cache_blocks")[-1] == str((4 + 1) * 17)  # 513 tokens take 17 blocks.
+    assert vllm.ready["max_texts"] == 4 and 4 * 513 < vllm.ready["cache_tokens"] <= (4 + 1) * 17 * 32
+
+
+def test_checks_start_first_and_texts_in_order_of_arrival(vllm: Vllm, llama: Path) -> None:
+    vllm.configure(max_num_seqs=2)
+    vllm.start(llama)
+    short = generation("Short", 3, suppressed_tokens=[tiny.END])
+    check = short | {"drafts": [vllm.results([short])[0]["token_ids"]]}
+    checked = vllm.answers([check])[0]
+    assert (checked["running_texts"], checked["generated_tokens"]) == (0, 3)
+    long = short | {"max_gen_toks": 500}
+    vllm.score({0: [long], 1: [long], 2: [short]})
+    while vllm.receive()["running_texts"] < 2:
+        pass
+    for item, request in enumerate([short, short, check], 3):
+        vllm.score({item: [request]})
+    vllm.send(type="withdraw", ids=[3, 1])
+    assert [vllm.answer()["id"] for _ in range(3)] == [5, 2, 4]
+    vllm.send(type="withdraw", ids=[0])
+
+
+def test_a_child_computes_the_reference(llama: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    options, text = Options(llama), Sequence(tuple(range(4, 60)), tuple(range(5, 61)))
+    model = describe(options)
+    expected = preflight.run(options, model, "cpu", text)
+    monkeypatch.setattr(reference, "plain_pass", None)
+    found = preflight.run_in_child(options, model, "cpu", text)
+    assert found and expected and found.tolerance == expected.tolerance
+    assert next(iter(found.scores.values())) == pytest.approx(expected.scores[text], abs=1e-4)
 
 
 def assert_private(vllm: Vllm) -> None:
@@ -67,7 +101,7 @@ def test_two_cards(native: Engine, llama: Path, tmp_path: Path, split: str) -> N
     native.start(llama)
     draft = native.results([generation()])[0]["token_ids"]
     with Vllm(tmp_path) as vllm:
-        vllm.configure(runner="V2", distributed_executor_backend="mp", **{split: 2})
+        vllm.configure(distributed_executor_backend="mp", **{split: 2})
         vllm.start(llama)
         drafts = generation(drafts=[draft[::-1], draft])
         assert_same(vllm, native, [[STORY * 2, STORY], drafts, *varied_generations(4, 8)])

@@ -1,4 +1,4 @@
-"""PyTorch versions of the CPU kernels that vLLM's wheel lacks. Attention is causal, with an optional window."""
+"""PyTorch versions of the CPU kernels that vLLM's wheel lacks. Attention is causal, with an optional window and cap."""
 
 import itertools
 import math
@@ -6,8 +6,8 @@ from typing import Any
 
 import torch
 from torch.nn import functional
-from vllm import _custom_ops
-from vllm.model_executor.kernels.linear.scaled_mm.cpu import CPUFp8BlockScaledMMKernel
+from vllm import _cpu_ops
+from vllm.model_executor.kernels.linear.fp8.cpu import CPUFp8BlockLinearKernel
 from vllm.model_executor.layers.rotary_embedding.base import RotaryEmbedding
 
 
@@ -36,6 +36,8 @@ def _attention(query: torch.Tensor, output: torch.Tensor, **batch: Any) -> None:
         places = batch["block_table"][request, positions // size], slice(None), positions % size
         groups = query[begin:end].float().unflatten(1, (heads, -1))
         scores = torch.einsum("qhgd,khd->hgqk", groups, batch["key_cache"][places].float()) * batch["scale"]
+        if cap := batch["softcap"]:
+            scores = cap * torch.tanh(scores / cap)
         ages = positions[begin - end :, None] - positions
         weights = scores.masked_fill((ages < 0) | (ages >= window), -math.inf).softmax(-1)
         output[begin:end] = torch.einsum("hgqk,khd->qhgd", weights, batch["value_cache"][places].float()).flatten(1, 2)
@@ -70,11 +72,11 @@ def install() -> None:
         convert_weight_packed=lambda weight: weight.data,
         fp8_scaled_mm_cpu=_fp8_product,
     )
-    vars(_custom_ops).update(
+    vars(_cpu_ops).update(
         cpu_attn_get_scheduler_metadata=_nothing,
         cpu_attn_reshape_and_cache=_write_cache,
         cpu_attention_with_kv_cache=_attention,
         cpu_gemm_wna16=_int4_product,
     )
     RotaryEmbedding.forward_cpu = RotaryEmbedding.forward_native
-    CPUFp8BlockScaledMMKernel.is_supported = lambda *_: (True, None)
+    CPUFp8BlockLinearKernel.is_supported = lambda *_: (True, None)

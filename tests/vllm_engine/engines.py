@@ -29,6 +29,7 @@ SETTINGS: list[dict[str, Any]] = [
 def write_program(controls: Path) -> Path:
     """A muster-engine-vllm that runs on_cpu.py."""
     variables = [f"PYTHONPATH={ROOT}/python:{ROOT}", f"MUSTER_TEST_CONTROLS={controls}"]
+    variables.append(f"MUSTER_ENGINE_CACHE={controls}")
     command = shlex.join(["env", *variables, str(PYTHON), "-m", "tests.vllm_engine.on_cpu"])
     program = controls / "muster-engine-vllm"
     program.write_text(f'#!/bin/sh\nexec {command} "$@"\n')

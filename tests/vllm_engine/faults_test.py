@@ -19,10 +19,10 @@ def assert_failed(answer: dict[str, Any], words: str) -> None:
 
 
 def test_another_version(tmp_path: Path) -> None:
-    (tmp_path / "vllm-0.34.1.dist-info").mkdir()
-    (tmp_path / "vllm-0.34.1.dist-info/METADATA").write_text("Name: vllm\nVersion: 0.34.1\n")
+    (tmp_path / "vllm-0.37.1.dist-info").mkdir()
+    (tmp_path / "vllm-0.37.1.dist-info/METADATA").write_text("Name: vllm\nVersion: 0.37.1\n")
     program = ["env", f"PYTHONPATH={tmp_path}:{ROOT}/python", str(PYTHON), "-m", "muster.vllm_engine"]
-    line = "it does not work with vllm 0.34.1; run: pip install 'vllm>=0.33,<0.34'"
+    line = "it does not work with vllm 0.37.1; run: pip install 'vllm>=0.36,<0.37'"
     check = subprocess.run([*program, "check"], capture_output=True, text=True, check=False)
     assert (check.returncode, check.stdout) == (78, line + "\n")
     with Engine(program) as engine:

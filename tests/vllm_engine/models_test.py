@@ -43,6 +43,11 @@ def test_the_text_part_of_a_multimodal_model(vllm: Vllm, tmp_path: Path) -> None
         assert_same(vllm, transformers, [[STORY * 2, STORY], generation()])
 
 
+def test_the_reference_has_gemma_2s_attention_cap(vllm: Vllm, tmp_path: Path) -> None:
+    tiny.save(tiny.model("gemma2", head_dim=32, query_pre_attn_scalar=1, attn_logit_softcapping=0.5), tmp_path)
+    vllm.start(tmp_path)
+
+
 def test_mistral(vllm: Vllm, native: Engine, tmp_path: Path) -> None:
     """It has a window, and a tokenizer file that only a package of vLLM's environment would read."""
     tiny.save(tiny.model("mistral", head_dim=32), tmp_path)

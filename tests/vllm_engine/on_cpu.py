@@ -19,7 +19,7 @@ _ENVIRONMENT = {
     "VLLM_CPU_INT4_W4A8": "0",
     "TORCHDYNAMO_DISABLE": "1",
     "OMP_NUM_THREADS": "1",
-    # With these two, the V2 model runner's own Triton kernels run on a CPU.
+    # With these two, the model runner's own Triton kernels run on a CPU.
     "TRITON_INTERPRET": "1",
     "CUDA_VISIBLE_DEVICES": "",
 }
@@ -56,7 +56,7 @@ def _stay_on_loopback(event: str, arguments: tuple[Any, ...]) -> None:
 
 def _install() -> None:
     import torch
-    from vllm import _custom_ops
+    from vllm import _cpu_ops
     from vllm.usage.usage_lib import is_usage_stats_enabled
 
     from muster.vllm_engine import driver, engine
@@ -64,7 +64,7 @@ def _install() -> None:
     from tests.vllm_engine import cpu_kernels
 
     cpu_kernels.install()
-    attention, preempt = _custom_ops.cpu_attention_with_kv_cache, PrefixScheduler._preempt_request
+    attention, preempt = _cpu_ops.cpu_attention_with_kv_cache, PrefixScheduler._preempt_request
 
     def faulty_attention(**batch: Any) -> None:
         if _control("out_of_memory").exists():
@@ -89,12 +89,13 @@ def _install() -> None:
 
     def configure(arguments: dict[str, Any]) -> Any:
         more = json.loads(_control("arguments.json").read_text())
-        os.environ["VLLM_USE_V2_MODEL_RUNNER"] = str(int(more.pop("runner", "V1") == "V2"))
+        is_asynchronous = more.pop("is_asynchronous", True)
         config = driver.configure(arguments | _ARGUMENTS | more)
+        config.scheduler_config.async_scheduling = is_asynchronous  # vLLM turns it off on CPUs, and on for GPUs.
         _record("cache_dtypes", config.cache_config.cache_dtype)
         return config
 
-    _custom_ops.cpu_attention_with_kv_cache = faulty_attention
+    _cpu_ops.cpu_attention_with_kv_cache = faulty_attention
     PrefixScheduler._preempt_request = record_preemption
     PrefixScheduler.__init__ = record_blocks
     vars(engine)["configure"] = configure

@@ -45,6 +45,14 @@ class Backend(abc.ABC):
         """How far two honest machines are expected to differ, in nats per (1 + tokens)."""
 
     @abc.abstractmethod
+    def capacity(self) -> tuple[int, int]:
+        """The most texts in a batch, and the tokens that the KV cache holds, or 0 if that is unknown."""
+
+    @abc.abstractmethod
+    def load(self) -> tuple[int, int]:
+        """The texts and checks in the batch, and all tokens generated so far. Any thread may call it."""
+
+    @abc.abstractmethod
     def add(self, tasks: list[Task]) -> None:
         """Queues the tasks of one lease. Earlier ones may still be running."""
 

@@ -117,8 +117,10 @@ def _dispatch(argv: list[str]) -> None:
         from muster.engine.model.cards import list_cards
 
         gc.enable()
-        print(json.dumps(list_cards()))
+        print(json.dumps(list_cards(opens=False)))
         return
+    # vLLM installs this package, which transformers would prefer to tokenizer.json.
+    sys.modules["mistral_common"] = None  # type: ignore[assignment]
     from muster.engine import commands, serve
     from muster.engine.engine import Engine
 

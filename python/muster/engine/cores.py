@@ -1,6 +1,7 @@
 """Divides a machine's cores among the engines on it, as src/engine/cores does for the native engine."""
 
 import contextlib
+import functools
 import math
 import os
 import time
@@ -34,6 +35,7 @@ def _core_mask(process: int) -> set[int]:
         return set()
 
 
+@functools.lru_cache(maxsize=1)  # Every step calls it.
 def set_process_name(at_work: bool) -> None:
     with contextlib.suppress(OSError):
         Path("/proc/self/comm").write_text(_AT_WORK if at_work else _WAITING)

@@ -62,12 +62,19 @@ class Engine(Backend):
             text = probe_tokens(self.encoder.encode(PROBE_TEXT), self.vocabulary, min(self.max_input, 64) + 1)
             self_check.check_repeatability(self._network.plain_logits, text, self._network.dtype)
             self_check.check(self, self._network.plain_logits, limits.stable if self._probe.is_causal else 0)
-        self.note = "; ".join(loaded.notes + ([] if self._probe.is_causal else [_NOT_CAUSAL]))
+        notes = loaded.notes + devices.dtype_notes(self.description.dtype, self.device)
+        self.note = "; ".join(notes + ([] if self._probe.is_causal else [_NOT_CAUSAL]))
         for line in loaded.log_lines + ([f"note: {self.note}"] if self.note else []):
             log(line)
 
     def tolerance(self) -> float:
         return self._tolerance()
+
+    def capacity(self) -> tuple[int, int]:
+        return self._texts.limits(self.max_input)
+
+    def load(self) -> tuple[int, int]:
+        return self._texts.running_texts, self._texts.generated_tokens
 
     def add(self, tasks: list[Task]) -> None:
         self._scores.add([task for task in tasks if isinstance(task, Sequence)])

@@ -56,10 +56,11 @@ class _Session:
         self._channel = channel
         self._loader = load
         self._safetensors_only = safetensors_only
-        self._progress = Progress(lambda item: channel.send({"type": "progress", "id": item}))
+        self._progress = Progress(lambda item: channel.send({"type": "progress", "id": item, **self._load_fields()}))
         self._queue: collections.deque[Lease | dict[str, Any]] = collections.deque()
         self._engine: Backend | None = None
         self._digest = ""
+        self._tokens_before_ready = 0  # The self-check generates too.
 
     def run(self) -> NoReturn:
         while True:
@@ -115,9 +116,13 @@ class _Session:
             options = _parse_options(message)
             if self._safetensors_only:
                 options = dataclasses.replace(options, safetensors_only=True)
+            if options.device == "cuda":  # The worker has chosen the cards of this copy.
+                options = dataclasses.replace(options, tensor_parallel_size=devices.gpu_count())
             engine = self._loader(options, self._progress.tick)
             self._digest = engine.digest()
             tolerance = engine.tolerance()
+            max_texts, cache_tokens = engine.capacity()
+            _, self._tokens_before_ready = engine.load()
         except Exception as error:
             self._send_failure(message["id"], as_engine_error(error))
             return
@@ -134,6 +139,8 @@ class _Session:
                 "parameters": engine.description.parameters,
                 "memory_bytes": engine.memory_bytes,
                 "room_tokens": engine.room_tokens,
+                "max_texts": max_texts,
+                "cache_tokens": cache_tokens,
                 "tolerance": tolerance,
                 "note": printable(engine.note),
             }
@@ -151,6 +158,11 @@ class _Session:
         for answer in answers:
             self._send_answer(answer)
 
+    def _load_fields(self) -> dict[str, int]:
+        assert self._engine is not None
+        running, generated = self._engine.load()
+        return {"running_texts": running, "generated_tokens": generated - self._tokens_before_ready}
+
     def _send_answer(self, answer: Answer) -> None:
         if isinstance(answer.outcome, EngineError):
             error = answer.outcome if answer.request is None else answer.outcome.within(f"request {answer.request}")
@@ -158,7 +170,7 @@ class _Session:
             return
         results = [to_protocol(result) for result in answer.outcome]
         cut_to = self._engine.description.max_length if self._engine and answer.is_cut else 0
-        fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to}
+        fields = {"model_digest": self._digest, "results": results, "cut_to": cut_to, **self._load_fields()}
         try:
             self._channel.send({"type": "scores", "id": answer.item, **fields})
         except EngineError as too_large:

@@ -32,7 +32,7 @@ def _dispatch(argv: list[str]) -> None:
     elif arguments.command == "cards":
         from muster.engine.model.cards import list_cards
 
-        print(json.dumps(list_cards()))
+        print(json.dumps(list_cards(opens=False)))
     elif arguments.command == "serve":
         _serve(arguments.fd)
     elif unmet := _unmet():

@@ -12,7 +12,7 @@ from vllm.v1.executor import Executor
 
 from muster.engine.scoring.sequences import Tokens
 from muster.vllm_engine.hooks.readers import Pass
-from muster.vllm_engine.hooks.scheduler import PrefixScheduler
+from muster.vllm_engine.hooks.scheduler import AsyncPrefixScheduler, PrefixScheduler
 from muster.vllm_engine.hooks.worker import Extension, Processor, Work
 
 
@@ -20,9 +20,10 @@ def configure(arguments: dict[str, Any]) -> Any:
     """Adds muster's hooks to vLLM's engine arguments. Loads no weights."""
     config = EngineArgs(
         logits_processors=[Processor],
-        scheduler_cls=PrefixScheduler,
         worker_extension_cls=f"{Extension.__module__}.{Extension.__name__}",
-        async_scheduling=False,  # The stop rules need each token before the next step.
+        scheduling_policy="priority",  # Checks first, and otherwise in order of arrival.
+        enable_batch_sharded_sampling=False,  # Every card's readers need all rows.
+        enable_extensible_kv_cache=False,  # It would grow beyond the bound of BoundedExecutor.
         **arguments,
     ).create_engine_config()
     config.model_config.original_max_model_len = -1  # Shortens the context if the KV cache cannot hold it.
@@ -33,7 +34,7 @@ def _executor_class(config: Any) -> type:
     class BoundedExecutor(Executor.get_class(config)):  # type: ignore[misc]
         def determine_available_memory(self) -> list[int]:
             """Limits the KV cache to a full batch of the longest texts. One more covers vLLM's reserved block."""
-            workers = self.get_kv_cache_specs()
+            workers = self.get_kv_cache_layer_configs()
             text_bytes = max(sum(one.max_memory_usage_bytes(config) for one in layers.values()) for layers in workers)
             limit = (config.scheduler_config.max_num_seqs + 1) * text_bytes
             return [min(available, limit) for available in super().determine_available_memory()]
@@ -53,10 +54,15 @@ class Driver:
             cls._running.pop().engine_core.shutdown()
 
     def __init__(self, config: Any, tokenizer: Any, vocabulary: int) -> None:
+        scheduling = config.scheduler_config
+        scheduling.scheduler_cls = AsyncPrefixScheduler if scheduling.async_scheduling else PrefixScheduler
         self._vllm = LLMEngine(config, _executor_class(config), log_stats=False)
         self._running.append(self._vllm)
         self._vllm.collective_rpc("muster_attach", args=(tokenizer, vocabulary))
         self.max_input: int = config.model_config.max_model_len - 1
+        self.max_texts: int = scheduling.max_num_seqs
+        self.cache_tokens: int = config.cache_config.kv_cache_size_tokens or 0
+        self.generated_tokens = 0
         self.tolerance = 0.0
         self._numbers = itertools.count()
         self._salt: str | None = None  # Requests with different salts share no cached prefixes.
@@ -73,21 +79,19 @@ class Driver:
     def drop(self, key: int) -> None:
         self._dropped.append(key)
 
+    def running_texts(self) -> int:
+        """Any thread may call it."""
+        running = self._vllm.engine_core.engine_core.scheduler.running
+        return sum(request.sampling_params.extra_args["is_text"] for request in list(running))
+
     def step(self) -> dict[int, Any]:
-        for key in self._dropped:
-            self._abort(key)
-        finished = {output.request_id for output in self._vllm.step()} if self._requests else set()
-        events = self._vllm.collective_rpc("muster_exchange", args=(self._added, self._dropped, self.tolerance))[-1]
-        self._added, self._dropped = {}, []
-        results = {}
-        for key, event in events.items():
-            self._abort(key)
-            if isinstance(event, Pass):
-                self._submit(key, event)
-            else:
-                results[key] = event
-        if finished and not finished.isdisjoint(self._requests.values()):
-            raise RuntimeError("a request ended before it had a result")
+        """New work takes part in this step if the batch has room."""
+        results = self._exchange([]) if self._added or self._dropped else {}
+        if self._requests:
+            ended = {output.request_id for output in self._vllm.step()}
+            results |= self._exchange([key for key, request in self._requests.items() if request in ended])
+            if ended and not ended.isdisjoint(self._requests.values()):
+                raise RuntimeError("a request ended before it had a result")
         return results
 
     def run(self, work: Work) -> Any:
@@ -105,6 +109,20 @@ class Driver:
         self._salt = None
         self._vllm.collective_rpc("muster_restore")
 
+    def _exchange(self, finished: list[int]) -> dict[int, Any]:
+        for key in self._dropped:
+            self._abort(key)
+        news, self._added, self._dropped = (self._added, self._dropped, finished, self.tolerance), {}, []
+        events, self.generated_tokens = self._vllm.collective_rpc("muster_exchange", args=news)[-1]
+        results = {}
+        for key, event in events.items():
+            self._abort(key)
+            if isinstance(event, Pass):
+                self._submit(key, event)
+            else:
+                results[key] = event
+        return results
+
     def _submit(self, key: int, request: Pass) -> None:
         settings = SamplingParams(
             temperature=0,
@@ -112,10 +130,11 @@ class Driver:
             ignore_eos=True,
             detokenize=False,
             output_kind=RequestOutputKind.FINAL_ONLY,
-            extra_args={"first_read": request.first_read},
+            extra_args={"first_read": request.first_read, "is_text": request.is_text},
         )
         self._requests[key] = f"{key}-{next(self._numbers)}"
-        self._vllm.add_request(self._requests[key], tokens_input(list(request.tokens), cache_salt=self._salt), settings)
+        tokens = tokens_input(list(request.tokens), cache_salt=self._salt)
+        self._vllm.add_request(self._requests[key], tokens, settings, priority=0 if request.is_check else 1)
 
     def _abort(self, key: int) -> None:
         if key in self._requests:

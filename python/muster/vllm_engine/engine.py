@@ -1,7 +1,6 @@
 """A model in vLLM, ready for all three kinds of request."""
 
 from collections.abc import Callable, Collection
-from dataclasses import replace
 from typing import Any
 
 import torch
@@ -12,10 +11,10 @@ from muster.engine.backend import Backend, Outcomes, Task
 from muster.engine.base.errors import CacheTooSmall, Code, EngineError, GpuFault, as_engine_error, log
 from muster.engine.base.options import Options
 from muster.engine.model import cards, devices
-from muster.engine.scoring.encoding import Encoder, Prompt
+from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.probe import PROBE_TEXT, probe_tokens
 from muster.engine.scoring.sequences import Branch, Sequence, Tokens, distribute, to_branches
-from muster.vllm_engine import arguments, placement, reference, tokenizer
+from muster.vllm_engine import arguments, compile_cache, placement, preflight, reference
 from muster.vllm_engine.driver import Driver, configure
 
 _PROBE_TOKENS = 320
@@ -41,10 +40,10 @@ class VllmEngine(Backend):
         arguments.check_options(options)
         super().__init__(options, tick)
         torch.set_num_threads(self._share.threads())
-        model = replace(self.description, tokenizer=tokenizer.corrected(self.description.tokenizer, options))
+        model = self.description
         arguments.check_model(options, model)
-        self.description = model
-        self.encoder = Encoder(model.tokenizer, options.add_bos_token, options.prefix_token_id)
+        # With several cards, each has a process of vLLM's, and this one must not open them.
+        self._is_spread = self.device == "cuda" and devices.gpu_count() > 1
         self.max_input = arguments.longest_input(model)
         self.memory_bytes = model.memory_bytes - model.weight_bytes + arguments.weight_bytes(model)
         self.numeric_class = f"approximate-{model.dtype}-{self.device}-vllm{vllm.__version__.partition('+')[0]}"
@@ -57,6 +56,12 @@ class VllmEngine(Backend):
 
     def tolerance(self) -> float:
         return self._driver.tolerance
+
+    def capacity(self) -> tuple[int, int]:
+        return self._driver.max_texts, self._driver.cache_tokens
+
+    def load(self) -> tuple[int, int]:
+        return self._driver.running_texts(), self._driver.generated_tokens
 
     def add(self, tasks: list[Task]) -> None:
         self._wanted.update(tasks)
@@ -93,15 +98,11 @@ class VllmEngine(Backend):
     def _start(self) -> None:
         options, model = self._options, self.description
         self._placement()  # Refuses a model that is too large before any weights are read.
-        gpus = [torch.device("cuda", index) for index in range(torch.cuda.device_count()) if self.device == "cuda"]
-        for gpu in gpus:
-            devices.use_full_precision()
-            self_check.check_arithmetic(gpu, getattr(torch, model.dtype))
-        self_check.check_copies(gpus)
+        preflight.require_dtype(model.dtype, devices.gpu_count() if self.device == "cuda" else 0)
         tokens = probe_tokens(self.encoder.encode(PROBE_TEXT), self.vocabulary, min(_PROBE_TOKENS, self.max_input) + 1)
         text = Sequence(tokens[:-1], tokens[1:])
-        expected = reference.plain_pass(options, model, self.device, text)
-        devices.release_memory()
+        expected = (preflight.run_in_child if self._is_spread else preflight.run)(options, model, self.device, text)
+        compile_cache.use_for(options.model_directory)
         config = configure(arguments.for_model(options, model, self.max_input) | self._placement())
         arguments.check_positions(config.model_config, self.max_input)
         self._driver: Driver = Driver(config, model.tokenizer, self.vocabulary)
@@ -112,17 +113,18 @@ class VllmEngine(Backend):
             self.room_tokens = self._driver.max_input
             log(room)
         self._driver.tolerance = reference.checked_tolerance(self._driver, model, text, expected)
-        self.note = "; ".join(expected.notes if expected else [*model.notes, _NO_REFERENCE])
+        notes = expected.notes if expected else [*model.notes, _NO_REFERENCE]
+        self.note = "; ".join(notes + devices.dtype_notes(model.dtype, self.device))
 
     def _placement(self) -> dict[str, Any]:
         if self.device == "cpu":
             return placement.CPU_ARGUMENTS
-        model = self.description
-        return placement.for_cards(model.config.get_text_config(), arguments.weight_bytes(model), cards.list_cards())
+        model, found = self.description, cards.list_cards(opens=not self._is_spread)
+        return placement.for_cards(model.config.get_text_config(), arguments.weight_bytes(model), found)
 
     def _plain_logits(self, tokens: Tokens) -> torch.Tensor:
         """From one pass without the cache, which is the way that was compared with transformers."""
-        return torch.tensor(self._driver.run(tokens), device=self.device)
+        return torch.tensor(self._driver.run(tokens), device="cpu" if self._is_spread else self.device)
 
     def _step_driver(self) -> dict[int, Any]:
         """vLLM cannot recover from a failed step, so all later tasks fail too."""

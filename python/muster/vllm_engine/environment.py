@@ -2,6 +2,7 @@
 
 import os
 import sys
+from pathlib import Path
 
 from muster.engine import environment
 
@@ -30,6 +31,10 @@ def prepare() -> None:
     """Keeps vLLM offline, on loopback and quiet."""
     environment.prepare()
     os.environ.update(_DEFAULTS | dict(os.environ) | _FORCED)
+    # FlashInfer runs ninja, which pip has put beside this interpreter. The environment need not be activated.
+    programs, path = str(Path(sys.executable).parent), os.environ.get("PATH", os.defpath)
+    if programs not in path.split(os.pathsep):
+        os.environ["PATH"] = os.pathsep.join([programs, path])
 
 
 def hide_mistral_common() -> None:

@@ -2,6 +2,7 @@
 
 import math
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 import numpy as np
 import torch
@@ -15,7 +16,9 @@ from muster.engine.scoring.network import Network
 from muster.engine.scoring.probe import Probe, probe_tokens, tolerance_for
 from muster.engine.scoring.sequences import LOG_PROBABILITY, Branch, Sequence, TokenScores
 from muster.engine.self_check import check_repeatability, failure
-from muster.vllm_engine.driver import Driver
+
+if TYPE_CHECKING:
+    from muster.vllm_engine.driver import Driver
 
 _MAX_SHARE_OF_TOLERANCE = 0.5  # Of the root mean square difference. Single tokens differ by more.
 _MAX_SHARE_OF_GUESSING = 0.75  # Of the loss of a uniform guess. Trained models have less than half.
@@ -70,7 +73,7 @@ def _score(network: Network, text: Sequence) -> TokenScores:
     return network.score([text.tokens], rows, np.array(text.targets))[0]
 
 
-def checked_tolerance(driver: Driver, model: Description, text: Sequence, reference: Reference | None) -> float:
+def checked_tolerance(driver: "Driver", model: Description, text: Sequence, reference: Reference | None) -> float:
     """Raises an EngineError if vLLM's scores of `text` are wrong."""
     branch = Branch(text.tokens, [text])
     scores = driver.run(branch)
@@ -91,7 +94,7 @@ def checked_tolerance(driver: Driver, model: Description, text: Sequence, refere
     for one, expected in reference.scores.items():
         if len(one.tokens) > driver.max_input:
             continue
-        found = scores if one is text else driver.run(Branch(one.tokens, [one]))
+        found = scores if one.tokens == text.tokens else driver.run(Branch(one.tokens, [one]))
         if not (error := _difference(found, expected)) <= limit:
             raise failure(f"vLLM's scores differ from transformers' by {error:.2g} per token; the limit is {limit:.2g}")
     return min(max(tolerance, reference.tolerance), _MAX_MULTIPLE_OF_REFERENCE * reference.tolerance)

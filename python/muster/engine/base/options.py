@@ -28,6 +28,7 @@ class Options:
     max_length: int | None = _option(int, "Longest input, in tokens [the model's limit]", least=1)
     add_bos_token: bool | None = _option(bool, "Add special tokens, true or false [as the tokenizer does]")
     prefix_token_id: int | None = _option(int, "Token for an empty context [begin, else end token]")
+    tensor_parallel_size: int | None = _option(int, "GPUs to spread the model over [as few as it needs]", least=1)
     safetensors_only: bool = False
 
     @property

@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+import numpy as np
 import torch
 
 from muster.engine.generation.continuation import Continuation, advance
@@ -52,20 +53,25 @@ class Batch:
             self._ready, self._passes = [], iter(())
         return checked
 
-    def decode(self) -> None:
-        """Passes one token of each running row through the model. A row may still have a few prompt tokens left."""
+    def decode(self) -> int:
+        """Passes one token of each running row through the model, and returns how many rows gained one.
+
+        A row may still have a few prompt tokens left.
+        """
         ids, choosing = [], []
         for index, (row, position) in enumerate(zip(self.running, self._cache.lengths, strict=True)):
             prompt = row.prompt.tokens
-            ids.append((prompt[position] if position < len(prompt) else row.tokens[position - len(prompt)],))
-            if position + 1 == known_length(row):
+            generated = position - len(prompt)
+            ids.append(prompt[position] if generated < 0 else row.tokens[generated])
+            if generated + 1 == len(row.tokens):
                 choosing.append(index)
         rows = [self.running[index] for index in choosing]
-        for logits in self._network.logits(ids, choosing, **self._cache.arguments(1)):
+        for logits in self._network.logits(np.array(ids)[:, None], choosing, **self._cache.arguments(1)):
             advance(rows[: len(logits)], logits)
             del rows[: len(logits)]
+        return len(choosing)
 
-    def remove(self, rows: list[Continuation]) -> None:
+    def remove(self, rows: set[Continuation]) -> None:
         """Keeps the state of a row that has filled its segment, because the next segment usually follows."""
         for one, row in self.starting.items():
             one.is_abandoned |= row in rows

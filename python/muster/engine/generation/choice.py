@@ -19,7 +19,7 @@ Words = npt.NDArray[np.uint64]
 
 GOLDEN_GAMMA = 0x9E3779B97F4A7C15
 MIXING_ROUNDS = ((30, 0xBF58476D1CE4E5B9), (27, 0x94D049BB133111EB), (31, 1))  # A shift and a factor each.
-_MAX_EXPONENT = 700.0  # math.exp overflows above 709.
+MAX_EXPONENT = 700.0  # math.exp overflows above 709.
 
 
 def _split_mix(state: Words, indices: Words) -> Words:
@@ -119,6 +119,6 @@ class Choice:
         count = len(self._leaders) - 1
         top_p, temperature = self._decoding.top_p, self._decoding.temperature
         if top_p < 1:
-            odds = top_p / (1 - top_p) * math.exp(min(shift / temperature, _MAX_EXPONENT))
+            odds = top_p / (1 - top_p) * math.exp(min(shift / temperature, MAX_EXPONENT))
             count = min(count, int(np.searchsorted(self._masses, self._masses[-1] * (1 - 1 / (1 + odds)))) + 1)
         return max(floor, float(self._leaders[count - 1])), max(floor, float(self._leaders[count]))

@@ -1,15 +1,17 @@
 """The tokens that follow one prompt of the pool. The caller runs the model and supplies the logits."""
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 import torch
 
 from muster.engine.base.errors import NOT_FINITE, Code, EngineError
 from muster.engine.base.requests import Decoding, PoolGeneration
-from muster.engine.generation.draft_check import DraftCheck, relative_slack
+from muster.engine.base.transfers import Download, to_device
+from muster.engine.generation.draft_check import DraftCheck
 from muster.engine.generation.sampling import History, block_rows, choose
+from muster.engine.generation.slack import relative_slacks
 from muster.engine.generation.stop_rule import StopRule
 from muster.engine.scoring.encoding import Prompt
 
@@ -39,7 +41,8 @@ class Continuation:
         self._tolerance = tolerance
         self._stop_rule = StopRule(tokenizer, prompt)
         self._history = self._new_history()
-        self._taken: list[_Token] = []
+        self._logprobs: list[float] = []
+        self._is_greedy = True
         self._accepted = -1
         self._repairs: dict[int, list[_Token]] = {}  # How the repair of each repairable draft would start.
         self._start_draft(0)
@@ -60,14 +63,14 @@ class Continuation:
         if self._stop_rule.ending is None:
             raise EngineError(Code.FAILED, NOT_FINITE)
         text_offset, text, answer_offset = self._stop_rule.text()
-        logprobs = tuple(token.logprob for token in self._taken)
+        logprobs = tuple(self._logprobs)
         return PoolGeneration(
             text=text,
             tokens=len(self.tokens),
             token_ids=tuple(self.tokens),
             loglikelihood=math.fsum(logprobs),
             draft=self._accepted,
-            is_greedy=all(token.is_best for token in self._taken),
+            is_greedy=self._is_greedy,
             logprobs=logprobs,
             ending=self._stop_rule.ending,
             text_offset=text_offset,
@@ -81,13 +84,16 @@ class Continuation:
     def _start_draft(self, first: int) -> None:
         """Skips the drafts that can be refuted without the model. After the last one, starts the repair."""
         for index, draft in enumerate(self.prompt.drafts[first:], first):
-            if all(0 <= token < self._vocabulary for token in draft) and self._stop_rule.ends_exactly(draft):
-                self.draft, self._draft_index = draft, index
+            is_known = draft and min(draft) >= 0 and max(draft) < self._vocabulary
+            if is_known and (ended := self._stop_rule.ended_by(draft)):
+                self.draft, self._draft_index, self._rule_after_draft = draft, index, ended
                 self._verdict: DraftCheck = DraftCheck(self.prompt.check, len(draft))
                 self._draft_history = self._new_history()
                 self._checked: list[_Token] = []
                 return
-        self._take(next(iter(self._repairs.values()), []))
+        for token in next(iter(self._repairs.values()), []):
+            self._is_greedy &= token.is_best
+            self._append(token.id, token.logprob)
 
     def _check_block(self, logits: torch.Tensor) -> None:
         done = len(self._checked)
@@ -95,58 +101,80 @@ class Continuation:
         for token in tokens:
             steps.append(self._draft_history.step())
             self._draft_history.append(token)
-        best = choose(steps, logits).tolist()
-        logprobs = _logprobs(logits, torch.tensor(tokens, device=logits.device))
+        pairs = torch.stack([to_device(tokens, logits.device), choose(steps, logits)], 1)
+        _, best, logprobs, best_logprobs = _with_logprobs(logits, pairs).wait()
+        # A draft can cause an overflow that the model's own text would not, so it is only refuted.
+        slacks = [0.0 if math.isfinite(logprob) else math.inf for logprob in logprobs]
+        if rows := [row for row, token in enumerate(tokens) if token != best[row] and not slacks[row]]:
+            found = relative_slacks(
+                [steps[row] for row in rows],
+                logits.index_select(0, to_device(rows, logits.device)),
+                [tokens[row] for row in rows],
+                self._tolerance,
+                self.prompt.check.refute,
+            )
+            for row, slack in zip(rows, found, strict=True):
+                slacks[row] = slack
         for row, token in enumerate(tokens):
-            # A draft can cause an overflow that the model's own text would not, so it is only refuted.
-            slack = 0.0 if math.isfinite(logprobs[row]) else math.inf
-            if not slack and token != best[row]:
-                slack = relative_slack(steps[row].reference(logits[row]), token, self._tolerance, self.prompt.check)
-            self._checked.append(_Token(token, logprobs[row], not slack))
-            self._verdict.add(slack)
+            self._checked.append(_Token(token, logprobs[row], not slacks[row]))
+            self._verdict.add(slacks[row])
             if self._verdict.is_refuted:
                 return
             if self._verdict.kept == done + row:
                 # A decode step rounds differently, and could choose the rejected token again.
-                (logprob,) = _logprobs(logits[row : row + 1], torch.tensor([best[row]], device=logits.device))
-                self._replacement = _Token(best[row], logprob)
+                self._replacement = _Token(int(best[row]), best_logprobs[row])
 
     def _finish_draft(self) -> None:
         self.draft = None
         if not self._verdict.is_refuted and not self._verdict.needs_repair:
-            self._accepted = self._draft_index
-            self._take(self._checked)
+            self._accepted, self._stop_rule, self.has_ended = self._draft_index, self._rule_after_draft, True
+            self.tokens += [token.id for token in self._checked]
+            self._logprobs += [token.logprob for token in self._checked]
+            self._is_greedy = all(token.is_best for token in self._checked)
             return
         if not self._verdict.is_refuted:
             self._repairs[self._draft_index] = [*self._checked[: self._verdict.kept], self._replacement]
         self._start_draft(self._draft_index + 1)
 
-    def _take(self, tokens: Iterable[_Token]) -> None:
-        for token in tokens:
-            self.tokens.append(token.id)
-            if not math.isfinite(token.logprob):
-                self.has_ended = True
-                return
-            self._taken.append(token)
-            self._history.append(token.id)
-            self._stop_rule.append(token.id)
+    def _append(self, token: int, logprob: float) -> None:
+        self.tokens.append(token)
+        if not math.isfinite(logprob):
+            self.has_ended = True
+            return
+        self._logprobs.append(logprob)
+        self._history.append(token)
+        self._stop_rule.append(token)
         self.has_ended = self._stop_rule.ending is not None
 
 
-def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
-    """Appends one token to each row, and returns these tokens. `logits` has the shape (rows, vocabulary).
+class NextTokens:
+    """Chooses one token for each row. `logits` has the shape (rows, vocabulary), and is not needed afterwards.
 
-    A row whose logits are not finite ends, and its `result` raises an EngineError.
+    `on_device` can go into the next forward pass at once. Call `append` before the rows are used again.
     """
-    chosen = choose([row._history.step() for row in rows], logits)
-    tokens: list[int] = chosen.tolist()
-    for row, token, logprob in zip(rows, tokens, _logprobs(logits, chosen), strict=True):
-        row._take([_Token(token, logprob)])
-    return tokens
+
+    def __init__(self, rows: Sequence[Continuation], logits: torch.Tensor) -> None:
+        self._rows = rows
+        self.on_device = choose([row._history for row in rows], logits)
+        self._download = _with_logprobs(logits, self.on_device[:, None])
+
+    def append(self) -> list[int]:
+        """Waits for the tokens. A row whose logits are not finite ends, and its `result` raises an EngineError."""
+        ids, logprobs = self._download.wait()
+        tokens = list(map(int, ids))
+        for row, token, logprob in zip(self._rows, tokens, logprobs, strict=True):
+            row._append(token, logprob)
+        return tokens
 
 
-def _logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> list[float]:
+def advance(rows: Sequence[Continuation], logits: torch.Tensor) -> list[int]:
+    """Appends one token to each row, and returns these tokens."""
+    return NextTokens(rows, logits).append()
+
+
+def _with_logprobs(logits: torch.Tensor, tokens: torch.Tensor) -> Download:
+    """The columns of `tokens` and then their log-probabilities, as floats in a single copy."""
     size = block_rows(logits)
-    blocks = zip(torch.split(logits, size), torch.split(tokens[:, None], size), strict=True)
-    values: list[float] = torch.cat([rows.float().log_softmax(1).gather(1, ids)[:, 0] for rows, ids in blocks]).tolist()
-    return values
+    blocks = zip(torch.split(logits, size), torch.split(tokens, size), strict=True)
+    logprobs = torch.cat([rows.float().log_softmax(1).gather(1, ids) for rows, ids in blocks])
+    return Download(torch.cat([tokens.T.double(), logprobs.T.double()]))

@@ -1,19 +1,6 @@
 """Judges another machine's tokens by their slack (docs/internals/engine-protocol.md#drafts)."""
 
-import bisect
-import math
-
 from muster.engine.base.requests import CheckLimits
-from muster.engine.generation.choice import Choice
-
-_SLACK_STEPS = 64
-
-
-def relative_slack(choice: Choice, token: int, tolerance: float, limits: CheckLimits) -> float:
-    """The slack of a token that is not the best one, in tolerances, rounded up to a 64th, `refute` or infinity."""
-    shares = [*(step / _SLACK_STEPS for step in range(1, _SLACK_STEPS + 1)), limits.refute]
-    index = bisect.bisect_left(shares, True, key=lambda share: choice.allows(token, share * tolerance))
-    return shares[index] if index < len(shares) else math.inf
 
 
 class DraftCheck:

@@ -3,6 +3,7 @@
 Nothing is sorted, and noise is computed only for tokens that can still win.
 """
 
+import array
 import collections
 import functools
 import math
@@ -10,84 +11,102 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
-import numpy.typing as npt
 import torch
 
 from muster.engine.base.requests import Decoding
+from muster.engine.base.transfers import to_device
 from muster.engine.generation.choice import GOLDEN_GAMMA, MIXING_ROUNDS, Choice, noise_states
 
 _NOISE_RANGE = 41.0  # The noise lies between -3.7 and 36.8.
 _GROUP = 64  # Adjacent tokens that are dropped together, by their highest score.
 # Logits that are processed at once. On a CPU they should stay in the cache.
 _CPU_BLOCK, _GPU_BLOCK = 1 << 18, 1 << 24
+_GPU_BLOCKS_PER_WAIT = 4  # Finding the candidates needs less memory than their noise.
+_GPU_ROUNDS_PER_WAIT = 4  # Of top-p.
 
 
-@dataclass(frozen=True, eq=False)
+@dataclass(eq=False, slots=True)
 class Step:
     """All that one choice depends on besides the logits.
 
-    `seen` are the distinct earlier tokens if a penalty applies, and `counts` says how often each was generated.
+    Steps with the same `settings` differ only in their seed. `seen` are the distinct earlier tokens if a penalty
+    applies, and `counts` says how often each was generated.
     """
 
     decoding: Decoding
+    settings: object
     position: int
-    seen: npt.NDArray[np.int64]
-    counts: npt.NDArray[np.int64]
+    seen: "array.array[int]"
+    counts: "array.array[int]"
 
     def reference(self, logits: torch.Tensor) -> Choice:
         """Copies `logits`, of shape (vocabulary,), to the CPU."""
-        generated = self.seen.repeat(self.counts).tolist()
-        return Choice(self.decoding, logits.cpu().double().numpy(), self.position, self.seen.tolist(), generated)
+        generated = np.repeat(np.array(self.seen), np.array(self.counts)).tolist()
+        return Choice(self.decoding, logits.cpu().double().numpy(), self.position, self.seen, generated)
 
 
-class History:
-    """Counts the tokens of one text for the penalties."""
+class History(Step):
+    """The next step of one text. It counts the tokens for the penalties."""
+
+    __slots__ = ("_slots",)
 
     def __init__(self, decoding: Decoding, prompt: Iterable[int], generated: Sequence[int] = ()) -> None:
-        self._decoding = decoding
-        self._position = len(generated)
         counts = dict.fromkeys(prompt if decoding.repetition_penalty != 1 else (), 0)
         counts.update(collections.Counter(generated if decoding.has_penalty else ()))
-        self._slots = {token: slot for slot, token in enumerate(counts)}
-        self._seen = np.array(list(counts), np.int64)
-        self._counts = np.array(list(counts.values()), np.int64)
+        settings = _identity(replace(decoding, noise_seed=0))
+        super().__init__(
+            decoding, settings, len(generated), array.array("i", counts), array.array("i", counts.values())
+        )
+        self._slots = {token: slot for slot, token in enumerate(counts)} if decoding.has_penalty else None
 
     def append(self, token: int) -> None:
-        self._position += 1
-        if not self._decoding.has_penalty:
+        self.position += 1
+        if self._slots is None:
             return
-        slot = self._slots.setdefault(token, len(self._slots))
-        if slot == len(self._seen):
-            self._seen, self._counts = np.append(self._seen, token), np.append(self._counts, 0)
-        self._counts[slot] += 1
+        if (slot := self._slots.get(token)) is not None:
+            self.counts[slot] += 1
+            return
+        self._slots[token] = len(self.seen)
+        self.seen.append(token)
+        self.counts.append(1)
 
     def step(self) -> Step:
-        """The next choice. Later calls of `append` do not change it."""
-        return Step(self._decoding, self._position, self._seen, self._counts.copy())
+        """A copy that later calls of `append` do not change."""
+        return Step(self.decoding, self.settings, self.position, self.seen[:], self.counts[:])
+
+
+@functools.lru_cache(maxsize=1024)
+def _identity(settings: Decoding) -> object:
+    """Stands for the settings, and is much faster to hash."""
+    return object()
+
+
+def is_gpu(tensor: torch.Tensor) -> bool:
+    """On a GPU, reading a result makes the host wait, so it pays to compute more between two reads."""
+    return not tensor.is_cpu
 
 
 def block_rows(logits: torch.Tensor) -> int:
     """How many rows of `logits` to process at once, so that temporary tensors stay small."""
-    return max(1, (_CPU_BLOCK if logits.device.type == "cpu" else _GPU_BLOCK) // int(logits.shape[1]))
+    return max(1, (_GPU_BLOCK if is_gpu(logits) else _CPU_BLOCK) // int(logits.shape[1]))
 
 
 def choose(steps: Sequence[Step], logits: torch.Tensor) -> torch.Tensor:
     """One token per row of `logits`, of shape (steps, vocabulary). A row with NaN gets an arbitrary token."""
-    settings = (step.decoding for step in steps)
-    if not any(one.temperature or one.has_penalty or one.suppressed_tokens for one in settings):
-        return logits.max(1).indices
     groups = collections.defaultdict(list)
     for row, step in enumerate(steps):
-        groups[replace(step.decoding, noise_seed=0)].append(row)
+        groups[step.settings].append(row)
+    settings = (steps[rows[0]].decoding for rows in groups.values())
+    if not any(one.temperature or one.has_penalty or one.suppressed_tokens for one in settings):
+        return logits.max(1).indices
     tokens = torch.empty(len(steps), dtype=torch.int64, device=logits.device)
-    size = block_rows(logits)
-    for decoding, members in groups.items():
+    size = block_rows(logits) * (_GPU_BLOCKS_PER_WAIT if is_gpu(logits) else 1)
+    for members in groups.values():
         for begin in range(0, len(members), size):
             rows = members[begin : begin + size]
-            block = [steps[row] for row in rows]
-            index = torch.tensor(rows, device=logits.device)
-            scores = _penalize(decoding, block, logits.index_select(0, index))
-            tokens[index] = _best(decoding, block, scores)
+            block, index = [steps[row] for row in rows], to_device(rows, logits.device)
+            scores = penalize(block[0].decoding, block, logits.index_select(0, index))
+            tokens.index_copy_(0, index, _best(block[0].decoding, block, scores))
     return tokens
 
 
@@ -111,61 +130,90 @@ def matches_reference(logits: torch.Tensor) -> bool:
     return True
 
 
-def _penalize(decoding: Decoding, steps: list[Step], logits: torch.Tensor) -> torch.Tensor:
+def penalize(decoding: Decoding, steps: Sequence[Step], logits: torch.Tensor) -> torch.Tensor:
     """Returns the scores, and may overwrite `logits`."""
     scores = logits.to(torch.promote_types(logits.dtype, torch.float64 if decoding.has_penalty else torch.float32))
-    vocabulary = scores.shape[1]
+    vocabulary, device = scores.shape[1], scores.device
     if decoding.has_penalty:
-        table = np.hstack([(np.full_like(step.seen, row), step.seen, step.counts) for row, step in enumerate(steps)])
-        rows, seen, counts = torch.from_numpy(table[:, table[1] < vocabulary]).to(scores.device)
+        rows, seen, counts = _seen_tokens(steps, vocabulary, device)
         values, penalty = scores[rows, seen], decoding.repetition_penalty
         values = torch.where(values > 0, values * (1 / penalty), values * penalty)
         deduction = decoding.presence_penalty + decoding.frequency_penalty * counts.double()
         scores[rows, seen] = torch.where(counts > 0, values - deduction, values)
     if suppressed := [token for token in decoding.suppressed_tokens if 0 <= token < vocabulary]:
-        scores[:, suppressed] = -math.inf
+        scores.index_fill_(1, to_device(suppressed, device), -math.inf)
     return scores
 
 
-def _candidates(scores: torch.Tensor, depth: float, top_k: int) -> torch.Tensor:
-    """Ascending token ids that include each row's top-k, as far as they are within `depth` of its highest score.
+def _seen_tokens(steps: Sequence[Step], vocabulary: int, device: torch.device) -> list[torch.Tensor]:
+    """The row, the id and the count of each token that a penalty applies to."""
+    parts = [step.seen for step in steps]
+    seen = np.frombuffer(bytearray().join(parts), np.intc)
+    counts = np.frombuffer(bytearray().join([step.counts for step in steps]), np.intc)
+    rows = torch.repeat_interleave(to_device(list(map(len, parts)), device), output_size=len(seen))
+    columns = [rows, to_device(seen, device), to_device(counts, device)]
+    if seen.max(initial=0) < vocabulary:
+        return columns
+    known = to_device(np.flatnonzero(seen < vocabulary), device)
+    return [column[known] for column in columns]
+
+
+def filter_depth(decoding: Decoding, vocabulary: int) -> float:
+    """How far below the highest score a token can still be chosen, if there is no top-k."""
+    # Tokens below (1 - top_p) / vocabulary have less than 1 - top_p together, so top-p excludes them all.
+    least = max(decoding.min_p, (1 - decoding.top_p) / vocabulary, math.exp(-_NOISE_RANGE))
+    return -decoding.temperature * math.log(least)
+
+
+def candidates(scores: torch.Tensor, depth: float, top_k: int) -> torch.Tensor:
+    """For each row, ascending token ids that include its top-k, as far as they are within `depth` of its highest score.
 
     It reads all scores only for maxima, which on a CPU are many times as fast as `topk`, `argmax` and `nonzero`.
+    It waits for the device once.
     """
-    groups = (scores.shape[1] - 1) // _GROUP
-    rest = torch.arange(groups * _GROUP, scores.shape[1], device=scores.device)
-    if not groups:
-        return rest
-    maxima = scores[:, : groups * _GROUP].reshape(-1, groups, _GROUP).amax(2).double()
-    floor = maxima.amax(1, keepdim=True) - depth
-    if 0 < top_k < groups:
-        floor = floor.maximum(maxima.topk(top_k).values[:, -1:])
-    firsts = (maxima >= floor).any(0).nonzero() * _GROUP
-    return torch.cat([(firsts + torch.arange(_GROUP, device=scores.device)).flatten(), rest])
+    (rows, vocabulary), device = scores.shape, scores.device
+    count = groups = (vocabulary - 1) // _GROUP
+    if groups:
+        maxima = scores[:, : groups * _GROUP].reshape(rows, groups, _GROUP).amax(2).double()
+        floor = maxima.amax(1, keepdim=True) - depth
+        if 0 < top_k < groups:
+            floor = floor.maximum(maxima.topk(top_k).values[:, -1:])
+        count = int((maxima >= floor).sum(1).max())
+    if count == groups:
+        return torch.arange(vocabulary, device=device).expand(rows, -1)
+    firsts = maxima.topk(count, sorted=False).indices.sort().values[:, :, None] * _GROUP
+    rest = torch.arange(groups * _GROUP, vocabulary, device=device).expand(rows, -1)
+    return torch.cat([(firsts + torch.arange(_GROUP, device=device)).flatten(1), rest], 1)
 
 
 def _best(decoding: Decoding, steps: list[Step], every: torch.Tensor) -> torch.Tensor:
-    temperature, top_p, vocabulary = decoding.temperature, decoding.top_p, every.shape[1]
-    top_k = decoding.top_k if temperature and decoding.top_k < vocabulary else 0
-    # Tokens below (1 - top_p) / vocabulary have less than 1 - top_p together, so top-p excludes them all.
-    depth = -temperature * math.log(max(decoding.min_p, (1 - top_p) / vocabulary, math.exp(-_NOISE_RANGE)))
-    tokens = _candidates(every, math.inf if top_k else depth, top_k)
-    scores = (every if len(tokens) == vocabulary else every.gather(1, tokens.expand(len(steps), -1))).double()
-    if not temperature:
-        return tokens[scores.argmax(1)]
+    if not decoding.temperature:
+        return every.max(1).indices
+    top_k = decoding.top_k if decoding.top_k < every.shape[1] else 0
+    tokens = candidates(every, math.inf if top_k else filter_depth(decoding, every.shape[1]), top_k)
+    size = block_rows(tokens)
+    blocks = (slice(begin, begin + size) for begin in range(0, len(steps), size))
+    return torch.cat([_sample(decoding, top_k, steps[rows], every[rows], tokens[rows]) for rows in blocks])
+
+
+def _sample(
+    decoding: Decoding, top_k: int, steps: list[Step], every: torch.Tensor, tokens: torch.Tensor
+) -> torch.Tensor:
+    temperature, top_p, depth = decoding.temperature, decoding.top_p, filter_depth(decoding, every.shape[1])
+    scores = (every if tokens.shape == every.shape else every.gather(1, tokens)).double()
     top = scores.amax(1, keepdim=True)
-    leaders = scores.topk(min(top_k, len(tokens))).values if top_k else every
+    leaders = scores.topk(min(top_k, tokens.shape[1])).values if top_k else every
     floor = leaders[:, -1:].maximum(top - depth) if top_k else top - depth
-    noisy = _gumbel_noise(steps, tokens).mul_(temperature).add_(scores).masked_fill_(scores < floor, -math.inf)
+    noisy = gumbel_noise(steps, tokens).mul_(temperature).add_(scores).masked_fill_(scores < floor, -math.inf)
     if top_p == 1:
-        return tokens[noisy.max(1).indices]
+        return tokens.gather(1, noisy.max(1, keepdim=True).indices)[:, 0]
 
     @functools.cache
     def needed() -> torch.Tensor:
         odds = top_p / (1 - top_p)  # Rounds as `Choice` does.
         return (leaders - top).div_(temperature).exp_().sum(1, keepdim=True) * (1 - 1 / (1 + odds))
 
-    return tokens[_best_in_nucleus(noisy, scores, (scores - top).div_(temperature).exp_(), needed)]
+    return tokens.gather(1, _best_in_nucleus(noisy, scores, (scores - top).div_(temperature).exp_(), needed))[:, 0]
 
 
 def _best_in_nucleus(
@@ -175,20 +223,22 @@ def _best_in_nucleus(
 
     A round succeeds with a probability of at least top_p, and otherwise halves the excess mass on average.
     """
+    on_gpu = is_gpu(noisy)
     while True:
-        best, winners = noisy.max(1, keepdim=True)
-        is_better = scores > scores.gather(1, winners)
-        above = (masses * is_better).sum(1, keepdim=True)
-        is_outside = (above > 0) & (best > -math.inf)
-        if is_outside.any():
-            is_outside &= above >= needed()
+        for _ in range(_GPU_ROUNDS_PER_WAIT if on_gpu else 1):
+            best, winners = noisy.max(1, keepdim=True)
+            is_better = scores > scores.gather(1, winners)
+            above = (masses * is_better).sum(1, keepdim=True)
+            is_outside = (above > 0) & (best > -math.inf)
+            if on_gpu or is_outside.any():
+                is_outside &= above >= needed()
+                noisy.masked_fill_(is_outside & ~is_better, -math.inf)
         if not is_outside.any():
-            return winners[:, 0]
-        noisy.masked_fill_(is_outside & ~is_better, -math.inf)
+            return winners
 
 
-def _gumbel_noise(steps: list[Step], tokens: torch.Tensor) -> torch.Tensor:
-    """Of shape (steps, tokens). PyTorch computes only with signed words, whose products have the same bits."""
+def gumbel_noise(steps: Sequence[Step], tokens: torch.Tensor) -> torch.Tensor:
+    """One row per step, like `tokens`. PyTorch computes only with signed words, whose products have the same bits."""
 
     def signed(word: int) -> int:
         return word - (word >> 63 << 64)
@@ -197,7 +247,7 @@ def _gumbel_noise(steps: list[Step], tokens: torch.Tensor) -> torch.Tensor:
         return (words >> bits).bitwise_and_((1 << 64 - bits) - 1)
 
     states = noise_states([step.decoding.noise_seed for step in steps], [step.position for step in steps])
-    words = torch.from_numpy(states.view(np.int64)).to(tokens.device)[:, None] + (tokens + 1) * signed(GOLDEN_GAMMA)
+    words = (tokens + 1).mul_(signed(GOLDEN_GAMMA)).add_(to_device(states.view(np.int64), tokens.device)[:, None])
     for bits, factor in MIXING_ROUNDS:
         words.bitwise_xor_(shifted(words, bits)).mul_(signed(factor))
     return shifted(words, 12).double().add_(0.5).mul_(2.0**-52).log_().neg_().log_().neg_()

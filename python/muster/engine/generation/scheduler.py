@@ -6,6 +6,8 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 from typing import Any
 
+import torch
+
 from muster.engine.base.errors import EngineError, log
 from muster.engine.base.requests import Decoding, Generation, PoolGeneration
 from muster.engine.base.throttle import Throttle
@@ -54,13 +56,29 @@ class Scheduler:
         self._batch: Batch | None = None
         self._is_decoding = False
         self.prefixes: PrefixCache[State] = PrefixCache(0, can_cut=False)
+        self.generated_tokens = 0  # Without those of drafts.
+        self._is_running_alone = False
 
     @property
     def is_idle(self) -> bool:
         return not self._waiting and not self._active
 
+    @property
+    def running_texts(self) -> int:
+        return len(self._active) + self._is_running_alone
+
+    def limits(self, length: int) -> tuple[int, int]:
+        """The most texts in a batch, and the tokens that its cache holds for texts of `length`, or 0 if unknown."""
+        if self._probe.footprint is None:
+            return 1, 0
+        budget = int(_RUNNING_SHARE * self._capacity.cache_bytes(0))
+        return self._capacity.rows.maximum, budget * length // max(1, self._bytes(1, length))
+
     def add(self, prompts: list[Prompt]) -> None:
+        """Checks go before all texts that have not started. Similar prompts of one call start together."""
         self._waiting += sorted(prompts, key=lambda prompt: (-len(prompt.tokens), prompt.tokens))
+        if any(prompt.drafts for prompt in prompts):
+            self._waiting = collections.deque(sorted(self._waiting, key=self._is_new_text))
 
     def drop(self, tasks: Collection[object]) -> None:
         """Does not compute, since the device may be lost. The next step removes the rows from the batch."""
@@ -75,9 +93,14 @@ class Scheduler:
         """Runs a pass for the starting texts. If none is left after it, advances the running ones by a token."""
         self._is_decoding = False
         if not self._active and not self._is_batched(self._waiting[0]):
-            return self._run_alone(self._waiting[0])
+            self._is_running_alone = True
+            try:
+                return self._run_alone(self._waiting[0])
+            finally:
+                self._is_running_alone = False
         batch = self._batch = self._batch or Batch(self._probe.fork_runner(self.prefixes))
-        batch.remove([row for row in (*batch.starting.values(), *batch.running) if row not in self._active])
+        if len(batch.starting) + len(batch.running) > len(self._active):
+            batch.remove({*batch.starting.values(), *batch.running} - self._active.keys())
         if not batch.starting:
             self._admit(batch)
         left = batch.prefill() if batch.starting else []
@@ -134,6 +157,9 @@ class Scheduler:
             self._rows[prompt] = Continuation(self._tokenizer, complete, self._network.vocabulary, tolerance)
         return self._rows[prompt]
 
+    def _is_new_text(self, prompt: Prompt) -> bool:
+        return not prompt.drafts and not (prompt in self._rows and self._rows[prompt].tokens)
+
     def _is_batched(self, prompt: Prompt) -> bool:
         if prompt in self._suspects or not (prompt.decoding or self._configured) or not self._can_batch:
             return False
@@ -144,10 +170,15 @@ class Scheduler:
     def _run_alone(self, prompt: Prompt) -> Finished:
         if prompt.decoding or self._configured:
             max_one_pass = self._probe.limits.stable if self._probe.is_causal else 0
-            unbatched.finish(self._network, self._row(prompt), max_one_pass)
+            unbatched.finish(self._network, self._row(prompt), max_one_pass, self._advance)
             return self._close(self._waiting.popleft())
         generation = local.generate_as_configured(self._network, self._tokenizer, prompt)
+        self.generated_tokens += generation.tokens
         return [(self._waiting.popleft(), generation)]
+
+    def _advance(self, row: Continuation, logits: torch.Tensor) -> int:
+        self.generated_tokens += 1
+        return advance([row], logits)[0]
 
     def _admit(self, batch: Batch) -> None:
         """Starts waiting texts in order. One text may always run, whatever its size."""
@@ -160,7 +191,7 @@ class Scheduler:
         while self._waiting and len(self._active) < self._capacity.rows.value and self._is_batched(self._waiting[0]):
             row = self._row(self._waiting[0])
             if row.draft is None and known_length(row) == 1:  # It has no state yet with which to join.
-                advance([row], next(self._network.last_logits(row.prompt.tokens, 1)))
+                self._advance(row, next(self._network.last_logits(row.prompt.tokens, 1)))
                 continue
             if not rows or row.draft or row.tokens or row.prompt.tokens != rows[-1].prompt.tokens:
                 starting_bytes += self._bytes(1, known_length(row))
@@ -177,14 +208,16 @@ class Scheduler:
     def _decode(self, batch: Batch) -> list[Continuation]:
         """Returns the rows that have left. If the rest has outgrown the memory, the latest to start leave too."""
         self._is_decoding = True
-        batch.decode()
-        going = {row for row in batch.running if not row.has_ended and known_length(row) < self._probe.limits.padded}
-        staying = [row for row in self._active if row in going]
-        while not self._fits(len(staying), width := max(map(known_length, staying), default=0)):
-            going.remove(staying.pop())
+        self.generated_tokens += batch.decode()
+        limit = self._probe.limits.padded
+        lengths = {row: known_length(row) for row in batch.running if not row.has_ended}
+        staying = {row: length for row in self._active if (length := lengths.get(row, limit)) < limit}
+        while not self._fits(len(staying), width := max(staying.values(), default=0)):
+            staying.popitem()
         self._leave_rest_to_prefixes(len(staying), width)
-        left = [row for row in batch.running if row not in going]
-        batch.remove(left)
+        left = [row for row in batch.running if row not in staying]
+        if left:
+            batch.remove(set(left))
         return left
 
     def _bytes(self, rows: int, width: int) -> int:

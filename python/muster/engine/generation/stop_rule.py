@@ -6,6 +6,7 @@ import sys
 from typing import Any
 
 from muster.engine.base.requests import Decoding, Ending
+from muster.engine.generation.pieces import pattern, pieces_of
 from muster.engine.generation.stop_strings import StopStrings
 from muster.engine.generation.thinking import Thinking
 from muster.engine.scoring.encoding import Prompt
@@ -13,11 +14,13 @@ from muster.engine.scoring.encoding import Prompt
 # The text of a segment must fit into a record.
 _MAX_TEXT_BYTES = 48 << 10
 _MAX_BYTES_PER_TOKEN = 64
-_JOINT_BYTES = 4  # In context, a token can decode to this much more than alone, for example by a leading space.
 
 
 class StopRule:
-    """Receives the new tokens of one segment until `ending` is set."""
+    """Receives the new tokens of one segment until `ending` is set.
+
+    It decodes only near a place where the tokens' pieces spell a stop string or the end of the thinking.
+    """
 
     def __init__(self, tokenizer: Any, prompt: Prompt) -> None:
         self.ending: Ending | None = None
@@ -34,13 +37,53 @@ class StopRule:
         limit = min(_MAX_TEXT_BYTES, _MAX_BYTES_PER_TOKEN * (prompt.max_gen_toks or prompt.max_new_tokens))
         self._max_bytes = limit if prompt.has_byte_limit else sys.maxsize
         self._bytes_bound = 0  # Spares decoding the whole text at every token.
+        self._last = len(prompt.prefix) + prompt.max_new_tokens
+        marker = decoding.think_end
+        self._marked_tokens = self._end_tokens | {marker}
+        markers = [marker] if isinstance(marker, str) else []
+        self._answer_search = pattern([*self._lookbacks, *markers]).search
+        self._search = pattern([*self._lookbacks.keys() & {self._end_text}, *markers]).search
+        self._reach = max([1, *self._lookbacks.values(), *(len(one.encode()) for one in markers)])  # In tokens.
+        self._tail_start = -max(map(len, [" ", *self._lookbacks, *markers]))
+        self._pieces = pieces_of(tokenizer)
+        self._tail = "".join(self._pieces[token][0] for token in self._tokens[-self._reach :])
+        self._decodes_until = 0  # A number of tokens.
+        self._follow_thinking()
 
     def append(self, token: int) -> None:
         self._tokens.append(token)
+        count = len(self._tokens)
+        piece, size = self._pieces[token]
+        self._bytes_bound += size
+        recent = self._tail + piece
+        self._tail = recent[self._tail_start :]
+        if self._search(recent) or token in self._marked_tokens:
+            self._decodes_until = count + self._reach
+        if count <= self._decodes_until or count == self._last or self._bytes_bound >= self._max_bytes:
+            self._decide(token)
+
+    def ended_by(self, tokens: tuple[int, ...]) -> "StopRule | None":
+        """A copy that has received these further tokens, if the last of them is the first to end the segment."""
+        trial = copy.copy(self)
+        trial._tokens, trial._thinking = self._tokens.copy(), copy.copy(self._thinking)
+        for count, token in enumerate(tokens, 1):
+            trial.append(token)
+            if trial.ending:
+                return trial if count == len(tokens) else None
+        return None
+
+    def _follow_thinking(self) -> None:
+        """Stop strings count only in the answer, whose blank start must be decoded."""
+        if not self._thinking or self._thinking.answer_start:
+            self._search = self._answer_search
+        if self._thinking and self._thinking.answer_start:
+            self._decodes_until = max(self._decodes_until, self._thinking.answer_start + self._reach)
+
+    def _decide(self, token: int) -> None:
         if self._thinking:
             self._thinking.see(self._tokens, len(self._tokens))
-        is_last = len(self._tokens) == len(self._prompt.prefix) + self._prompt.max_new_tokens
-        self._bytes_bound += len(self._decode([token])) + _JOINT_BYTES
+            self._follow_thinking()
+        is_last = len(self._tokens) == self._last
         if is_last or self._bytes_bound >= self._max_bytes:
             whole = self._decode(self._tokens)
             self._bytes_bound = len(whole) - _shared_bytes(whole, self._prefix_text)
@@ -52,16 +95,6 @@ class StopRule:
             self.ending = "limit"
         elif is_last:
             self.ending = self._prompt.last_ending
-
-    def ends_exactly(self, tokens: tuple[int, ...]) -> bool:
-        """Whether the last of these further tokens would be the first to end the segment."""
-        trial = copy.copy(self)
-        trial._tokens, trial._thinking = self._tokens.copy(), copy.copy(self._thinking)
-        for count, token in enumerate(tokens, 1):
-            trial.append(token)
-            if trial.ending:
-                return count == len(tokens)
-        return False
 
     def text(self) -> tuple[int, str, int | None]:
         """The protocol's `text_offset`, `text` and `answer_offset`."""

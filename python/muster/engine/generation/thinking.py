@@ -22,8 +22,13 @@ class Thinking:
                 for count in range(begin + 1, end + 1):
                     self.see(prefix, count)
 
+    @property
+    def answer_start(self) -> int:
+        """The number of tokens before the answer's first that is not blank, so far. 0 while the model thinks."""
+        return self._start
+
     def see(self, tokens: list[int], count: int) -> None:
-        """Takes token number `count`, from 1."""
+        """Takes token number `count`, from 1. Only those that complete a marker or follow `answer_start` matter."""
         if isinstance(self._marker, str):
             _, found, rest = self._recent(tokens, count, self._lookback).rpartition(self._marker)
             if found:

@@ -8,7 +8,7 @@ from typing import Any
 import torch
 from transformers import GenerationConfig
 
-from muster.engine.generation.continuation import Continuation, advance
+from muster.engine.generation.continuation import Continuation
 from muster.engine.scoring.network import Network
 from muster.engine.scoring.sequences import Tokens
 
@@ -50,7 +50,9 @@ def generate(
     return generated
 
 
-def finish(network: Network, row: Continuation, max_one_pass: int) -> None:
+def finish(
+    network: Network, row: Continuation, max_one_pass: int, advance: Callable[[Continuation, torch.Tensor], int]
+) -> None:
     """`max_one_pass` is the longest input for which one pass gives the same logits as generation does."""
     while row.draft is not None:
         _check(network, row, row.draft, max_one_pass)
@@ -61,7 +63,7 @@ def finish(network: Network, row: Continuation, max_one_pass: int) -> None:
 
     def choose(logits: torch.Tensor) -> int | None:
         if (token := next(known, None)) is None:
-            (token,) = advance([row], logits)
+            token = advance(row, logits)
         return None if row.has_ended else token
 
     _steer(network, (*row.prompt.tokens, *row.tokens[:at_once]), row.prompt.max_new_tokens, choose)

@@ -1,15 +1,18 @@
 """Lists the GPUs that PyTorch can use. This module does not import transformers."""
 
+import re
 import warnings
 from typing import TypedDict
 
 import torch
 
 from muster.engine.base.errors import is_out_of_memory, printable
+from muster.engine.model import nvml
 
 # The pool admits jobs by the same rule.
 _RESERVED_BYTES = 1_500_000_000
 _WEIGHTS_FACTOR = 1.1
+_CONTEXT_BYTES = 500_000_000  # An estimate of what a process takes by opening a card.
 
 
 class Card(TypedDict):
@@ -34,8 +37,12 @@ def room(free_bytes: int) -> int:
     return int(max(0, free_bytes - _RESERVED_BYTES) / _WEIGHTS_FACTOR)
 
 
-def list_cards() -> Cards:
-    """Has one entry per torch.cuda ordinal."""
+def list_cards(opens: bool = True) -> Cards:
+    """Has one entry per torch.cuda ordinal.
+
+    A process keeps each card that it has opened, and in exclusive mode no other can use it. Without `opens`, a card
+    is opened only if NVML does not know it.
+    """
     runtime = f"torch {torch.__version__.partition('+')[0]}"
     if torch.version.hip or torch.version.cuda:
         runtime += f", ROCm {torch.version.hip}" if torch.version.hip else f", CUDA {torch.version.cuda}"
@@ -45,7 +52,8 @@ def list_cards() -> Cards:
             # PyTorch explains an outdated or broken driver in a warning.
             problem = first_line(caught[0].message) if caught else "PyTorch finds no GPU"
             return Cards(runtime=runtime, problem=problem, cards=[])
-        return Cards(runtime=runtime, problem="", cards=[_card(index) for index in range(torch.cuda.device_count())])
+        found = [_card(index, opens) for index in range(torch.cuda.device_count())]
+        return Cards(runtime=runtime, problem="", cards=found)
 
 
 def try_kernel(device: torch.device) -> None:
@@ -54,13 +62,23 @@ def try_kernel(device: torch.device) -> None:
         raise RuntimeError("a test sum is wrong")
 
 
-def _card(index: int) -> Card:
+def _require_kernels(major: int, minor: int) -> None:
+    built = [int(found[0]) for name in torch.cuda.get_arch_list() if (found := re.search(r"\d+", name))]
+    if 10 * major + minor < min(built, default=0):
+        raise RuntimeError("this build of PyTorch has no kernels for it")
+
+
+def _card(index: int, opens: bool) -> Card:
     card = Card(name=f"GPU {index}", total_bytes=0, free_bytes=0, problem="")
     capability = ""
     try:
         properties = torch.cuda.get_device_properties(index)
         card["name"], card["total_bytes"] = properties.name, properties.total_memory
         capability = f" (compute capability {properties.major}.{properties.minor})"
+        if not opens and (state := nvml.state_of(str(properties.uuid))):
+            _require_kernels(properties.major, properties.minor)
+            card["free_bytes"], card["problem"] = max(0, state.free_bytes - _CONTEXT_BYTES), state.problem
+            return card
         try_kernel(torch.device("cuda", index))
         card["free_bytes"] = torch.cuda.mem_get_info(index)[0]
     except Exception as error:  # PyTorch raises several types while it initializes a card.

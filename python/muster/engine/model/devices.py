@@ -19,6 +19,10 @@ def has_gpu() -> bool:
     return torch.cuda.is_available()
 
 
+def gpu_count() -> int:
+    return torch.cuda.device_count()
+
+
 def free_gpu_bytes() -> list[int]:
     """The free memory of each GPU, or 0 if it cannot compute. Raises an EngineError if none can."""
     found = cards.list_cards()
@@ -29,11 +33,14 @@ def free_gpu_bytes() -> list[int]:
     return [card["free_bytes"] for card in found["cards"]]
 
 
-def gpu_placement(weight_bytes: int, free_bytes: list[int], block_bytes: int = 0) -> dict[str, Any]:
-    """Arguments for from_pretrained: the emptiest GPU if the weights fit there, else all GPUs that have room."""
+def gpu_placement(weight_bytes: int, free_bytes: list[int], block_bytes: int = 0, count: int = 1) -> dict[str, Any]:
+    """Arguments for from_pretrained: the `count` emptiest GPUs if the weights fit there, else all that have room."""
     usable = [cards.room(free) for free in free_bytes]
-    if weight_bytes <= max(usable):
-        return {"device_map": {"": usable.index(max(usable))}}
+    emptiest = sorted(range(len(usable)), key=lambda index: -usable[index])[:count]
+    if weight_bytes <= sum(usable[index] for index in emptiest):
+        if len(emptiest) == 1:
+            return {"device_map": {"": emptiest[0]}}
+        usable = [room if index in emptiest else 0 for index, room in enumerate(usable)]
     if weight_bytes <= sum(usable):
         limits: dict[int, int] = {}
         for index, room in enumerate(usable):
@@ -50,10 +57,17 @@ def gpu_placement(weight_bytes: int, free_bytes: list[int], block_bytes: int = 0
 
 def use_full_precision() -> None:
     """Turns off TF32 and 16-bit accumulation, which would make GPUs disagree with CPUs."""
+    # cuDNN's attention makes a plan for each shape, and the shape changes with every generated token.
+    torch.backends.cuda.enable_cudnn_sdp(False)
     torch.backends.cuda.matmul.allow_tf32 = False
     torch.backends.cudnn.allow_tf32 = False
     torch.backends.cuda.matmul.allow_bf16_reduced_precision_reduction = False
     torch.backends.cuda.matmul.allow_fp16_reduced_precision_reduction = False
+
+
+def dtype_notes(dtype: str, device: str) -> list[str]:
+    is_slow = (dtype, device) == ("float32", "cuda")
+    return ["float32 excludes FlashAttention on GPUs; dtype=bfloat16 is faster, but less precise"] if is_slow else []
 
 
 def cache_bytes(used: Collection[torch.device], held: int = 0) -> int:

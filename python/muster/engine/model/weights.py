@@ -34,7 +34,8 @@ def load_model(options: Options, description: Description) -> LoadedModel:
     if options.device == "cpu":
         return _load(options, description, {})
     try:
-        loaded = _load(options, description, placement_for(description, devices.free_gpu_bytes()))
+        placement = placement_for(description, devices.free_gpu_bytes(), options.tensor_parallel_size or 1)
+        loaded = _load(options, description, placement)
         used = sorted({parameter.device.index for parameter in loaded.model.parameters()})
         loaded.log_lines.append("computing on " + ", ".join(map(torch.cuda.get_device_name, used)))
         return loaded
@@ -50,8 +51,8 @@ def load_model(options: Options, description: Description) -> LoadedModel:
     return loaded
 
 
-def placement_for(description: Description, free_bytes: list[int]) -> dict[str, Any]:
-    placement = devices.gpu_placement(description.weight_bytes, free_bytes, description.block_bytes)
+def placement_for(description: Description, free_bytes: list[int], count: int = 1) -> dict[str, Any]:
+    placement = devices.gpu_placement(description.weight_bytes, free_bytes, description.block_bytes, count)
     if not description.is_unpacked_late or "max_memory" not in placement:
         return placement
     # transformers would fill the cards by the packed sizes.

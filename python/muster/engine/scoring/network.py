@@ -6,12 +6,14 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import numpy as np
+import numpy.typing as npt
 import torch
 
+from muster.engine.base.transfers import to_device
 from muster.engine.scoring.products import fast_products, speed_up_few_rows
 from muster.engine.scoring.sequences import Indices, Tokens, TokenScores
 
-_MAX_LOGITS = 1 << 25  # Elements that the head computes at once.
+_MAX_CPU_LOGITS, _MAX_GPU_LOGITS = 1 << 25, 1 << 26  # Elements that the head computes at once.
 _MAX_SOFTMAX = 1 << 21  # Elements that are normalized at once, so that they stay in the CPU's cache.
 _CACHE_NAMES = ("past_key_values", "cache_params", "state", "cache")  # By architecture and transformers version.
 
@@ -34,6 +36,7 @@ class Network:
         self.vocabulary: int = base.config.get_text_config().vocab_size
         self.kind: str = base.config.get_text_config().model_type
         self.selects_rows = False
+        self._max_logits = _MAX_CPU_LOGITS if self.device.type == "cpu" else _MAX_GPU_LOGITS
         self._head = base.get_output_embeddings()
         self._bodies = [
             module
@@ -61,7 +64,7 @@ class Network:
         needed, inverse = np.unique(rows, return_inverse=True)
         scores = np.empty((len(rows), 3))
         with self.computing():
-            output, blocks = self._forward(ids, torch.from_numpy(needed), {"use_cache": False} | arguments)
+            output, blocks = self._forward(ids, needed, {"use_cache": False} | arguments)
             begin = 0
             for block in blocks if len(rows) else ():
                 for logits in torch.split(
@@ -72,11 +75,11 @@ class Network:
                     begin += len(logits)
         return scores, output.get(self.cache_name)
 
-    def logits(self, inputs: list[Any], rows: Sequence[int], **arguments: Any) -> Iterator[torch.Tensor]:
+    def logits(self, inputs: npt.ArrayLike, rows: Sequence[int], **arguments: Any) -> Iterator[torch.Tensor]:
         """Runs a batch at once. The logits of `rows` follow on demand, in blocks of shape (rows, vocabulary)."""
         with self.computing():
-            ids = torch.tensor(inputs, device=self.device)
-            _, blocks = self._forward(ids, torch.tensor(rows), {"use_cache": False} | arguments)
+            ids = to_device(inputs, self.device)
+            _, blocks = self._forward(ids, np.array(rows, np.int64), {"use_cache": False} | arguments)
         return blocks if rows else iter(())
 
     def last_logits(self, tokens: Tokens, count: int) -> Iterator[torch.Tensor]:
@@ -91,7 +94,7 @@ class Network:
         return logits
 
     def _forward(
-        self, ids: torch.Tensor, rows: torch.Tensor, arguments: dict[str, Any]
+        self, ids: torch.Tensor, rows: Indices, arguments: dict[str, Any]
     ) -> tuple[Any, Iterator[torch.Tensor]]:
         """Returns the model's output, and the logits of `rows` in blocks of shape (rows, vocabulary)."""
 
@@ -99,7 +102,7 @@ class Network:
             if not len(rows):  # Not every GPU kernel accepts an empty input.
                 return states[0, : 0 if states.is_cpu and type(self._head) is torch.nn.Linear else 1]
             # An adapter may put virtual tokens before the input.
-            return states[:, -ids.shape[1] :].flatten(0, 1)[rows]
+            return states[:, -ids.shape[1] :].flatten(0, 1)[to_device(rows, states.device)]
 
         if not self.selects_rows:
             output = self.model(input_ids=ids, return_dict=True, **arguments)
@@ -107,7 +110,7 @@ class Network:
         hidden_blocks: list[torch.Tensor] = []
 
         def keep_first_block(hidden: torch.Tensor) -> torch.Tensor:
-            hidden_blocks.extend(torch.split(pick(hidden), max(1, _MAX_LOGITS // self.vocabulary)))
+            hidden_blocks.extend(torch.split(pick(hidden), max(1, self._max_logits // self.vocabulary)))
             return hidden_blocks[0]
 
         def logits() -> Iterator[torch.Tensor]:
@@ -151,7 +154,7 @@ def _replaying(module: torch.nn.Module, outputs: dict[torch.nn.Module, Any]) -> 
 
 
 def token_scores(logits: torch.Tensor, row_indices: Indices, target_ids: Indices) -> TokenScores:
-    rows, targets = (torch.from_numpy(array).to(logits.device) for array in (row_indices, target_ids))
+    rows, targets = (to_device(array, logits.device) for array in (row_indices, target_ids))
     margin = logits.amax(-1)[rows] - logits[rows, targets]
     is_top = margin == 0
     # Sorting is slow, and only the rows in which the target leads or ties need it.

@@ -15,6 +15,7 @@ from typing import Any
 import torch
 from transformers import cache_utils
 
+from muster.engine.base.transfers import to_device
 from muster.engine.scoring.network import Network
 
 SPARE_COLUMNS = 64  # A generating batch copies its keys and values once in this many steps.
@@ -75,7 +76,7 @@ class Rows:
     def arguments(self, count: int) -> dict[str, Any]:
         """The model's arguments for a pass of `count` tokens per row. `lengths` then includes those tokens."""
         device, width = self._network.device, max(self.lengths)
-        lengths = torch.tensor(self.lengths, device=device)[:, None]
+        lengths = to_device(self.lengths, device)[:, None]
         arguments = {str(self._network.cache_name): self._cache, "use_cache": True}
         if "position_ids" in self._network.arguments:
             arguments["position_ids"] = lengths + torch.arange(count, device=device)

@@ -1,23 +1,18 @@
 """Matches the rows of vLLM's batches with the readers that wait for them."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
-from typing import NamedTuple
 
 import torch
 
-from muster.engine.generation.continuation import Continuation, advance
+from muster.engine.base.transfers import to_device
+from muster.engine.generation.continuation import Continuation, NextTokens
 from muster.vllm_engine.hooks.readers import Reader, TextReader
 
 _HEAD_ROWS = 128  # Positions whose logits exist at once.
 
-
-class Span(NamedTuple):
-    """One request of a batch: `length` positions from `position` on."""
-
-    key: int
-    position: int
-    length: int
+# One request of a batch: its id, which starts with its task's key and a hyphen, its first position, and its length.
+Span = tuple[str, int, int]
 
 
 @dataclass
@@ -31,12 +26,19 @@ class OpenPasses:
     """Uses each position once, although vLLM splits inputs and computes preempted requests again.
 
     An event is a task's next Pass or its result. A task ignores all batches until its event has been taken.
+
+    A step's tokens stay on the device, and are read once the next forward pass has been queued. The stop rules
+    therefore run while the device computes, and a text that has ended takes part in one more pass.
     """
 
     def __init__(self) -> None:
         self._open: dict[int, _Open] = {}
         self._between_passes: dict[int, Reader] = {}
-        self._due: list[tuple[int, int, Continuation]] = []  # Row of the batch, key and text.
+        self.generated_tokens = 0
+        self._due: dict[int, Continuation] = {}  # By key, the texts whose next token this batch predicts.
+        self._due_rows: list[int] = []
+        self._repeated: dict[int, int] = {}  # By row of the batch, tokens that were chosen before.
+        self._unread: tuple[dict[int, Continuation], NextTokens] | None = None
 
     def add(self, key: int, reader: Reader) -> None:
         self._between_passes[key] = reader
@@ -45,7 +47,10 @@ class OpenPasses:
         self._open.pop(key, None)
         self._between_passes.pop(key, None)
 
-    def take_events(self) -> dict[int, object]:
+    def take_events(self, finished: Collection[int] = ()) -> dict[int, object]:
+        """`finished` are the tasks whose requests vLLM has ended. No further pass may come to read their tokens."""
+        if self._unread and not self._unread[0].keys().isdisjoint(finished):
+            self._read_tokens()
         readers, self._between_passes = self._between_passes, {}
         return {key: self._start_pass(key, reader) for key, reader in readers.items()}
 
@@ -53,36 +58,53 @@ class OpenPasses:
         self, spans: Iterable[Span], hidden: torch.Tensor, head: Callable[[torch.Tensor], torch.Tensor]
     ) -> None:
         """Call this after each forward pass. `hidden` has one row per position of `spans`."""
+        self._read_tokens()
         offset = 0
-        for row, span in enumerate(spans):
-            offset += span.length
-            task = self._open.get(span.key)
-            missing = span.position + span.length - task.position if task else 0
-            if task is None or missing <= 0:
+        for row, (request, position, length) in enumerate(spans):
+            offset += length
+            key = int(request.partition("-")[0])
+            if (task := self._open.get(key)) is None:
                 continue
-            if missing > (1 if task.generating else span.length):
+            missing, text = position + length - task.position, task.generating
+            if missing > (1 if text else length):
                 raise RuntimeError("a position whose logits are needed was skipped")
-            if task.generating:
-                self._due.append((row, span.key, task.generating))
+            if text and missing == 1:
+                self._due[key] = text
+                self._due_rows.append(row)
                 task.position += 1
-                continue
-            for block in torch.split(hidden[offset - missing : offset], _HEAD_ROWS):
-                if not task.reader.read(task.position, head(block)):
-                    self._end_pass(span.key)
-                    break
-                task.position += len(block)
+            elif text and position + length >= len(text.prompt.tokens):  # A preemption may have lost that token.
+                self._repeated[row] = text.tokens[position + length - len(text.prompt.tokens)]
+            elif not text and missing > 0:
+                for block in torch.split(hidden[offset - missing : offset], _HEAD_ROWS):
+                    if not task.reader.read(task.position, head(block)):
+                        self._end_pass(key)
+                        break
+                    task.position += len(block)
 
     def force_tokens(self, logits: torch.Tensor) -> torch.Tensor:
         """Makes muster's choice the arg-max of each generating row. vLLM's tokens for the other rows are not used."""
-        if not self._due:
+        due, rows, repeated = self._due, self._due_rows, self._repeated
+        if not due and not repeated:
             return logits
-        (rows, keys, texts), self._due = zip(*self._due, strict=True), []
-        tokens = advance(texts, logits if len(rows) == len(logits) else logits[list(rows)])
-        logits.zero_()[list(rows), tokens] = 1
-        for key, text in zip(keys, texts, strict=True):
-            if text.has_ended:
+        self._due, self._due_rows, self._repeated = {}, [], {}
+        tokens = torch.zeros(len(logits), dtype=torch.int64, device=logits.device)
+        if due:
+            index = to_device(rows, logits.device)
+            chosen = NextTokens(list(due.values()), logits if len(rows) == len(logits) else logits[index])
+            self._unread = due, chosen
+            tokens[index] = chosen.on_device
+        if repeated:
+            tokens[to_device(list(repeated), logits.device)] = to_device(list(repeated.values()), logits.device)
+        return logits.zero_().scatter_(1, tokens[:, None], 1.0)
+
+    def _read_tokens(self) -> None:
+        if self._unread is None:
+            return
+        (texts, chosen), self._unread = self._unread, None
+        self.generated_tokens += len(chosen.append())
+        for key, text in texts.items():
+            if text.has_ended and key in self._open:
                 self._end_pass(key)
-        return logits
 
     def _start_pass(self, key: int, reader: Reader) -> object:
         request = reader.next_pass()

@@ -15,11 +15,16 @@ from muster.engine.scoring.sequences import Branch, Tokens, TokenScores
 
 @dataclass(frozen=True)
 class Pass:
-    """A request to vLLM. It either reads the logits from position `first_read` on, or generates `new_tokens`."""
+    """A request to vLLM. It either reads the logits from position `first_read` on, or generates `new_tokens`.
+
+    `is_check` marks all passes of a text that came with drafts.
+    """
 
     tokens: Tokens
     first_read: int | None = None
     new_tokens: int = 1
+    is_text: bool = False
+    is_check: bool = False
 
 
 class Reader(abc.ABC):
@@ -67,10 +72,11 @@ class TextReader(Reader):
     def next_pass(self) -> Pass | None:
         row, prompt = self.row, self.row.prompt
         if row.draft is not None:
-            return Pass(prompt.tokens + row.draft[:-1], len(prompt.tokens) - 1)
+            return Pass(prompt.tokens + row.draft[:-1], len(prompt.tokens) - 1, is_text=True, is_check=True)
         if row.has_ended:
             return None
-        return Pass(prompt.tokens + tuple(row.tokens), new_tokens=prompt.max_new_tokens - len(row.tokens))
+        missing = prompt.max_new_tokens - len(row.tokens)
+        return Pass(prompt.tokens + tuple(row.tokens), new_tokens=missing, is_text=True, is_check=bool(prompt.drafts))
 
     def read(self, position: int, logits: torch.Tensor) -> bool:
         return self.row.check(logits)

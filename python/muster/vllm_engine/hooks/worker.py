@@ -1,26 +1,24 @@
 """muster's part of a vLLM worker. With several cards, each has a process that runs this code on the same logits."""
 
-from collections.abc import Iterable
 from typing import Any, ClassVar
 
 import torch
 from vllm.distributed import get_pp_group
 from vllm.model_executor.layers.vocab_parallel_embedding import ParallelLMHead, VocabParallelEmbedding
-from vllm.v1.sample.logits_processor import LogitsProcessor as V1Processor
-from vllm.v1.worker.gpu.sample.logits_processor import LogitsProcessor as V2Processor
+from vllm.v1.worker.gpu.sample.logits_processor import LogitsProcessor
 
 from muster.engine.generation.continuation import Continuation
 from muster.engine.model import devices
 from muster.engine.scoring.encoding import Prompt
 from muster.engine.scoring.sequences import Branch, Tokens
-from muster.vllm_engine.hooks.open_passes import OpenPasses, Span
+from muster.vllm_engine.hooks.open_passes import OpenPasses
 from muster.vllm_engine.hooks.readers import LogitsReader, ScoreReader, TextReader
 
 Work = Prompt | Branch | Tokens  # Bare tokens ask for their logits.
 
 
-class Processor(V1Processor, V2Processor):  # type: ignore[misc]
-    """A logits processor for both model runners. Each passes one row per request, in the order of its batch."""
+class Processor(LogitsProcessor):  # type: ignore[misc]
+    """Receives one row per request, in the order of the batch."""
 
     passes: ClassVar[OpenPasses]
 
@@ -28,13 +26,7 @@ class Processor(V1Processor, V2Processor):  # type: ignore[misc]
         Processor.passes = OpenPasses()  # vLLM creates the processor, and offers no way to reach it.
         devices.use_full_precision()  # Before CUDA graphs are recorded.
 
-    def is_argmax_invariant(self) -> bool:
-        return False
-
-    def update_state(self, batch_update: object) -> None:
-        pass
-
-    def apply(self, logits: torch.Tensor, ctx: object = None) -> torch.Tensor:
+    def apply(self, logits: torch.Tensor, ctx: object) -> torch.Tensor:
         return self.passes.force_tokens(logits)
 
 
@@ -42,7 +34,6 @@ class Extension:
     """vLLM mixes this class into its worker's, so all names have a prefix."""
 
     model_runner: Any
-    use_v2_model_runner: bool
 
     def muster_attach(self, tokenizer: Any, vocabulary: int) -> None:
         """Shows each forward pass to the readers. A logits processor sees only the last position of an input."""
@@ -50,20 +41,24 @@ class Extension:
         if not get_pp_group().is_last_rank:
             return
         runner, sample = self.model_runner, self.model_runner.sample_tokens
-        spans = _v2_spans if self.use_v2_model_runner else _v1_spans
 
         def observe_and_sample(grammar_output: object) -> object:
             if (state := runner.execute_model_state) is not None:
+                batch = state.input_batch
+                positions, lengths = batch.num_computed_tokens_np.tolist(), batch.num_scheduled_tokens.tolist()
+                spans = zip(batch.req_ids, positions, lengths, strict=False)
                 with torch.inference_mode():
-                    Processor.passes.observe(spans(runner), state.hidden_states, runner.model.compute_logits)
+                    Processor.passes.observe(spans, state.hidden_states, runner.model.compute_logits)
             return sample(grammar_output)
 
         runner.sample_tokens = observe_and_sample
 
-    def muster_exchange(self, added: dict[int, Work], dropped: list[int], tolerance: float) -> dict[int, object]:
-        """Returns the events of OpenPasses. Only the last stage of a pipeline has any."""
+    def muster_exchange(
+        self, added: dict[int, Work], dropped: list[int], finished: list[int], tolerance: float
+    ) -> tuple[dict[int, object], int]:
+        """Returns the events and generated tokens of OpenPasses. Only the last stage of a pipeline has any."""
         if not get_pp_group().is_last_rank:
-            return {}
+            return {}, 0
         passes = Processor.passes
         for key, work in added.items():
             if isinstance(work, Prompt):
@@ -73,7 +68,7 @@ class Extension:
                 passes.add(key, ScoreReader(work) if isinstance(work, Branch) else LogitsReader(work))
         for key in dropped:
             passes.drop(key)
-        return passes.take_events()
+        return passes.take_events(finished), passes.generated_tokens
 
     def muster_perturb(self, tokens: Tokens) -> None:
         """Moves these tokens' embeddings by up to one unit in the last place. CUDA graphs would ignore a hook."""
@@ -92,18 +87,3 @@ class Extension:
     def muster_restore(self) -> None:
         for weight, rows, original in reversed(self._muster_originals):
             weight[rows] = original
-
-
-def _v1_spans(runner: Any) -> list[Span]:
-    batch, lengths = runner.input_batch, runner.execute_model_state.scheduler_output.num_scheduled_tokens
-    return _spans(batch.req_ids, batch.num_computed_tokens_cpu.tolist(), map(lengths.get, batch.req_ids))
-
-
-def _v2_spans(runner: Any) -> list[Span]:
-    batch = runner.execute_model_state.input_batch
-    return _spans(batch.req_ids, batch.num_computed_tokens_np.tolist(), batch.num_scheduled_tokens.tolist())
-
-
-def _spans(requests: list[str], positions: list[int], lengths: Iterable[int]) -> list[Span]:
-    """A request's id starts with its task's key."""
-    return list(map(Span, (int(request.partition("-")[0]) for request in requests), positions, lengths))
