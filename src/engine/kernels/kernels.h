@@ -88,6 +88,7 @@ struct DeltaStep {
 struct Kernels {
   const char* name;
   int64_t max_streamed_rows;  // Products of more rows use `multiply` instead of `stream`.
+  int64_t min_block_rows;     // Products of fewer rows spend much of their time on the weights.
 
   void (*widen)(const char* in, Dtype dtype, int64_t count, float* out);
   void (*multiply)(const Product& product);

@@ -137,14 +137,16 @@ class KernelTest : public testing::Test {
     std::generate_n(in.panel(0), in.stride(), [&] { return random(); });
     const int64_t last = in.panels() - 1, used = rows - last * kLanes;
     const int64_t step = used > kFewRows ? kLanes : used;
-    std::vector<float> out(outputs * step, 0.5F);
+    LaneBuffer<float> out_buffer;
+    float* const out = out_buffer.reserve(outputs);
+    std::fill_n(out, outputs * step, 0.5F);
     kernels.stream({{addresses.data(), outputs, 0, depth},
                     0,
                     dtype,
                     in.panel(0),
                     used,
                     in.step(),
-                    out.data(),
+                    out,
                     step,
                     1,
                     accumulate});

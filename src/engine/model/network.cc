@@ -12,8 +12,6 @@ namespace {
 // Each block widens all weights once, which costs about as much as computing a few rows. The number
 // is a multiple of every instruction set's tile.
 constexpr int64_t kBlockRows = 384;
-// With fewer rows per thread, the threads share a block's products instead.
-constexpr int64_t kMinBlockRows = 96;
 constexpr int64_t kRunnerBytes = int64_t{160} << 20;  // For all runners.
 
 // Each expert gets only a part of a block's rows.
@@ -95,7 +93,7 @@ int64_t Network::efficient_texts() const {
   // What a slow core computes in half a second: 2 GHz with two FMA units of eight lanes.
   constexpr int64_t kStepMultiplyAdds = 16'000'000'000;
   // With so many, reading the weights and waiting for other threads are a small part of a step.
-  constexpr int64_t kTextsPerThread = kMinBlockRows / 2;
+  constexpr int64_t kTextsPerThread = 3 * kLanes;
   constexpr int64_t kMaxTexts = 1024, kShortTextTokens = 128;
   const int64_t in_time = kStepMultiplyAdds * compute_.pool.threads() / compute_.spec.parameters();
   // Up to kFewRows texts take about as long as reading the weights for one.
@@ -125,8 +123,10 @@ void Network::run(Batch& batch, const OutputHead::Call& call) {
   }
   const int64_t chains = std::min<int64_t>(batch.rows().back().chain + 1, max_block_rows_);
   const int64_t rows = std::ssize(batch.rows());
-  const int64_t runners = std::clamp<int64_t>(rows / std::min(kMinBlockRows, max_block_rows_), 1,
-                                              usable_runners(chains * longest * 8));
+  // With fewer rows per thread, the threads share a block's products instead.
+  const int64_t min_rows = std::min(compute_.kernels.min_block_rows, max_block_rows_);
+  const int64_t runners =
+      std::clamp<int64_t>(rows / min_rows, 1, usable_runners(chains * longest * 8));
   while (std::ssize(runners_) < runners) {
     runners_.push_back(
         std::make_unique<BlockRunner>(compute_, weights_, layout_, rotations_, head_center_));

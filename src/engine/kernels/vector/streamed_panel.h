@@ -58,26 +58,29 @@ HWY_INLINE void add_column(const float* factors, const float* in, PanelSums& sum
   }
 }
 
-// Continues the kPanelOutputs lines of `out` over whole pieces. `weights` has their rows, and then
-// as many to prefetch.
+// Computes the kPanelOutputs lines of `out` over whole pieces. `weights` has their rows, and then
+// the next one. The rows from that one on are usually adjacent, and are prefetched in that order.
 template <Dtype kType>
-HWY_NOINLINE void add_pieces(const char* const* weights, int64_t offset, int64_t pieces,
-                             const float* in, float* out) {
+HWY_NOINLINE void add_pieces(const StreamedProduct& p, const char* const* weights, float* out) {
+  const float* in = p.in;
+  int64_t offset = p.weights.offset;
   constexpr int64_t kPieceBytes = kPieceColumns * TileShape<kType>::kElementBytes;
-  const int64_t last = offset + (pieces - 1) * kPieceBytes;
+  const int64_t last = offset + (p.weights.size / kPieceColumns - 1) * kPieceBytes;
   WeightPiece both[2], *current = &both[0], *next = &both[1];
+  const char* upcoming = weights[kPanelOutputs] + offset;
   PanelSums sums;
   MUSTER_UNROLL for (int i = 0; i < kPanelOutputs; ++i) {
     widen_piece<kType>(weights[i] + offset, current->rows[i]);
     MUSTER_UNROLL for (int v = 0; v < kLineVectors<float>; ++v) {
-      sums[i][v] = load(out + i * kLanes + v * kWidth<float>);
+      sums[i][v] = p.accumulate ? load(out + i * kLanes + v * kWidth<float>) : splat(0.0F);
     }
   }
   for (; offset <= last; offset += kPieceBytes, std::swap(current, next)) {
     const int64_t ahead = std::min(offset + kPieceBytes, last);
     MUSTER_UNROLL for (int k = 0; k < kPieceColumns; ++k, in += kLanes) {
       if (const int i = k / 2; k % 2 == 0 && i < kPanelOutputs) {
-        prefetch(weights[kPanelOutputs + i] + offset);
+        if (i * kPieceBytes % 64 == 0) prefetch(upcoming);
+        upcoming += kPieceBytes;
         widen_piece<kType>(weights[i] + ahead, next->rows[i]);
       }
       add_column(current->rows[0] + place_in_piece<kType>(k), in, sums);
@@ -90,31 +93,44 @@ HWY_NOINLINE void add_pieces(const char* const* weights, int64_t offset, int64_t
   }
 }
 
-inline void stream_panel(const StreamedProduct& p) {
-  const auto add_whole = p.dtype == Dtype::kBFloat16  ? add_pieces<Dtype::kBFloat16>
-                         : p.dtype == Dtype::kFloat16 ? add_pieces<Dtype::kFloat16>
-                                                      : add_pieces<Dtype::kFloat32>;
-  const int64_t pieces = p.weights.size / kPieceColumns, bytes = p.dtype == Dtype::kFloat32 ? 4 : 2;
-  const int64_t known = p.weights.count + p.upcoming;
-  for (int64_t first = 0; first < p.weights.count; first += kPanelOutputs) {
-    const int64_t count = std::min<int64_t>(kPanelOutputs, p.weights.count - first);
-    const char* weights[2 * kPanelOutputs];
-    for (int64_t i = 0; i < std::ssize(weights); ++i) {
-      weights[i] = p.weights.tokens[std::min(first + i, known - 1)];
-    }
-    float* const out = p.out + first * kLanes;
-    alignas(64) float sums[kPanelOutputs * kLanes] = {};
-    if (p.accumulate) std::copy_n(out, count * kLanes, sums);
-    if (pieces > 0) add_whole(weights, p.weights.offset, pieces, p.in, sums);
-    for (int64_t k = pieces * kPieceColumns; k < p.weights.size; ++k) {
-      for (int64_t i = 0; i < count * kLanes; i += kWidth<float>) {
-        const Floats factor =
-            splat(widen(weights[i / kLanes] + p.weights.offset + k * bytes, p.dtype));
-        store(fused(factor, load(p.in + k * kLanes + i % kLanes), load(sums + i)), sums + i);
-      }
-    }
-    std::copy_n(sums, count * kLanes, out);
+// For any number of outputs up to kPanelOutputs, and any depth.
+template <Dtype kType>
+HWY_NOINLINE void add_uneven(const StreamedProduct& p, int64_t first, float* out) {
+  const int64_t count = std::min<int64_t>(kPanelOutputs, p.weights.count - first);
+  const char* weights[kPanelOutputs + 1];
+  for (int64_t i = 0; i <= kPanelOutputs; ++i) {
+    weights[i] = p.weights.tokens[std::min(first + i, p.weights.count + p.upcoming - 1)];
   }
+  alignas(64) float sums[kPanelOutputs * kLanes] = {};
+  if (p.accumulate) std::copy_n(out, count * kLanes, sums);
+  if (p.weights.size >= kPieceColumns) add_pieces<kType>(p, weights, sums);
+  for (int64_t k = p.weights.size / kPieceColumns * kPieceColumns; k < p.weights.size; ++k) {
+    const int64_t offset = p.weights.offset + k * TileShape<kType>::kElementBytes;
+    for (int64_t i = 0; i < count * kLanes; i += kWidth<float>) {
+      const Floats factor = splat(widen(weights[i / kLanes] + offset, kType));
+      store(fused(factor, load(p.in + k * kLanes + i % kLanes), load(sums + i)), sums + i);
+    }
+  }
+  std::copy_n(sums, count * kLanes, out);
+}
+
+template <Dtype kType>
+void add_outputs(const StreamedProduct& p) {
+  for (int64_t first = 0; first < p.weights.count; first += kPanelOutputs) {
+    const int64_t left = p.weights.count - first;
+    if (p.weights.size % kPieceColumns == 0 && left >= kPanelOutputs &&
+        left + p.upcoming > kPanelOutputs) {
+      add_pieces<kType>(p, p.weights.tokens + first, p.out + first * kLanes);
+    } else {
+      add_uneven<kType>(p, first, p.out + first * kLanes);
+    }
+  }
+}
+
+inline void stream_panel(const StreamedProduct& p) {
+  if (p.dtype == Dtype::kBFloat16) return add_outputs<Dtype::kBFloat16>(p);
+  if (p.dtype == Dtype::kFloat16) return add_outputs<Dtype::kFloat16>(p);
+  add_outputs<Dtype::kFloat32>(p);
 }
 
 }  // namespace muster::engine::HWY_NAMESPACE

@@ -17,6 +17,7 @@ namespace muster::engine::HWY_NAMESPACE {
 inline constexpr int64_t kMaxStreamedRows = HWY_TARGET == HWY_AVX2   ? 6 * kLanes
                                             : HWY_TARGET == HWY_AVX3 ? 3 * kLanes
                                                                      : kLanes;
+inline constexpr int64_t kMinBlockRows = HWY_TARGET == HWY_AVX2 ? 2 * kLanes : 6 * kLanes;
 
 #if HWY_TARGET == HWY_SCALAR
 

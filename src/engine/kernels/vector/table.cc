@@ -16,6 +16,7 @@ namespace target = HWY_NAMESPACE;
 extern const Kernels MUSTER_CONCAT(kKernels_, MUSTER_INSTRUCTION_SET) = {
     .name = MUSTER_QUOTE(MUSTER_INSTRUCTION_SET),
     .max_streamed_rows = target::kMaxStreamedRows,
+    .min_block_rows = target::kMinBlockRows,
     .widen = target::widen_row,
     .multiply = target::multiply,
     .stream = target::stream,
