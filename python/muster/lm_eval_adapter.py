@@ -9,7 +9,7 @@ import functools
 import importlib.util
 import inspect
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -36,7 +36,12 @@ _RELIED_ON = {
         'if "class" in cfg:',
         'cfg["metadata"]["config_source"] =',
     ),
-    "tasks/_index.py": ("class TaskIndex:", "def build(paths:", "Entry(name=name, kind=kind, yaml_path=path, tags="),
+    "tasks/_index.py": (
+        "class TaskIndex:",
+        "def build(paths:",
+        "TaskIndex.process_cfg(cfg, yaml_path, path_index)",
+        "Entry(name=name, kind=kind, yaml_path=path, tags=",
+    ),
     "tasks/_yaml_loader.py": ("def load_yaml(path: str | Path, *, resolve_func:", "_make_loader(path.parent,"),
     "tasks/manager.py": ("self._factory.build(", "self._check_duplicates(built)"),
     "utils.py": ("env.from_string(template)",),
@@ -70,7 +75,21 @@ class IndexEntry(NamedTuple):
 def index_folder(folder: Path) -> dict[str, IndexEntry]:
     from lm_eval.tasks._index import TaskIndex
 
-    entries = TaskIndex.build([folder]).values()
+    return _index_entries(TaskIndex.build([folder]).values())
+
+
+def index_files(files: Iterable[str], read: Callable[[str], Settings]) -> dict[str, IndexEntry]:
+    """Like `index_folder`, but `read` supplies a file's keys `task`, `group`, `tag` and `class`."""
+    from lm_eval.tasks._index import TaskIndex
+
+    index: dict[str, Any] = {}
+    for file in sorted(files):
+        with contextlib.suppress(Exception):  # lm-eval also skips any file that defines no task.
+            TaskIndex.process_cfg(read(file), file, index)
+    return _index_entries(index.values())
+
+
+def _index_entries(entries: Iterable[Any]) -> dict[str, IndexEntry]:
     return {e.name: IndexEntry(e.kind.name, e.yaml_path and str(e.yaml_path), sorted(e.tags)) for e in entries}
 
 

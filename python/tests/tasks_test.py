@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import socket
 import statistics
 import subprocess
 import sys
@@ -17,6 +18,10 @@ import stock_tasks
 import tiny
 from lm_eval.models.huggingface import HFLM
 from worker import ENVIRONMENT
+
+from muster import lm_eval_adapter
+from muster.tasks.index_cache import STOCK_FOLDER
+from muster.tasks.index_scan import scan_folder
 
 BIN = Path(os.environ.get("MUSTER_BIN", tiny.ROOT / "build/release/bin"))
 BUILT_IN_DATA = tiny.ROOT / "build/deps/datasets"
@@ -345,6 +350,27 @@ def test_names_groups_tags_and_patterns(child):
     assert "error" not in child.step("resolve", tasks=stock_tasks.SAFE, stock_only=True)
     listed = child.step("list")
     assert "ifeval" in listed["tasks"] and "mmlu" in listed["groups"] and "ai2_arc" in listed["tags"]
+
+
+def test_the_scanned_index_is_lm_evals():
+    with lm_eval_adapter.caching_includes():
+        expected = lm_eval_adapter.index_folder(STOCK_FOLDER)
+    assert len(expected) > 10_000
+    assert list(scan_folder(STOCK_FOLDER).items()) == list(expected.items())
+
+
+def test_a_standby_child_runs_the_step_that_it_is_sent(tmp_path):
+    (tmp_path / "request.json").write_text(json.dumps({"tasks": ["no_such_task"]}))
+    ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    command = [sys.executable, "-m", "muster.tasks", "standby"]
+    environment = ENVIRONMENT | {"XDG_CACHE_HOME": str(tiny.ROOT / "build/cache")}
+    with subprocess.Popen(command, env=environment, stdin=theirs) as process, ours:
+        theirs.close()
+        assert ours.recv(1)
+        ours.send(f"resolve {tmp_path}".encode())
+    assert process.returncode == 1
+    assert json.loads((tmp_path / "reply.json").read_text())["error"]["code"] == "not found"
+    assert "unknown task 'no_such_task'" in (tmp_path / "log").read_text()
 
 
 def test_the_program_renders_conversations_without_pytorch(llama, tmp_path):

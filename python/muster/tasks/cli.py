@@ -14,6 +14,7 @@ from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
 from muster.tasks.request import read_request
+from muster.tasks.standby import wait_for_step
 
 _EXIT_UNSUPPORTED = 78
 
@@ -21,16 +22,24 @@ _EXIT_UNSUPPORTED = 78
 def main() -> int:
     if sys.argv[1:] == ["check"]:  # The wheel installs this script even without the extra.
         return _check()
+    if sys.argv[1:] == ["standby"]:
+        _prepare_process()
+        order = wait_for_step()
+        return run(*order) if order else 0
     parser = argparse.ArgumentParser("muster-lm-eval", description="Builds and scores lm-eval's tasks for muster.")
     parser.add_argument("step", choices=("list", "resolve", "build", "score", "render"))
     parser.add_argument("folder", type=Path, help="holds request.json and receives reply.json")
     arguments = parser.parse_args()
     if not arguments.folder.is_dir():
         parser.error(f"{arguments.folder} is not a directory")
+    _prepare_process()
+    return run(arguments.step, arguments.folder.absolute())
+
+
+def _prepare_process() -> None:
     if os.environ.get("PYTHONHASHSEED") != "0":  # Some tasks list a set. Building and scoring need the same order.
         os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], os.environ | {"PYTHONHASHSEED": "0"})
     process.prepare()
-    return run(arguments.step, arguments.folder.absolute())
 
 
 def _check() -> int:

@@ -1,4 +1,4 @@
-"""Caches lm-eval's index of its own tasks. Building it means parsing more than 10,000 files."""
+"""Caches lm-eval's index of its own tasks. Building it means reading more than 10,000 files."""
 
 import contextlib
 import hashlib
@@ -10,7 +10,8 @@ from pathlib import Path
 
 import lm_eval.tasks
 
-from muster.lm_eval_adapter import IndexEntry, caching_includes, index_folder
+from muster.lm_eval_adapter import IndexEntry
+from muster.tasks.index_scan import scan_folder
 
 STOCK_FOLDER = Path(lm_eval.tasks.__file__).resolve().parent
 
@@ -22,8 +23,7 @@ def stock_index() -> dict[str, IndexEntry]:
         with contextlib.suppress(OSError, ValueError, TypeError):
             rows = json.loads(path.read_bytes())
             return {name: IndexEntry(*entry) for name, *entry in rows}
-    with caching_includes():
-        index = index_folder(STOCK_FOLDER)
+    index = scan_folder(STOCK_FOLDER)
     if path:
         rows = [(name, *entry) for name, entry in index.items()]
         with contextlib.suppress(OSError):

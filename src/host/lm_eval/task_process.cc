@@ -14,6 +14,7 @@
 #include "base/child_process.h"
 #include "base/disk/spool.h"
 #include "base/printable.h"
+#include "host/lm_eval/standby_child.h"
 
 namespace muster::host {
 namespace {
@@ -45,6 +46,7 @@ bool is_passed_to_lm_eval(std::string_view name, bool stock_only) {
 
 ChildOptions task_child_options(const LmEvalSettings& settings, int log) {
   ChildOptions options{
+      .arguments = {settings.program.string()},
       .descriptors = {{STDIN_FILENO, kNullDevice}, {STDOUT_FILENO, log}, {STDERR_FILENO, log}},
       .group = ProcessGroup::kOwnSession,
       .dies_with_parent = true};
@@ -52,11 +54,19 @@ ChildOptions task_child_options(const LmEvalSettings& settings, int log) {
     const std::string name(*entry, std::strcspn(*entry, "="));
     if (!is_passed_to_lm_eval(name, settings.stock_only)) options.variables[name] = std::nullopt;
   }
+  options.variables["PYTHONHASHSEED"] = "0";  // Otherwise the child restarts itself to set it.
   if (!settings.proxy.empty()) {
     options.variables["https_proxy"] = options.variables["http_proxy"] =
         settings.proxy == "none" ? "" : settings.proxy;
   }
   return options;
+}
+
+Result<ChildProcess> start_task_child(ChildOptions options, const std::string& step,
+                                      const Path& folder) {
+  if (auto woken = wake_standby_child(options, step, folder)) return *std::move(woken);
+  options.arguments.insert(options.arguments.end(), {step, folder.string()});
+  return ChildProcess::start(options);
 }
 
 // Changes when the child reads or writes a file, as in imports and downloads, or reports progress.
@@ -134,9 +144,9 @@ Result<Json> TaskProcess::run(const LmEvalSettings& settings, const std::string&
       file("request.json"), request.dump(-1, ' ', true, Json::error_handler_t::replace)));
   const Descriptor log(
       ::open(file("log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  ChildOptions options = task_child_options(settings, log.fd);
-  options.arguments = {settings.program.string(), step, folder_.string()};
-  MUSTER_TRY(ChildProcess child, ChildProcess::start(options));
+  const ChildOptions options = task_child_options(settings, log.fd);
+  MUSTER_TRY(ChildProcess child, start_task_child(options, step, folder_));
+  if (step == "resolve" || step == "build") start_standby_child(options);  // Another step follows.
   const auto exit = wait_for_task_child(child, settings, file("log"), timeout);
   ::kill(-child.pid(), SIGKILL);
   if (!exit) return fail(exit.error().in(subject));
