@@ -2,7 +2,7 @@
 
 The native engine and llama.cpp are timed as whole processes, and the pool as one `muster run`. lm-eval's hf backend and
 the transformers engine are timed from the first request to the last answer, tokenizing included.
-The cases texts-N and context-N time only generation steps, beside the memory limit and llama.cpp in Q8_0.
+The cases texts-N and context-N time only generation steps, beside their limit and llama.cpp in Q8_0.
 The cases MODEL-generate time the transformers engine beside lm-eval.
 Exits with 1 if the answers differ.
 """

@@ -45,6 +45,7 @@ STEP_CASES = {
     "texts-1": StepCase(1, 32),
     "texts-4": StepCase(4, 32),
     "texts-16": StepCase(16, 32),
+    "texts-64": StepCase(64, 32),
     "context-8192": StepCase(1, 8192),
 }
 GENERATION_CASES = ("smol-generate", "gemma3-generate", "qwen3.5-generate")  # Of the transformers engine.

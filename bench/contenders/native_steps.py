@@ -1,6 +1,7 @@
 """Times the native engine's generation steps through the engine protocol, with the prompts already in its cache."""
 
 import socket
+import string
 import subprocess
 import sys
 import time
@@ -39,7 +40,8 @@ class Steps:
 
 def distinct_prompts(texts: int, tokens: int) -> list[str]:
     """Each has so many of SmolLM2's tokens, and no two share a prefix."""
-    return [chr(ord("A") + text) + " a" * (tokens - 1) for text in range(texts)]
+    starts = string.ascii_letters + string.digits + string.punctuation
+    return [starts[text] + " a" * (tokens - 1) for text in range(texts)]
 
 
 @contextmanager

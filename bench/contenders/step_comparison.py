@@ -1,4 +1,4 @@
-"""Compares the native engine's generation steps with the memory limit and with llama.cpp in Q8_0."""
+"""Compares the native engine's generation steps with their limit and with llama.cpp in Q8_0."""
 
 import statistics
 import tempfile
@@ -25,28 +25,32 @@ ROUNDS = 5
 STEPS = 8  # Per round.
 
 
-def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> tuple[float, float]:
-    """Returns the medians of the tokens per second and of their share of the memory limit."""
+def time_native(engine: Steps, bandwidth: Bandwidth, case: StepCase) -> float:
+    """Shows the speed beside its limit, and returns the median of the tokens per second.
+
+    The limit is the lower of two: reading the weights and the KV cache once per step, and the arithmetic.
+    """
     prompts = distinct_prompts(case.texts, case.context)
     engine.generate(prompts, 1)
     step_bytes = MODEL.weight_bytes() + MODEL.cache_bytes(case.texts * case.context)
-    rates, times, shares = [bandwidth.measure()], [], []
+    # A weight has two bytes and takes two operations per token.
+    operations = MODEL.weight_bytes() + 4 * MODEL.hidden_size * MODEL.num_hidden_layers * case.context
+    before = limit.matrix_product_rate()
+    rates, times = [bandwidth.measure()], []
     for _ in range(ROUNDS):
         times.append(engine.seconds_per_step(prompts, STEPS))
         rates.append(bandwidth.measure())
-        shares.append(step_bytes / statistics.mean(rates[-2:]) / times[-1])
-    speed, rate = case.texts / statistics.median(times), statistics.median(rates)
-    show(f"  {'native':18}{speed:7.1f} tokens/s  rounds: {min(shares):.0%} to {max(shares):.0%} of the memory limit")
-    note = f"{step_bytes / 1e6:.0f} MB per step at {rate / 1e9:.1f} GB/s"
-    show(f"  {'memory limit':18}{case.texts * rate / step_bytes:7.1f} tokens/s  {note}")
-    return speed, statistics.median(shares)
-
-
-def show_arithmetic_limit(case: StepCase) -> None:
-    """A weight has two bytes and takes two operations per token."""
-    operations = MODEL.weight_bytes() + 4 * MODEL.hidden_size * MODEL.num_hidden_layers * case.context
-    rate = limit.matrix_product_rate()
-    show(f"  {'arithmetic limit':18}{rate / operations:7.1f} tokens/s  at {rate / 1e9:.0f} GFLOP/s")
+    byte_rate, operation_rate = statistics.median(rates), (before + limit.matrix_product_rate()) / 2
+    limits = {"memory": case.texts * byte_rate / step_bytes, "arithmetic": operation_rate / operations}
+    speeds = [case.texts / seconds for seconds in times]
+    speed = statistics.median(speeds)
+    show(f"  {'native':18}{speed:7.1f} tokens/s  rounds: {min(speeds):.1f} to {max(speeds):.1f}")
+    note = f"{step_bytes / 1e6:.0f} MB per step at {byte_rate / 1e9:.1f} GB/s"
+    show(f"  {'memory limit':18}{limits['memory']:7.1f} tokens/s  {note}")
+    show(f"  {'arithmetic limit':18}{limits['arithmetic']:7.1f} tokens/s  at {operation_rate / 1e9:.0f} GFLOP/s")
+    lower = min(limits, key=limits.__getitem__)
+    show(f"  native has {speed / limits[lower]:.0%} of the limit ({lower})")
+    return speed
 
 
 def compare_steps(names: list[str], contenders: Collection[str], bin_directory: Path, threads: int) -> None:
@@ -64,9 +68,7 @@ def compare_steps(names: list[str], contenders: Collection[str], bin_directory: 
             for name in names:
                 case = STEP_CASES[name]
                 show(f"{name}: {MODEL.weight_bytes() / 2e9:.2f} B bfloat16 weights, prompts of {case.context} tokens")
-                speed, share = time_native(engine, bandwidth, case)
-                show_arithmetic_limit(case)
-                show(f"  native has {share:.2f} of the memory limit")
+                speed = time_native(engine, bandwidth, case)
                 if program:
                     other = llama_cpp.generation_speed(program, quantized, threads, case, ROUNDS * STEPS)
                     show(f"  {'llama.cpp, Q8_0':18}{other:7.1f} tokens/s")
