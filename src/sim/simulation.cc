@@ -40,6 +40,8 @@ void Simulation::build() {
     node.version = planned.version;
     node.engine.model_class = planned.model_class;
     node.engine.per_item = planned.per_item;
+    node.engine.max_texts = planned.max_texts;
+    node.engine.memory_texts = planned.memory_texts;
     node.engine.loading = planned.loading;
     node.engine.lie = planned.lie;
     node.engine.reloads = planned.reloads;

@@ -33,9 +33,6 @@ inline constexpr size_t kMaxWholeTextBytes = 880u << 10;
 inline constexpr size_t kMaxTextBytesSoFar = kMaxWholeTextBytes - kMaxGeneratedBytes;
 inline constexpr size_t kMaxVotersOfText = size_t{11} * (kMaxGeneratedTokens / kSegmentTokens);
 
-// Such a text takes so long that others join it in the engine's batch, under further leases.
-constexpr bool is_lengthy(uint32_t max_tokens) { return max_tokens > 512; }
-
 // The thresholds for checking a text (docs/internals/voting.md), in units of the model's tolerance.
 // They were chosen with SmolLM2 in bfloat16 on a CPU. Neither a GPU nor experts were tried.
 struct TextCheck {

@@ -128,7 +128,8 @@ class _Engine:
             child = subprocess.Popen(["sleep", "100"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             (self.folder / "grandchild").write_text(str(child.pid))
         numeric_class = f"approximate-{self.name}-{device}"
-        send(worker, {"type": "ready", "id": 0, "numeric_class": numeric_class, "room_tokens": self.room})
+        sizes = {"room_tokens": self.room, "max_texts": BATCH_TEXTS}
+        send(worker, {"type": "ready", "id": 0, "numeric_class": numeric_class, **sizes})
         (self.folder / f"ready-{self.visible}").touch()
         select.select([worker], [], [])
         (self.folder / f"busy-{self.name}-{self.visible}").touch()

@@ -10,6 +10,7 @@
 
 #include "base/cause.h"
 #include "base/printable.h"
+#include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
 
 namespace muster::io {
@@ -34,7 +35,23 @@ std::string first_prompt(const roles::ScoreItem& item) {
   return requests.empty() ? "" : requests.front().context;
 }
 
+// 0 if the message lacks it.
+uint64_t count_in(const Json& message, const char* key) {
+  const Json& value = get_or_null(message, key);
+  return value.is_number_unsigned() ? value.get<uint64_t>() : 0;
+}
+
+// Raises `total` to `reported`, and returns the increase.
+uint64_t advance(uint64_t& total, uint64_t reported) {
+  return reported > total ? reported - std::exchange(total, reported) : 0;
+}
+
 }  // namespace
+
+bool EngineGroup::Item::generates() const {
+  const auto& requests = item.requests.requests();
+  return !requests.empty() && requests[0].kind() == pb::REQUEST_KIND_GENERATE;
+}
 
 EngineGroup::EngineGroup(Settings settings, Model model, const wire::Placement& placement)
     : settings_(std::move(settings)),
@@ -74,6 +91,12 @@ std::vector<int> EngineGroup::busy_cards() const {
   return cards;
 }
 
+uint32_t EngineGroup::running_texts() const {
+  uint32_t texts = 0;
+  for (const Copy& copy : copies_) texts += copy.items.empty() ? 0 : copy.running_texts;
+  return texts;
+}
+
 void EngineGroup::add(roles::ScoreItems lease) {
   const uint64_t number = next_lease_++;
   for (roles::ScoreItem& item : lease.items) {
@@ -107,6 +130,7 @@ void EngineGroup::end_children() {
 
 EngineGroup::Events EngineGroup::step(int wake_fd) {
   assign_leases();
+  move_waiting_texts();
   bool may_wait = true;
   for (Copy& copy : copies_) {
     Status running;
@@ -125,21 +149,58 @@ EngineGroup::Events EngineGroup::step(int wake_fd) {
   return std::exchange(events_, {});
 }
 
-// A lease goes to the copy with the fewest items, and among those to the one whose cache has the
-// most of its prompt. A copy that is still loading while others compute comes last.
+// The samples of one prompt stay together, because they share its cache.
 void EngineGroup::assign_leases() {
   if (has_failed()) return;
   for (auto& [lease, items] : std::exchange(unassigned_, {})) {
     assign_paused_texts(items);
-    if (items.empty()) continue;
-    const std::string prompt = first_prompt(items.begin()->second.item);
-    Copy& best = *std::ranges::min_element(copies_, {}, [&](const Copy& copy) {
-      const auto uncached = prompt.end() - std::ranges::mismatch(prompt, copy.last_prompt).in1;
-      return std::tuple(copy.is_loading(), copy.items.size(), uncached);
-    });
-    if (best.items.empty()) best.progress_at = Clock::now();
-    best.last_prompt = first_prompt(items.rbegin()->second.item);
-    best.items.merge(items);
+    while (size() > 1 && !items.empty() && items.begin()->second.generates()) {
+      const std::string prompt = first_prompt(items.begin()->second.item);
+      Items samples;
+      while (!items.empty() && first_prompt(items.begin()->second.item) == prompt)
+        samples.insert(items.extract(items.begin()));
+      assign(std::move(samples));
+    }
+    if (!items.empty()) assign(std::move(items));
+  }
+}
+
+// They go to the copy with the fewest items, and among those to the one whose cache has the most of
+// their prompt. A copy that is still loading while others compute comes last.
+void EngineGroup::assign(Items items) {
+  const std::string prompt = first_prompt(items.begin()->second.item);
+  Copy& best = *std::ranges::min_element(copies_, {}, [&](const Copy& copy) {
+    const auto uncached = prompt.end() - std::ranges::mismatch(prompt, copy.last_prompt).in1;
+    return std::tuple(copy.is_loading(), copy.items.size(), uncached);
+  });
+  if (best.items.empty()) best.progress_at = Clock::now();
+  best.last_prompt = first_prompt(items.rbegin()->second.item);
+  best.items.merge(items);
+}
+
+// An engine starts texts in order, so those beyond its batch are its latest. The KV cache may keep
+// a batch below `max_texts`, which shows in the largest one so far.
+void EngineGroup::move_waiting_texts() {
+  if (size() < 2) return;
+  const auto spare_places = [this](const Copy& copy) {
+    const uint32_t batch =
+        largest_batch_ > 0 ? std::min(largest_batch_, copy.max_texts) : copy.max_texts;
+    const auto is_new_text = [](const auto& entry) { return entry.second.is_new_text(); };
+    return copy.is_ready ? int64_t{batch} - std::ranges::count_if(copy.items, is_new_text) : 0;
+  };
+  std::vector<int64_t> spare;
+  std::ranges::transform(copies_, std::back_inserter(spare), spare_places);
+  while (true) {
+    const auto [least, most] = std::ranges::minmax_element(spare);
+    if (*least >= 0 || *most <= 0) return;
+    Copy &from = copies_[least - spare.begin()], &to = copies_[most - spare.begin()];
+    auto latest = std::prev(from.items.end());
+    while (!latest->second.is_new_text()) --latest;
+    if (std::exchange(latest->second.is_sent, false)) from.withdrawn.push_back(latest->first);
+    if (to.items.empty()) to.progress_at = Clock::now();
+    to.items.insert(from.items.extract(latest));
+    ++*least;
+    --*most;
   }
 }
 
@@ -248,18 +309,27 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
   numeric_class_ = reported;
   copy.tolerance = get_number(reply, "tolerance").value_or(0);
   copy.room_tokens = static_cast<uint64_t>(get_int(reply, "room_tokens").value_or(0));
+  copy.max_texts = static_cast<uint32_t>(
+      std::clamp<uint64_t>(count_in(reply, "max_texts"), 1, wire::kMaxEngineTexts));
+  capacity_.set_texts(std::max(capacity_.texts(), copy.max_texts));
+  capacity_.set_cache_tokens(std::max(capacity_.cache_tokens(), count_in(reply, "cache_tokens")));
   copy.is_ready = true;
   copy.progress_at = Clock::now();
   return {};
 }
 
+void EngineGroup::note_load(Copy& copy, const Json& message) {
+  events_.computed_tokens += advance(copy.computed_tokens, count_in(message, "computed_tokens"));
+  events_.generated_tokens += advance(copy.generated_tokens, count_in(message, "generated_tokens"));
+  if (!message.contains("running_texts")) return;
+  copy.running_texts =
+      static_cast<uint32_t>(std::min<uint64_t>(count_in(message, "running_texts"), copy.max_texts));
+  largest_batch_ = std::max(largest_batch_, copy.running_texts);
+}
+
 // `files` is the result of check_files(), if that has run since the message arrived.
 void EngineGroup::on_item_message(Copy& copy, const Json& message, std::optional<Status>& files) {
-  const Json& total = get_or_null(message, "computed_tokens");
-  if (total.is_number_unsigned() && total.get<uint64_t>() > copy.computed_tokens) {
-    events_.computed_tokens += total.get<uint64_t>() - copy.computed_tokens;
-    copy.computed_tokens = total.get<uint64_t>();
-  }
+  note_load(copy, message);
   const auto type = get_string(message, "type");
   const auto id = static_cast<uint64_t>(get_int(message, "id").value_or(0));
   const auto found = copy.items.find(id);
@@ -375,7 +445,7 @@ void EngineGroup::answer(Copy& copy, uint64_t id, Result<roles::Scores> scores) 
 void EngineGroup::end_child(Copy& copy) {
   copy.child.reset();
   copy.is_ready = copy.is_hung = false;
-  copy.computed_tokens = 0;
+  copy.computed_tokens = copy.generated_tokens = copy.running_texts = 0;
   copy.withdrawn.clear();
   copy.paused_texts.clear();
   for (auto& [id, pending] : copy.items) pending.is_sent = false;

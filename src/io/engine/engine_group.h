@@ -16,7 +16,8 @@
 namespace muster::io {
 
 // The child processes that run one model with one engine: one for each copy of a placement. A lease
-// goes to one child as a whole, so that its items share their prompts there. Not thread-safe.
+// goes to one child as a whole, so that its items share their prompts there. Texts are spread over
+// the children instead, and move while they wait behind a full batch. Not thread-safe.
 //
 // A child that crashes, hangs or reports a GPU fault is restarted. On the CPU, a crash fails the
 // child's oldest item. On GPUs its items move to the other children, and an item fails at its
@@ -56,7 +57,7 @@ class EngineGroup {
     std::vector<Fault> gpu_faults;
     std::vector<uint64_t> progress;  // Items that are being computed, or wait for a busy child.
     std::vector<roles::ItemScored> answers;
-    uint64_t computed_tokens = 0;
+    uint64_t computed_tokens = 0, generated_tokens = 0;
   };
 
   EngineGroup(Settings settings, Model model, const wire::Placement& placement);
@@ -86,6 +87,9 @@ class EngineGroup {
   [[nodiscard]] size_t size() const { return copies_.size(); }
   [[nodiscard]] const std::string& numeric_class() const { return numeric_class_; }
   [[nodiscard]] const std::string& note() const { return note_; }
+  // The largest that a copy has reported.
+  [[nodiscard]] const pb::TextCapacity& capacity() const { return capacity_; }
+  [[nodiscard]] uint32_t running_texts() const;
   // "vllm on 8 GPUs" or "native on the CPU".
   [[nodiscard]] std::string describe() const;
 
@@ -100,6 +104,9 @@ class EngineGroup {
     uint64_t lease = 0;
     int faults = 0;
     bool is_sent = false;
+
+    [[nodiscard]] bool generates() const;
+    [[nodiscard]] bool is_new_text() const { return generates() && item.requests.drafts().empty(); }
   };
   using Items = std::map<uint64_t, Item>;  // By id, and so by age.
   struct Copy {
@@ -111,8 +118,9 @@ class EngineGroup {
     int faults = 0;  // Since its last answer.
     Clock::time_point load_deadline, load_probed_at, progress_at;
     double tolerance = 0;
-    uint64_t room_tokens = 0;      // 0: the model's whole context.
-    uint64_t computed_tokens = 0;  // The child's total.
+    uint64_t room_tokens = 0;                            // 0: the model's whole context.
+    uint64_t computed_tokens = 0, generated_tokens = 0;  // The child's totals.
+    uint32_t max_texts = 1, running_texts = 0;
     Items items;
     std::vector<uint64_t> withdrawn;  // The child has them and has not been notified.
     std::string last_prompt;
@@ -122,7 +130,10 @@ class EngineGroup {
   };
 
   void assign_leases();
+  void assign(Items items);
   void assign_paused_texts(Items& lease);
+  void move_waiting_texts();
+  void note_load(Copy& copy, const Json& message);
   Status start(Copy& copy);
   void send_changes(Copy& copy);
   void wait(int wake_fd) const;
@@ -146,6 +157,8 @@ class EngineGroup {
   std::map<uint64_t, Items> unassigned_;  // By lease.
   uint64_t next_lease_ = 0, tight_room_ = 0;
   std::string numeric_class_, note_;
+  pb::TextCapacity capacity_;
+  uint32_t largest_batch_ = 0;  // That a copy has run.
   bool is_loaded_ = false, is_starved_ = false;
   Clock::time_point first_ready_at_, watched_at_ = Clock::now();
   std::vector<Fault> faults_;

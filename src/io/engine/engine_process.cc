@@ -326,18 +326,25 @@ void EngineProcess::report_loaded() {
   if (!group_->faults().empty()) abilities_.invalidate();
   abilities_.set_fallback(fallback.for_status);
   busy_at_ = Clock::now();
+  constexpr size_t kMaxBatches = 8;  // Texts and checks have a batch and a queue each.
+  max_pending_ =
+      std::max(max_pending_.load(), kMaxBatches * group_->capacity().texts() * group_->size());
   model_->reported =
       roles::ModelLoaded{.commit = model_->key,
                          .numeric_class = group_->numeric_class(),
                          .note = group_->note(),
                          .engines = static_cast<uint32_t>(group_->size()),
                          .fallback = fallback.for_job,
-                         .depends_on_generation = model_->plan->depends_on_generation()};
+                         .depends_on_generation = model_->plan->depends_on_generation(),
+                         .capacity = group_->capacity()};
   inbox_.post(owner_, *model_->reported);
 }
 
 void EngineProcess::deliver(EngineGroup::Events events) {
   computed_tokens_ += events.computed_tokens;
+  pb::EngineLoad load;
+  load.set_running_texts(group_->running_texts());
+  load.set_generated_tokens(generated_tokens_ += events.generated_tokens);
   for (const EngineGroup::Fault& fault : events.gpu_faults)
     options_.warn(fault.place() + " failed: " + printable(fault.error.message));
   const std::lock_guard lock(mutex_);
@@ -348,8 +355,10 @@ void EngineProcess::deliver(EngineGroup::Events events) {
     inbox_.post(owner_, roles::ItemScored{answer.id, wire::in_words(std::move(answer.scores))});
   }
   for (const uint64_t id : events.progress) {
-    if (pending_.contains(id)) inbox_.post(owner_, roles::Scoring{id});
+    if (pending_.contains(id)) inbox_.post(owner_, roles::Scoring{id, load});
   }
+  // The last tokens of a job would otherwise be reported only with the next one.
+  if (pending_.empty() && events.generated_tokens > 0) inbox_.post(owner_, roles::Scoring{0, load});
 }
 
 }  // namespace muster::io

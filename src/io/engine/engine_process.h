@@ -29,7 +29,8 @@ namespace muster::io {
 // slow reload is reported by ModelLoading, and its end by ModelLoaded.
 //
 // Another load, or an unload of its files, cancels a load without an answer and drops all items. At
-// most kMostWaiting items per copy of the model are pending; further ones fail with kTryLater.
+// most kMostWaiting items per copy of the model are pending, or eight of its batches if that is
+// more; further ones fail with kTryLater.
 //
 // Yielding to the machine's owner (wire/yielding.h): the children exit when they have been idle for
 // `unload_after`, and whenever the machine is not available. Each is reported by a failed
@@ -105,6 +106,7 @@ class EngineProcess final : public host::Engine {
   std::optional<Model> model_;
   std::optional<EngineGroup> group_;
   bool is_unloaded_ = false;  // The group was idle, and has no children.
+  uint64_t generated_tokens_ = 0;
   Clock::time_point started_at_, busy_at_, waiting_reported_at_;
 
   std::atomic<pb::Role> owner_ = pb::ROLE_WORKER;

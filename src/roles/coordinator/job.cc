@@ -167,8 +167,7 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
     case pb::Envelope::kUnable:
       return give_up_if(supervising_.on_unable(now, from, envelope.unable(), effects), effects);
     case pb::Envelope::kProgress:
-      return supervising_.on_progress(now, from, envelope.progress().lease(),
-                                      envelope.progress().is_receiving());
+      return supervising_.on_progress(now, from, envelope.progress());
     case pb::Envelope::kLeaseFailed:
       if (phase_ != Phase::kRunning) return;
       return supervising_.on_lease_failed(now, from, envelope.lease_failed(), effects);
@@ -218,8 +217,12 @@ void Job::on_overtaken(const pb::JobKey& assigned, uint64_t epoch) {
 
 void Job::advance(Instant now, Effects& effects) {
   if (retry_.take_due(now, effects)) ask_compute(effects);
-  const bool waits_for_data = phase_ == Phase::kFreezing && !retry_.reason().empty();
-  if (waits_for_data || phase_ == Phase::kSealing) report(now, effects);
+  if (phase_ == Phase::kFreezing) {
+    // Most jobs are built too quickly for that phase to be shown.
+    const Instant shown_from = retry_.reason().empty() ? started_ + Report::kEvery : started_;
+    now < shown_from ? effects.wake_by(shown_from) : report(now, effects);
+  }
+  if (phase_ == Phase::kSealing) report(now, effects);
   if (phase_ == Phase::kReading || phase_ == Phase::kRunning) {
     journal_.ask_due(now, effects);
     report(now, effects);
@@ -264,9 +267,9 @@ void Job::check() const {
 }
 
 void Job::run(Instant now, Effects& effects) {
-  // A round looks at every machine, so in a large pool several events share one.
+  // A round looks at every machine and leased text, so in a large pool several events share one.
   if (now < next_run_) return effects.wake_by(next_run_);
-  next_run_ = now + milliseconds(2 * (machines_.lent().size() / 100));
+  next_run_ = now + milliseconds(2 * (machines_.lent().size() / 100) + leases_.texts() / 200);
   if (journal_.all_named()) {  // Machines work in vain for now, which is not their fault.
     excuse_waits(now);
     leases_.excuse(now);
@@ -524,9 +527,19 @@ void Job::report(Instant now, Effects& effects) {
   if (!reason.text.empty()) said.set_cause(to_string(reason.cause));
   const auto unused = has_items ? released(situation(), now) : std::vector<std::string>();
   if (phase_ == Phase::kRunning) *said.mutable_activity() = activity(now, unused);
+  if (phase_ == Phase::kEvaluating)
+    said.mutable_activity()->set_items_done(items_done(situation(), redundancy()));
+  if (phase_ != Phase::kFlushing) said.mutable_activity()->set_phase(shown_phase());
   report_.add_events(now, said);
   effects.send.push_back({std::move(progress)});
   if (has_items) ask_for_workers(now, unused, effects);
+}
+
+pb::Activity::Phase Job::shown_phase() const {
+  if (phase_ < Phase::kReading) return pb::Activity::BUILDING;
+  if (phase_ > Phase::kRunning) return pb::Activity::SCORING;
+  const bool has_begun = machines_.any_was_ready() || items_.open() == 0;
+  return has_begun ? pb::Activity::COMPUTING : pb::Activity::LOADING;
 }
 
 pb::Activity Job::activity(Instant now, const std::vector<std::string>& released) {
@@ -534,9 +547,9 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   bottlenecks_.note(now, find_bottleneck(situation(), redundancy(), released, now));
   pb::Activity activity;
   activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
-  activity.set_items_done(static_cast<double>(items_.size()) -
-                          static_cast<double>(items_.demand().votes_wanted()) /
-                              static_cast<double>(redundancy()));
+  activity.set_items_done(items_done(situation(), redundancy()));
+  activity.set_tokens_per_second(token_rate_.update(now, machines_.generated_tokens()));
+  add_engine_load(situation(), now, activity);
   activity.set_open_tokens(items_.texts().open_tokens());
   activity.set_limit(bottlenecks_.warning());
   if (!activity.limit().empty() && activity.limit() != before)

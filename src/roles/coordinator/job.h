@@ -7,6 +7,7 @@
 #include "roles/coordinator/failing.h"
 #include "roles/coordinator/item_failures.h"
 #include "roles/coordinator/reference_classes.h"
+#include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/results/early_scores.h"
 #include "roles/coordinator/results/item_chunks.h"
 #include "roles/coordinator/results/report.h"
@@ -125,6 +126,7 @@ class Job {
   void on_finished();
   void report(Instant now, Effects& effects);
   void ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) const;
+  [[nodiscard]] pb::Activity::Phase shown_phase() const;
   pb::Activity activity(Instant now, const std::vector<std::string>& released);
   void add_timeline(Instant now);
   void send_finish(Instant now);
@@ -171,6 +173,7 @@ class Job {
   Supervising supervising_;
   Timeline timeline_{started_};
   Bottlenecks bottlenecks_{started_};
+  TokenRate token_rate_;
 
   Request request_;                  // CommitFrozen or Finish.
   std::optional<Instant> news_end_;  // Finish waits no longer; none: it does not wait.

@@ -114,9 +114,12 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
             is_late};
   vote.tolerance = answer.tolerance();
   vote.choices = choices_of(item.for_scoring(), vote.responses);
-  if (item.generates()) describe_generation(item, terms_of(answer), vote);
+  const pb::GrantTerms terms =
+      item.generates() || is_no_vote(item, vote) ? terms_of(answer) : pb::GrantTerms();
+  if (item.generates()) describe_generation(item, terms, vote);
+  const LeaseId lease{opened.record.epoch(), terms.lease()};
+  if (item.is_open() && parts_.leases.was_recalled(lease, item.index())) return true;
   if (is_no_vote(item, vote)) {
-    const LeaseId lease{opened.record.epoch(), terms_of(answer).lease()};
     parts_.leasing.release(now, lease, opened.machine, item.index());
     return true;
   }
@@ -127,6 +130,7 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
   if (!repaired.empty()) withdraw_repaired(now, item, repaired, effects);
   parts_.owners.on_vote(now);
   parts_.machines.on_served(opened.machine);
+  if (item.generates()) parts_.leasing.close_text(now, opened.machine, item, effects);
   recount(item);
   if (item.votes.disputed() && !was_disputed && !item.is_settled()) {
     effects.warn("item " + std::to_string(answer.item()) + ": the answer of " +
@@ -134,10 +138,10 @@ bool Settling::add_vote(Instant now, const OpenedRecord& opened, const std::stri
                  {.job = key_.job(), .machine = opened.machine});
   }
   if (running_) settle_if_agreed(now, item, redundancy_, effects);
-  parts_.leasing.close_answered(now, opened.machine);
-  if (item.is_lengthy) {
-    parts_.leases.note_lengthy_vote(opened.machine, now);
+  if (item.generates()) {
     parts_.leasing.stop_needless(item, effects);
+  } else {
+    parts_.leasing.close_answered(now, opened.machine);
   }
   return true;
 }
@@ -150,7 +154,7 @@ void Settling::withdraw_repaired(Instant now, const Item& item,
     effects.note(parts_.items.frozen().name_of(item) + ": the text of " + short_id(machine) +
                      " was repaired, and is checked again",
                  {.job = key_.job(), .machine = machine});
-    for (const LeaseId& id : std::set(parts_.leases.of(machine))) {
+    for (const LeaseId& id : std::set(parts_.leases.with(item.index()))) {
       parts_.leasing.release(now, id, machine, item.index());
     }
   }

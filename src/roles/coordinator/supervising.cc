@@ -29,10 +29,11 @@ std::string yielding_report(const Machines::Lent* machine) {
   return machine->preparing_cause == Cause::kYielding ? machine->preparing : "";
 }
 
-// One fault of an engine ends all leases of its batch, and counts once.
-bool is_part_of_last_failure(Instant now, const Lease& lease, const Machines& machines) {
+// One fault of an engine ends all leases of its batch, and counts once. `at` is when it happened,
+// at the earliest.
+bool is_part_of_last_failure(Instant at, const Lease& lease, const Machines& machines) {
   const Machines::Lent* machine = machines.find(lease.machine);
-  return lease.crowding > 1 && machine != nullptr && now < machine->not_before;
+  return lease.generates() && machine != nullptr && at < machine->not_before;
 }
 
 }  // namespace
@@ -64,14 +65,14 @@ void Supervising::on_gone(Instant now, const std::vector<std::string>& names, Ef
   for (const std::string& name : names) {
     gone.insert(parts_.leases.of(name).begin(), parts_.leases.of(name).end());
   }
-  std::set<std::string> batches;  // The lengthy leases of a machine fail as one.
+  std::set<std::string> batches;  // The texts of a machine fail as one.
   for (const LeaseId& id : gone) {
     const std::string& machine = parts_.leases.find(id)->machine;
     effects.warn("machine " + short_id(machine) + " is gone; lease " + std::to_string(id.number) +
                      " will be reassigned",
                  {.job = key_.job(), .machine = machine, .lease = name_of(id)});
     effects.count(Count::What::kLeaseExpired, "machine_gone");
-    if (!parts_.leases.find(id)->is_lengthy() || batches.insert(machine).second) {
+    if (!parts_.leases.find(id)->generates() || batches.insert(machine).second) {
       came_to_nothing(now, machine, effects);
     }
     parts_.leasing.suspend(id);
@@ -96,7 +97,9 @@ void Supervising::on_ready(Instant now, const std::string& name, const pb::Ready
     return refusals_.note(name, "it reported ready without a numeric class");
   if (!machine->ready) {
     for (const auto& held : ready.leases()) adopt_lease(now, name, held, effects);
+    for (const auto& held : ready.more_leases()) adopt_lease(now, name, held, effects);
   }
+  parts_.machines.note_capacity(name, ready.capacity());
   const std::string fallback = printable(ready.fallback(), kMaxTextBytes);
   if (parts_.machines.note_engines(name, ready.engines(), fallback)) {
     parts_.report.note_event(now, name, fallback);
@@ -174,8 +177,14 @@ void Supervising::adopt_lease(Instant now, const std::string& name, const pb::He
   parts_.leasing.adopt(now, id, terms, held, effects);
 }
 
-void Supervising::on_progress(Instant now, const std::string& name, const pb::LeaseId& id,
-                              bool is_receiving) {
+void Supervising::on_progress(Instant now, const std::string& name, const pb::Progress& progress) {
+  renew(now, name, progress.lease(), progress.is_receiving());
+  for (const pb::LeaseId& id : progress.more_leases()) renew(now, name, id, false);
+  if (progress.has_load()) parts_.machines.note_load(name, progress.load());
+}
+
+void Supervising::renew(Instant now, const std::string& name, const pb::LeaseId& id,
+                        bool is_receiving) {
   const Lease* lease = parts_.leases.find(to_lease_id(id));
   if (lease == nullptr) return;
   if (lease->machine != name)
@@ -187,7 +196,10 @@ void Supervising::on_progress(Instant now, const std::string& name, const pb::Le
 void Supervising::expire_leases(Instant now, Effects& effects) {
   for (const Leasing::Expired& expired : parts_.leasing.expire(now, effects)) {
     const std::string& name = expired.lease.machine;
-    if (is_part_of_last_failure(now, expired.lease, parts_.machines)) continue;
+    const Lease& lease = expired.lease;
+    const Instant at = expired.stood ? lease.deadline - Lease::kWithoutProgress : now;
+    if (is_part_of_last_failure(at, lease, parts_.machines)) continue;
+    if (lease.generates()) parts_.machines.limit_batch(name, expired.texts);
     parts_.report.note_event(now, name,
                              "lost a lease of " + describe(expired.lease.items) +
                                  (expired.stood ? ": no progress for 10 s"
@@ -222,12 +234,16 @@ void Supervising::on_lease_failed(Instant now, const std::string& name,
   const auto& items = lease->items;
   if (std::find(items.begin(), items.end(), failed.item()) == items.end()) return;
   // In a list it is not known whose fault it was: only an attempt on the item alone excludes.
-  const bool alone = items.size() == 1 && lease->crowding == 1;
+  const Machines::Lent* machine = parts_.machines.find(name);
+  const bool alone = items.size() == 1 && parts_.leases.texts_of(name) <= machine->engines;
   const bool is_repeat =
       !failed.users_fault() && is_part_of_last_failure(now, *lease, parts_.machines);
-  if (!failed.users_fault() && !is_repeat) split_batch(*lease, failed.item());
+  const bool has_crashed = lease->generates() && !failed.users_fault() && !is_repeat;
+  if (has_crashed) split_batch(name, failed.item());
   end_failed_lease(now, id, failed);
   if (is_repeat) return;
+  // Its worker restarts the engine with the other texts, which have now failed twice.
+  if (has_crashed && machine->failures > 0) parts_.leasing.trim_batch(name, effects);
   parts_.machines.note_failed_item(name, failed.item());
   suspects_.insert(name);
   note_failure(now, name, failed, alone, effects);
@@ -242,13 +258,19 @@ void Supervising::on_lease_failed(Instant now, const std::string& name,
 
 // A crash ends all texts of a batch, and any of them may be the cause. The named one runs alone
 // next, and the others in batches of half the size, until the cause is alone too.
-void Supervising::split_batch(const Lease& lease, uint32_t named_item) {
-  const auto batch = open_items(parts_.items, parts_.leases, lease.machine);
-  const size_t half = batch.size() / parts_.machines.find(lease.machine)->engines / 2;
+// The batch itself may be too large for the machine, so its next ones are smaller too.
+void Supervising::split_batch(const std::string& machine, uint32_t named_item) {
+  const auto batch = leased_texts(parts_.items, parts_.leases, machine);
+  const size_t engines = parts_.machines.find(machine)->engines;
   for (const Item* item : batch) {
-    if (!item->generates() || item->votes.size() > 0) continue;
-    parts_.items.limit_batch(item->index(), item->index() == named_item ? 1 : half);
+    const bool is_named = item->index() == named_item;
+    if (is_named || item->votes.size() == 0)
+      parts_.items.limit_batch(item->index(), is_named ? 1 : batch.size() / engines / 2);
   }
+  const bool is_item_at_fault =
+      batch.size() <= engines && !parts_.items[named_item].failures.empty();
+  if (is_item_at_fault) parts_.machines.lift_batch_limits();
+  if (batch.size() > engines) parts_.machines.limit_batch(machine, batch.size());
 }
 
 // The lease keeps the items whose answers are in flight. These would otherwise count as late.

@@ -52,8 +52,7 @@ class Supervising {
   void on_ready(Instant now, const std::string& machine, const pb::Ready& ready, Effects& effects);
   [[nodiscard]] std::optional<Error> on_unable(Instant now, const std::string& machine,
                                                const pb::Unable& unable, Effects& effects);
-  void on_progress(Instant now, const std::string& machine, const pb::LeaseId& lease,
-                   bool is_receiving = false);
+  void on_progress(Instant now, const std::string& machine, const pb::Progress& progress);
   void on_lease_failed(Instant now, const std::string& machine, const pb::LeaseFailed& failed,
                        Effects& effects);
 
@@ -69,7 +68,8 @@ class Supervising {
   void on_gone(Instant now, const std::vector<std::string>& names, Effects& effects);
   void adopt_lease(Instant now, const std::string& machine, const pb::HeldLease& held,
                    Effects& effects);
-  void split_batch(const Lease& lease, uint32_t named_item);
+  void renew(Instant now, const std::string& machine, const pb::LeaseId& lease, bool is_receiving);
+  void split_batch(const std::string& machine, uint32_t named_item);
   void end_failed_lease(Instant now, const LeaseId& id, const pb::LeaseFailed& failed);
   void note_failure(Instant now, const std::string& machine, const pb::LeaseFailed& failed,
                     bool alone, Effects& effects);

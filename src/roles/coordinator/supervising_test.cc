@@ -3,6 +3,7 @@
 #include "roles/coordinator/scheduling/lease_draft.h"
 #include "roles/coordinator/scheduling/waiting.h"
 #include "roles/coordinator/state/situation_stage.h"
+#include "wire/bounds.h"
 #include "wire/records/no_keys.h"
 
 namespace muster::roles::coordinator {
@@ -82,11 +83,18 @@ TEST_F(SupervisingTest, ProgressIsThatOfOnesOwnLease) {
   const LeaseId id = hold("a1", {0});
   const Instant deadline = leases.find(id)->deadline;
   now += seconds(5);
-  supervising.on_progress(now, "b1", to_message(id));
+  pb::Progress progress;
+  *progress.mutable_lease() = to_message(id);
+  supervising.on_progress(now, "b1", progress);
   EXPECT_EQ(leases.find(id)->deadline, deadline);
-  supervising.on_progress(now, "a1", to_message(id));
+  supervising.on_progress(now, "a1", progress);
   EXPECT_EQ(leases.find(id)->deadline, deadline + seconds(5));
   EXPECT_EQ(refusals(), Refusals{"it reported progress on another machine's lease"});
+  const LeaseId second = hold("a1", {1});
+  *progress.add_more_leases() = to_message(second);
+  now += seconds(1);
+  supervising.on_progress(now, "a1", progress);
+  EXPECT_EQ(leases.find(second)->deadline, now + Lease::kWithoutProgress);
 }
 
 TEST_F(SupervisingTest, AFailureIsOfAnItemOfOnesOwnLease) {
@@ -132,23 +140,63 @@ class CrashedBatchTest : public SupervisingTest {
   CrashedBatchTest() : SupervisingTest(8, 2048) {}
   // How many items a new lease takes, from `first` on.
   size_t batch_from(uint32_t first) {
-    measure("a1", 1'000'000);
-    LeaseDraft draft(situation(), Pace(situation(), now), "a1", now);
-    for (uint32_t i = first; i < items.size(); ++i) draft.add(items[i]);
+    TextBatch batch = plan_batches(situation(), now).at("a1");
+    TextDraft draft(batch, "a1", now);
+    for (uint32_t i = first; i < items.size(); ++i) draft.add(items[i], items.size());
     const auto lease = std::move(draft).finish();
     return lease ? lease->items.size() : 0;
   }
+  LeaseId generate(const std::vector<uint32_t>& indices) {
+    Lease lease{.machine = "a1", .granted = now, .deadline = now + Lease::kWithoutProgress};
+    for (const uint32_t i : indices) lease.add(items[i]);
+    return leases.add(lease);
+  }
+  [[nodiscard]] size_t limit() const { return machines.known().at("a1").batch_limit.texts(); }
 };
 
 TEST_F(CrashedBatchTest, IsHalvedAndNothingJoinsTheNamedItem) {
   ready({"a1"});
   EXPECT_EQ(batch_from(0), 8u);
-  fails("a1", hold("a1", {0, 1, 2, 3, 4, 5, 6, 7}), 0);
+  fails("a1", generate({0, 1, 2, 3, 4, 5, 6, 7}), 0);
   EXPECT_EQ(batch_from(1), 4u);
-  Lease alone{.machine = "a1"};
-  alone.add(items[0]);
-  leases.add(alone);
+  generate({0});
   EXPECT_EQ(batch_from(1), 0u);
+}
+
+TEST_F(CrashedBatchTest, LimitsTheMachineUntilAnItemFailsAlone) {
+  ready({"a1"});
+  const LeaseId first = generate({0, 1, 2, 3}), second = generate({4, 5, 6, 7});
+  fails("a1", first, 0);
+  fails("a1", second, 4);
+  EXPECT_EQ(limit(), 4u) << "one crash ends both leases";
+  now += seconds(10);
+  fails("a1", generate({0}), 0);
+  EXPECT_GT(limit(), kMaxEngineTexts);
+}
+
+TEST_F(CrashedBatchTest, ASecondCrashInARowWithdrawsTheLatestLeases) {
+  ready({"a1"});
+  std::vector<LeaseId> ids;
+  for (uint32_t i = 0; i < 8; ++i) ids.push_back(generate({i}));
+  fails("a1", ids[0], 0);
+  EXPECT_EQ(leases.texts(), 7u);
+  now += seconds(10);
+  fails("a1", ids[1], 1);
+  EXPECT_EQ(leases.of("a1"), (std::set{ids[2], ids[3]}));
+}
+
+TEST_F(CrashedBatchTest, LeasesThatWereGrantedDuringAStallExpireAsOneFailure) {
+  ready({"a1"});
+  generate({0, 1, 2, 3});
+  now += seconds(9);
+  generate({4, 5, 6, 7});
+  for (const int passed : {1, 9}) {
+    now += seconds(passed);
+    supervising.expire_leases(now, effects);
+  }
+  EXPECT_TRUE(leases.empty());
+  EXPECT_EQ(machines.find("a1")->failures, 1);
+  EXPECT_EQ(limit(), 4u);
 }
 
 TEST_F(SupervisingTest, WhoTakesLeasesAndAnswersNoneIsGivenBack) {

@@ -85,6 +85,9 @@ size_t Worker::pending() const {
 void Worker::measure(Gauges& gauges) const {
   gauges.is_busy = !in_engine_.empty() || (job_ && !loading_commit_.empty());
   gauges.answers = next_answer_ - 1;
+  gauges.generated_tokens = load_.generated_tokens();
+  gauges.running_texts = in_engine_.empty() ? 0 : load_.running_texts();
+  gauges.max_texts = loaded_commit_.empty() ? 0 : uint64_t{capacity_.texts()} * engines_;
 }
 
 void Worker::check() const {
@@ -94,8 +97,13 @@ void Worker::check() const {
   std::set<LeaseId> queued(queued_.begin(), queued_.end());
   queued.insert(in_engine_.begin(), in_engine_.end());
   MUSTER_CHECK(queued.size() == queued_.size() + in_engine_.size());
-  MUSTER_CHECK(ordinary_leases_in_engine() <= kMaxLeasesInEngine * kMaxCards);
+  MUSTER_CHECK(scoring_leases_in_engine() <= kMaxLeasesInEngine * kMaxCards);
   for (const LeaseId& id : queued) MUSTER_CHECK(leases_.contains(id));
+  std::map<uint64_t, LeaseId> lease_of_item;
+  for (const LeaseId& id : in_engine_) {
+    for (const auto& [item_id, item] : leases_.at(id).items) lease_of_item.emplace(item_id, id);
+  }
+  MUSTER_CHECK(lease_of_item == lease_of_item_);
   std::set<std::pair<LeaseId, uint32_t>> answered;
   for (const auto& [tag, answer] : waiting_answers_) answered.emplace(answer.lease, answer.item);
   for (const auto& [id, lease] : leases_) {
@@ -223,6 +231,7 @@ void Worker::on_lent(const pb::PoolState& state, Effects& effects) {
     effects.note("lent to job " + short_id(state.lent().job()), {.job = state.lent().job()});
   }
   job_ = state.lent();
+  joins_progress_ = false;
 }
 
 void Worker::on_prepare(const pb::Prepare& prepare, Effects& effects) {
@@ -249,8 +258,11 @@ void Worker::answer_prepare(Effects& effects) {
     answer.mutable_ready()->set_note(note_);
     answer.mutable_ready()->set_fallback(fallback_);
     if (engines_ > 1) answer.mutable_ready()->set_engines(engines_);
+    if (capacity_.texts() > 0) *answer.mutable_ready()->mutable_capacity() = capacity_;
     for (const auto& [id, lease] : leases_) {
-      auto* held = answer.mutable_ready()->add_leases();
+      pb::Ready& ready = *answer.mutable_ready();
+      const bool has_room = static_cast<size_t>(ready.leases_size()) < kMaxLeasesOfOlderWorker;
+      pb::HeldLease* held = has_room ? ready.add_leases() : ready.add_more_leases();
       *held->mutable_terms() = lease.terms;
       for (const auto& [item_id, item] : lease.items) held->add_items(item.item());
       for (uint32_t item : lease.unacknowledged) held->add_items(item);
@@ -289,6 +301,7 @@ void Worker::on_loaded(const ModelLoaded& loaded, Effects& effects) {
     note_ = loaded.note;
     fallback_ = loaded.fallback;
     engines_ = loaded.engines;
+    capacity_ = loaded.capacity;
     depends_on_generation_ = loaded.depends_on_generation;
     if (!fallback_.empty()) effects.warn("this machine " + fallback_);
   } else {
@@ -323,12 +336,13 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   for (const pb::ItemRequests& item : grant.items()) {
     lease.items.emplace(next_item_id_++, item).first->second.set_digest(digest_of(item));
     for (const pb::Request& request : item.requests()) {
-      lease.is_lengthy |= is_lengthy(request.generation().max_tokens());
+      lease.generates |= request.kind() == pb::REQUEST_KIND_GENERATE;
     }
   }
   effects.note("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
                    (lease.items.size() == 1 ? " item" : " items"),
                {.job = lease.key.job(), .lease = name_of(id)});
+  joins_progress_ = grant.reads_more_leases();
   leases_.emplace(id, std::move(lease));
   queued_.push_back(id);
 }
@@ -338,7 +352,22 @@ void Worker::on_withdraw(const pb::Withdraw& withdraw, Effects& effects) {
   const LeaseId id = to_lease_id(withdraw.lease());
   auto lease = leases_.find(id);
   if (lease == leases_.end() || !same_run(lease->second.key, withdraw.key())) return;
-  drop_lease(id, effects);
+  withdraw.items().empty() ? drop_lease(id, effects) : drop_items(id, withdraw, effects);
+}
+
+void Worker::drop_items(const LeaseId& id, const pb::Withdraw& withdraw, Effects& effects) {
+  Lease& lease = leases_.at(id);
+  StopScoring stop;
+  std::erase_if(lease.items, [&](const auto& entry) {
+    if (std::ranges::count(withdraw.items(), entry.second.item()) == 0) return false;
+    if (lease_of_item_.erase(entry.first) > 0) stop.ids.push_back(entry.first);
+    return true;
+  });
+  if (!stop.ids.empty()) effects.run.push_back(std::move(stop));
+  if (!lease.items.empty()) return;
+  std::erase(queued_, id);
+  std::erase(in_engine_, id);
+  finish_if_done(id, effects);
 }
 
 void Worker::drop_lease(const LeaseId& id, Effects& effects) {
@@ -347,7 +376,10 @@ void Worker::drop_lease(const LeaseId& id, Effects& effects) {
   std::erase(queued_, id);
   if (std::erase(in_engine_, id) == 0 || lease.mapped().items.empty()) return;
   StopScoring stop;
-  for (const auto& [item_id, item] : lease.mapped().items) stop.ids.push_back(item_id);
+  for (const auto& [item_id, item] : lease.mapped().items) {
+    stop.ids.push_back(item_id);
+    lease_of_item_.erase(item_id);
+  }
   effects.run.push_back(std::move(stop));
 }
 
@@ -372,62 +404,81 @@ void Worker::recall_leases(Effects& effects) {
   }
   queued_.insert(queued_.begin(), in_engine_.begin(), in_engine_.end());
   in_engine_.clear();
+  lease_of_item_.clear();
   effects.run.push_back(std::move(stop));
 }
 
-size_t Worker::ordinary_leases_in_engine() const {
+size_t Worker::scoring_leases_in_engine() const {
   return static_cast<size_t>(std::ranges::count_if(
-      in_engine_, [this](const LeaseId& id) { return !leases_.at(id).is_lengthy; }));
+      in_engine_, [this](const LeaseId& id) { return !leases_.at(id).generates; }));
 }
 
 void Worker::score_next(Effects& effects) {
   if (loaded_commit_.empty() || loaded_commit_ != wanted_commit_) return;
   if (waiting_answers_.size() >= kMaxWaitingAnswers) return;
-  while (!queued_.empty() && ordinary_leases_in_engine() < kMaxLeasesInEngine * engines_) {
-    in_engine_.push_back(queued_.front());
-    queued_.pop_front();
+  if (queued_.empty()) return;
+  size_t scoring = scoring_leases_in_engine();
+  for (const LeaseId& id : std::exchange(queued_, {})) {
+    const Lease& lease = leases_.at(id);
+    if (!lease.generates && scoring++ >= kMaxLeasesInEngine * engines_) {
+      queued_.push_back(id);
+      continue;
+    }
+    in_engine_.push_back(id);
     ScoreItems score;
-    for (const auto& [item_id, item] : leases_.at(in_engine_.back()).items) {
+    for (const auto& [item_id, item] : lease.items) {
       score.items.push_back({item_id, item});
+      lease_of_item_.emplace(item_id, id);
     }
     effects.run.push_back(std::move(score));
   }
 }
 
 std::optional<LeaseId> Worker::lease_in_engine(uint64_t item_id) const {
-  for (const LeaseId& id : in_engine_) {
-    if (leases_.at(id).items.contains(item_id)) return id;
-  }
-  return std::nullopt;
+  const auto found = lease_of_item_.find(item_id);
+  return found == lease_of_item_.end() ? std::nullopt : std::optional(found->second);
 }
 
 void Worker::report_progress(Instant now, const LeaseId& id, Effects& effects) {
   progressed_.insert(id);
   if (now < progress_due_) return;
   progress_due_ = now + kProgressEvery;
-  for (const LeaseId& lease : std::exchange(progressed_, {})) {
-    if (lease != id && std::ranges::count(in_engine_, lease) == 0) continue;
-    send_progress(lease, effects);
+  std::vector<LeaseId> ids;
+  for (const LeaseId& other : std::exchange(progressed_, {})) {
+    const auto lease = leases_.find(other);
+    if (other == id || (lease != leases_.end() && !lease->second.items.empty()))
+      ids.push_back(other);
   }
+  send_progress(ids, effects);
 }
 
-void Worker::send_progress(const LeaseId& id, Effects& effects) const {
-  pb::Envelope say = to_coordinator();
-  *say.mutable_progress()->mutable_key() = *job_;
-  *say.mutable_progress()->mutable_lease() = to_message(id);
-  effects.send.push_back({std::move(say)});
+void Worker::send_progress(const std::vector<LeaseId>& ids, Effects& effects) const {
+  for (size_t i = 0; i < ids.size(); ++i) {
+    if (i > 0 && joins_progress_) {
+      *effects.send.back().envelope.mutable_progress()->add_more_leases() = to_message(ids[i]);
+      continue;
+    }
+    pb::Envelope say = to_coordinator();
+    *say.mutable_progress()->mutable_key() = *job_;
+    *say.mutable_progress()->mutable_lease() = to_message(ids[i]);
+    if (capacity_.texts() > 0) *say.mutable_progress()->mutable_load() = load_;
+    effects.send.push_back({std::move(say)});
+  }
 }
 
 // A fast engine's answers queue for the storage nodes. Their leases progress while that queue does.
 void Worker::renew_unstored(Instant now, Effects& effects) {
+  std::vector<LeaseId> ids;
   for (auto& [id, lease] : leases_) {
     if (!lease.items.empty() || now < lease.renewed + kRepeatEvery) continue;
     lease.renewed = now;
-    send_progress(id, effects);
+    ids.push_back(id);
   }
+  send_progress(ids, effects);
 }
 
 void Worker::on_scoring(Instant now, const Scoring& scoring, Effects& effects) {
+  load_ = scoring.load;
   if (const auto id = lease_in_engine(scoring.id)) report_progress(now, *id, effects);
 }
 
@@ -435,6 +486,7 @@ void Worker::on_scored(Instant now, const ItemScored& scored, Effects& effects) 
   const auto found = lease_in_engine(scored.id);
   if (!found) return;
   const LeaseId id = *found;
+  lease_of_item_.erase(scored.id);
   Lease& lease = leases_.at(id);
   const pb::ItemRequests item = std::move(lease.items.extract(scored.id).mapped());
   if (!scored.scores) return fail_lease(id, item, scored.scores.error(), effects);

@@ -11,6 +11,7 @@
 #include "roles/pool_state_intake.h"
 #include "roles/role.h"
 #include "roles/unsigned_records.h"
+#include "wire/bounds.h"
 #include "wire/lease_id.h"
 #include "wire/records/keys.h"
 #include "wire/records/run_key.h"
@@ -36,10 +37,11 @@ namespace muster::roles::worker {
 // kMaxWaitingAnswers no more is computed.
 class Worker final : public Role {
  public:
-  static constexpr size_t kMaxWaitingAnswers = 3800;  // Fewer than kMaxLeases full leases.
+  static constexpr size_t kMaxWaitingAnswers = 3800;
   // What is granted beyond is not taken: without progress its coordinator gives it to others.
-  static constexpr size_t kMaxLeases = 64;
+  static constexpr size_t kMaxLeases = kMaxLeasesOfWorker;
   // Per copy of the model. The engine gets the next lease before it has finished the current one.
+  // Texts do not count, because they join the running batch at once.
   static constexpr size_t kMaxLeasesInEngine = 2;
 
   // `keys` outlives the object.
@@ -59,12 +61,12 @@ class Worker final : public Role {
     std::set<uint32_t> unacknowledged;  // Items whose answers are in the outbox.
     std::string batch_key;
     UnsignedRecords answers;  // Since the last Put.
-    bool is_lengthy = false;  // It joins the engine's batch at once, however many leases are there.
+    bool generates = false;
     Instant
         renewed{};  // By its last answer, or later while its answers wait for the storage nodes.
   };
 
-  [[nodiscard]] size_t ordinary_leases_in_engine() const;
+  [[nodiscard]] size_t scoring_leases_in_engine() const;
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_pool_state(const pb::PoolState& state, Effects& effects);
   void end_job(const char* why, Effects& effects);
@@ -86,6 +88,7 @@ class Worker final : public Role {
                   Effects& effects);
   void finish_if_done(const LeaseId& id, Effects& effects);
   void say_holding(Effects& effects) const;
+  void drop_items(const LeaseId& id, const pb::Withdraw& withdraw, Effects& effects);
   void drop_lease(const LeaseId& id, Effects& effects);
   void drop_leases(Effects& effects);
   void recall_leases(Effects& effects);
@@ -96,7 +99,7 @@ class Worker final : public Role {
   void prefetch(Effects& effects);
   void put_answers(Instant now, Effects& effects);
   [[nodiscard]] std::optional<LeaseId> lease_in_engine(uint64_t item_id) const;
-  void send_progress(const LeaseId& id, Effects& effects) const;
+  void send_progress(const std::vector<LeaseId>& ids, Effects& effects) const;
   void renew_unstored(Instant now, Effects& effects);
   void report_progress(Instant now, const LeaseId& id, Effects& effects);
   [[nodiscard]] bool is_mine(const pb::JobKey& key) const;
@@ -123,9 +126,11 @@ class Worker final : public Role {
   std::string wanted_commit_;  // The load_key() of the job's model; empty before Prepare.
   std::string loaded_commit_, numeric_class_;
   std::string note_;      // On the model that is loaded; empty: none.
-  std::string fallback_;  // These three are as in ModelLoaded.
+  std::string fallback_;  // These four are as in ModelLoaded.
   uint32_t engines_ = 1;
   bool depends_on_generation_ = false;
+  pb::TextCapacity capacity_;
+  pb::EngineLoad load_;        // As the engine last reported it.
   bool is_reloading_ = false;  // The engine is loading `loaded_commit_` again by itself.
   std::optional<Error> load_error_;
   std::string loading_commit_;  // Asked for last and not answered; empty: none.
@@ -136,7 +141,9 @@ class Worker final : public Role {
   std::map<LeaseId, Lease> leases_;  // kMaxLeases.
   // A lease with items left to score is in exactly one of these two lists, oldest first.
   std::deque<LeaseId> queued_, in_engine_;
+  std::map<uint64_t, LeaseId> lease_of_item_;  // Of the items in the engine.
   uint64_t next_item_id_ = 1;
+  bool joins_progress_ = false;   // As in pb::Grant.reads_more_leases, of this epoch's coordinator.
   std::set<LeaseId> progressed_;  // Since the last report.
   Instant progress_due_{}, put_due_{};
 };

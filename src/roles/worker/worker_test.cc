@@ -65,8 +65,22 @@ class WorkerTest : public testing::Test {
     for (uint32_t i = 0; i < count; ++i) grant.add_items()->set_item(item + i);
     return worker.step(Instant(), Received{envelope});
   }
-  Effects withdraw(const pb::JobKey& key, uint64_t lease) {
+  Effects grant_texts(uint64_t lease, uint32_t item, uint32_t count = 1) {
     pb::Envelope envelope;
+    envelope.mutable_from()->set_machine("coordinator");
+    pb::Grant& grant = *envelope.mutable_grant();
+    *grant.mutable_key() = key(4);
+    *grant.mutable_lease() = to_message(LeaseId{4, lease});
+    grant.set_reads_more_leases(true);
+    for (uint32_t i = 0; i < count; ++i) {
+      grant.add_items()->set_item(item + i);
+      grant.mutable_items()->rbegin()->add_requests()->set_kind(pb::REQUEST_KIND_GENERATE);
+    }
+    return worker.step(Instant(), Received{envelope});
+  }
+  Effects withdraw(const pb::JobKey& key, uint64_t lease, const std::vector<uint32_t>& items = {}) {
+    pb::Envelope envelope;
+    envelope.mutable_withdraw()->mutable_items()->Add(items.begin(), items.end());
     envelope.mutable_from()->set_machine("coordinator");
     *envelope.mutable_withdraw()->mutable_key() = key;
     envelope.mutable_withdraw()->mutable_lease()->set_epoch(4);
@@ -145,6 +159,39 @@ TEST_F(WorkerTest, FeedsEveryCardAndRenewsEachLeaseThatProgresses) {
   const Effects failed =
       worker.step(Instant(), ModelLoaded{"commit", fail(Code::kFailed, "lost", Cause::kGpuFault)});
   EXPECT_TRUE(failed.send.at(0).envelope.has_unable());
+  EXPECT_EQ(worker.pending(), 0u);
+}
+
+TEST_F(WorkerTest, RunsManyLeasesOfTextsAndRenewsThemInOneMessage) {
+  lend(1, 4);
+  EXPECT_TRUE(prepares("coordinator", 4));
+  ModelLoaded loaded{"commit", "exact"};
+  loaded.capacity.set_texts(256);
+  EXPECT_EQ(worker.step(Instant(), loaded).send.at(0).envelope.ready().capacity().texts(), 256u);
+  Scoring scoring;
+  scoring.load.set_running_texts(100);
+  for (uint32_t lease = 1; lease <= 100; ++lease) {
+    scoring.id = handed_over(grant_texts(lease, lease)).at(0);
+    (void)worker.step(Instant(), scoring);
+  }
+  const Effects renewed = worker.step(Instant() + seconds(1), scoring);
+  ASSERT_EQ(renewed.send.size(), 1u);
+  EXPECT_EQ(renewed.send[0].envelope.progress().more_leases_size(), 98) << "the first was renewed";
+  EXPECT_EQ(renewed.send[0].envelope.progress().load().running_texts(), 100u);
+  const pb::Ready ready = prepare("coordinator", 4).send.at(0).envelope.ready();
+  EXPECT_EQ(ready.leases_size(), 64) << "an older server refuses more";
+  EXPECT_EQ(ready.more_leases_size(), 36);
+}
+
+TEST_F(WorkerTest, WithdrawsSingleTextsOfALease) {
+  lend(1, 4);
+  load();
+  const std::vector<uint64_t> ids = handed_over(grant_texts(1, 10, 3));
+  const Effects one = withdraw(key(4), 1, {11});
+  EXPECT_EQ(std::get<StopScoring>(one.run.at(0)).ids, std::vector{ids[1]});
+  EXPECT_EQ(prepare("coordinator", 4).send.at(0).envelope.ready().leases(0).items_size(), 2);
+  (void)answer(ids[1]);
+  (void)withdraw(key(4), 1, {10, 12});
   EXPECT_EQ(worker.pending(), 0u);
 }
 

@@ -1,6 +1,7 @@
 #include "sim/world/node_engine.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/digest.h"
@@ -36,6 +37,11 @@ void falsify(uint64_t hash, pb::Response& response) {
   if (way == 1) response.set_token_ids(0, wrong);
 }
 
+bool asks_for_text(const roles::ScoreItem& item) {
+  const auto& requests = item.requests.requests();
+  return !requests.empty() && requests[0].kind() == pb::REQUEST_KIND_GENERATE;
+}
+
 }  // namespace
 
 void NodeEngine::load(pb::Role owner, const roles::LoadModel& load) {
@@ -44,45 +50,113 @@ void NodeEngine::load(pb::Role owner, const roles::LoadModel& load) {
   if (node_.engine.objects_to_model) outcome = fail(Code::kUnsupported, "model_type is not known");
   if (load.model.name().starts_with(kNobodyHas)) outcome = fail(Code::kNotFound, "model not here");
   model_ = load.model;
-  later(node_.engine.loading, owner, roles::ModelLoaded{wire::load_key(load.model), outcome});
+  roles::ModelLoaded loaded{wire::load_key(load.model), outcome};
+  if (node_.version != "older") loaded.capacity.set_texts(node_.engine.max_texts);
+  later(node_.engine.loading, owner, std::move(loaded));
 }
 
 void NodeEngine::score(pb::Role owner, const roles::ScoreItems& score) {
   owner_ = owner;
-  waiting_.insert(waiting_.end(), score.items.begin(), score.items.end());
+  ++next_lease_;
+  for (const roles::ScoreItem& item : score.items) waiting_.push_back({item, next_lease_});
+  if (std::ranges::any_of(score.items, asks_for_text)) keep_reporting();
   score_next();
 }
 
 void NodeEngine::score_next() {
-  if (scoring_ != 0 || waiting_.empty()) return;
-  const roles::ScoreItem item = std::move(waiting_.front());
-  waiting_.pop_front();
-  scoring_ = item.id;
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const Running running{.lease = next->lease,
+                          .generates = asks_for_text(next->item),
+                          .is_check = !next->item.requests.drafts().empty()};
+    if (has_room_for(running)) {
+      start(next->item, running);
+      next = waiting_.erase(next);
+    } else if (running.generates) {
+      ++next;
+    } else {
+      return;
+    }
+  }
+}
+
+bool NodeEngine::has_room_for(const Running& next) const {
+  if (running_.empty()) return true;
+  if (!next.generates || !running_.begin()->second.generates) return false;
+  return node_.engine.max_texts > 0 && (next.is_check || running_texts() < node_.engine.max_texts);
+}
+
+void NodeEngine::start(const roles::ScoreItem& item, Running running) {
+  running.is_stuck = node_.engine.per_item == Duration();
+  running_.emplace(item.id, running);
+  running_checks_ += running.is_check ? 1 : 0;
+  if (running.is_stuck) return;
+  const uint32_t memory = node_.engine.memory_texts;
+  if (running.generates && memory > 0 && running_.size() > memory) {
+    MUSTER_PROBE("an engine runs out of memory");
+    begin_child();
+    return while_scoring(item.id, {},
+                         roles::ItemScored{item.id, fail(Code::kFailed, "out of memory")});
+  }
+  const Duration reloading = std::max(Duration(0), ready_at_ - world_.now());
+  Result<roles::Scores> scores = outcome(item);
+  const Duration takes = reloading + time_for(running, scores);
+  for (Duration passed = seconds(1); passed < takes && !running.generates; passed += seconds(1)) {
+    while_scoring(item.id, passed, roles::Scoring{item.id});
+  }
+  if (scores && running.generates && !running.is_check)
+    generated_tokens_ += scores->responses.front().tokens();
+  while_scoring(item.id, takes, roles::ItemScored{item.id, std::move(scores)});
+}
+
+Duration NodeEngine::time_for(const Running& running, const Result<roles::Scores>& scores) {
   Duration takes = node_.engine.per_item;
-  if (takes == Duration()) return;
-  takes += std::max(Duration(0), ready_at_ - world_.now());
+  if (running.generates && scores && node_.engine.per_token > Duration())
+    takes = node_.engine.per_token * (running.is_check ? 1 : scores->responses.front().tokens());
   if (const auto jitter = static_cast<uint64_t>(node_.engine.jitter.count()); jitter > 0) {
     takes += Duration(static_cast<int64_t>(world_.rng.below(jitter)));
   }
-  for (Duration passed = seconds(1); passed < takes; passed += seconds(1)) {
-    while_scoring(passed, roles::Scoring{item.id});
-  }
-  for (const roles::ScoreItem& other : waiting_) {  // A real engine has these in its batch.
-    const auto& requests = other.requests.requests();
-    if (requests.empty() || requests[0].generation().max_tokens() != kLongTextTokens) continue;
-    for (Duration passed{}; passed < takes; passed += seconds(1)) {
-      while_scoring(passed, roles::Scoring{other.id});
-    }
-  }
-  while_scoring(takes, roles::ItemScored{item.id, outcome(item)});
+  return takes;
 }
 
-void NodeEngine::stop_scoring(const roles::StopScoring& stop) {
-  for (const uint64_t id : stop.ids) {
-    std::erase_if(waiting_, [&](const roles::ScoreItem& item) { return item.id == id; });
-    if (scoring_ == id) scoring_ = 0;
-  }
+void NodeEngine::stop(uint64_t id) {
+  const auto stopped = running_.extract(id);
+  if (!stopped.empty() && stopped.mapped().is_check) --running_checks_;
+}
+
+void NodeEngine::stop_scoring(const roles::StopScoring& stopped) {
+  const std::set<uint64_t> ids(stopped.ids.begin(), stopped.ids.end());
+  std::erase_if(waiting_, [&](const Waiting& one) { return ids.contains(one.item.id); });
+  for (const uint64_t id : ids) stop(id);
   score_next();
+}
+
+void NodeEngine::keep_reporting() {
+  if (std::exchange(is_reporting_, true)) return;
+  world_.in_process_after(node_, seconds(1), [this](Process& process) { report_batch(process); });
+}
+
+// While it has texts, an engine that works renews all its leases.
+void NodeEngine::report_batch(Process& process) {
+  is_reporting_ = false;
+  std::map<uint64_t, uint64_t> item_of_lease;
+  bool has_texts = false, is_stuck = false;
+  for (const auto& [id, running] : running_) {
+    item_of_lease.emplace(running.lease, id);
+    has_texts |= running.generates;
+    is_stuck |= running.is_stuck;
+  }
+  for (const Waiting& waiting : waiting_) {
+    item_of_lease.emplace(waiting.lease, waiting.item.id);
+    has_texts |= asks_for_text(waiting.item);
+  }
+  if (!has_texts) return;
+  keep_reporting();
+  if (is_stuck) return;
+  pb::EngineLoad load;
+  load.set_running_texts(static_cast<uint32_t>(running_.size()));
+  load.set_generated_tokens(generated_tokens_);
+  for (const auto& [lease, id] : item_of_lease)
+    process.driver().deliver(node_.local(world_.now()), owner_, roles::Scoring{id, load});
 }
 
 // The child has ended; another one begins to load at once.
@@ -150,13 +224,13 @@ Result<roles::Scores> NodeEngine::outcome(const roles::ScoreItem& item) {
   return roles::Scores{std::move(responses), model_digest(), node_.engine.model_class.claimed};
 }
 
-void NodeEngine::while_scoring(Duration delay, roles::Event event) {
-  const auto deliver = [this, id = scoring_, event = std::move(event)](Process& process) {
-    if (id != scoring_) return;
+void NodeEngine::while_scoring(uint64_t id, Duration delay, roles::Event event) {
+  const auto deliver = [this, id, event = std::move(event)](Process& process) {
+    if (!running_.contains(id)) return;
     // The worker sees the answer first, since it may withdraw what would come next.
     process.driver().deliver(node_.local(world_.now()), owner_, event);
-    if (!std::holds_alternative<roles::ItemScored>(event) || id != scoring_) return;
-    scoring_ = 0;
+    if (!std::holds_alternative<roles::ItemScored>(event)) return;
+    stop(id);
     score_next();
   };
   world_.in_process_after(node_, delay, deliver);

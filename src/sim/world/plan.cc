@@ -94,6 +94,11 @@ void draw_natures(Rng rng, Plan& plan) {
   }
 }
 
+void draw_batch_sizes(Rng rng, Plan& plan) {
+  constexpr std::array<uint32_t, 5> kSizes = {0, 1, 4, 16, 256};
+  for (NodePlan& node : plan.nodes) node.max_texts = kSizes[rng.below(kSizes.size())];
+}
+
 // One broken machine that says that the job cannot work; the others are patient with it.
 void draw_objector(Rng rng, Plan& plan) {
   const auto objector =
@@ -358,6 +363,7 @@ static NodePlan one_more(Rng& rng, const char* name, const Plan& plan) {
   node.name = name;
   node.flag = pb::ROLE_FLAG_AUTO;
   node.model_class = plan.nodes.back().model_class;
+  node.max_texts = plan.nodes.back().max_texts;
   node.joins = kStart + between(rng, {}, seconds(10));
   return node;
 }
@@ -539,6 +545,34 @@ static void poison_items(Rng& rng, Plan& plan) {
   }
 }
 
+// Whether the first job now generates short texts.
+static bool generate_short_texts(Plan& plan) {
+  JobPlan& job = plan.jobs.front();
+  if (has_long_texts(plan) || job.items > 1000) return false;
+  if (!job.model.ends_with(kGeneratingModel)) job.model += kGeneratingModel;
+  return true;
+}
+
+// One machine claims room for any number of texts and answers none, with or without progress.
+static void bring_a_huge_claim(Rng& rng, Plan& plan) {
+  if (!generate_short_texts(plan)) return;
+  NodePlan claimer = one_more(rng, "x-claimer", plan);
+  claimer.max_texts = UINT32_MAX;
+  claimer.per_item = seconds(one_in(rng, 2) ? 3600 : 0);
+  claimer.joins = kStart;
+  plan.nodes.push_back(claimer);
+}
+
+// The workers run out of memory long before their batches are full.
+static void shrink_memory(Rng& rng, Plan& plan) {
+  if (!generate_short_texts(plan)) return;
+  for (NodePlan& node : plan.nodes) {
+    if (!node.name.starts_with('w')) continue;
+    node.max_texts = 64;
+    node.memory_texts = 2 + static_cast<uint32_t>(rng.below(8));
+  }
+}
+
 struct NatureDraw {
   const char* name;
   uint64_t one_seed_in;  // 0: only when it is asked for.
@@ -564,6 +598,8 @@ constexpr NatureDraw kNatures[] = {
     {"no logprobs", 60, bring_a_long_text_liar<kOmitsLogprobs>},
     {"false repairs", 60, bring_a_long_text_liar<kRepairsFalsely>},
     {"poison items", 12, poison_items},
+    {"huge claim", 20, bring_a_huge_claim},
+    {"small memory", 20, shrink_memory},
 };
 
 static void draw_more_natures(const Rng& rng, Plan& plan, const std::string& only) {
@@ -603,6 +639,7 @@ Plan draw_plan(uint64_t seed, const std::string& only) {
   Rng retain = rng.fork("retain");
   plan.retain = seconds(std::array{0, 5, 1000}[retain.below(3)]);
   if (!anything) leave_in_peace(plan);
+  draw_batch_sizes(rng.fork("batch sizes"), plan);
   draw_more_natures(rng.fork("more natures"), plan, only);
   // Intruders report no tolerance, and two machines together can lower it. Nor do they know
   // segments.
@@ -620,7 +657,9 @@ std::string describe(const Plan& plan) {
             (node.version == "test" ? "" : ", " + node.version) +
             (node.agreed == 0 ? "" : ", known by " + std::to_string(node.agreed) + " items") +
             (node.lie.empty() ? "" : ", lies") + (node.reloads ? ", loads slowly" : "") +
-            (node.objects_to_model || node.objects_to_items ? ", objects" : "") +
+            (node.objects_to_model || node.objects_to_items ? ", objects" : "") + ", " +
+            std::to_string(node.max_texts) + " texts" +
+            (node.memory_texts == 0 ? "" : ", memory for " + std::to_string(node.memory_texts)) +
             (node.healthy ? ", healthy" : "");
     for (const Act act : node.acts) text += std::string(", ") + to_string(act);
     if (node.careful) text += ", carefully";

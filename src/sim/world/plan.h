@@ -21,11 +21,12 @@ struct NodePlan {
   bool always_crashes = false;
   uint64_t agreed = 0;  // Items in a row on which it agreed with others before the first job.
   Instant joins{};
-  bool healthy = false;   // Of the core that is left in peace in the end.
-  std::vector<Act> acts;  // Not empty: an intruder, until the end.
-  bool careful = false;   // It says nothing that the server would not pass on.
-  bool reloads = false;   // Its engine, after a crash or a stop.
-  std::string key_of;     // Another node whose key file was copied to it.
+  bool healthy = false;                      // Of the core that is left in peace in the end.
+  std::vector<Act> acts;                     // Not empty: an intruder, until the end.
+  bool careful = false;                      // It says nothing that the server would not pass on.
+  bool reloads = false;                      // Its engine, after a crash or a stop.
+  uint32_t max_texts = 1, memory_texts = 0;  // As in EngineTraits.
+  std::string key_of;                        // Another node whose key file was copied to it.
 };
 
 struct JobPlan {

@@ -35,6 +35,9 @@ struct EngineTraits {
   bool objects_to_model = false;  // Broken: says of each that it cannot work anywhere.
   bool objects_to_items = false;  // The same of every other item.
   bool reloads = false;           // A crash costs a load.
+  uint32_t max_texts = 1;         // That it runs at once. 0: one, and it reports no capacity.
+  uint32_t memory_texts = 0;      // It crashes with more texts than this. 0: never.
+  Duration per_token{};           // If set, it replaces `per_item` for texts. A check takes one.
 };
 
 // The lie of a machine whose copy of the model differs in a byte: its answers are as good as right,

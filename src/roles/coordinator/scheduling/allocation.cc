@@ -5,7 +5,6 @@
 
 #include "roles/coordinator/state/voters.h"
 #include "wire/bounds.h"
-#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -17,30 +16,11 @@ size_t pending_answers(const Situation& s, const Item& item) {
       at_it.begin(), at_it.end(), [&](const std::string& name) { return !item.votes.has(name); }));
 }
 
-bool has_place(const Situation& s, const std::string& machine, const Item& item,
-               size_t claims = 0) {
-  return may_vote(s, machine, item) && pending_answers(s, item) + claims < places(s, machine, item);
-}
-
 // The position after the item's block.
 uint32_t block_end(const Items& items, const Item& item) {
   uint32_t end = item.position + 1;
   while (end < items.size() && items.at_position(end).block == item.block) ++end;
   return end;
-}
-
-uint32_t first_sample(const Items& items, uint32_t position) {
-  while (position > 0 && items.at_position(position - 1).has_next_sample) --position;
-  return position;
-}
-
-// Only a first voter continues with its prefix in the next block. Later ones must not be able to
-// follow an accomplice through the job.
-bool continues_at(const Situation& s, const Item& last, uint32_t position) {
-  if (position == s.items.size()) return false;
-  const Item& next = s.items.at_position(position);
-  return next.prefix == last.prefix && next.needed > 0 && next.votes.size() == 0 &&
-         s.holders(next).empty();
 }
 
 // The lent machines that must not take the place of a better checker that could be lent.
@@ -58,7 +38,7 @@ size_t weak_checkers(const Situation& s) {
 // Whether another machine is checking a segment that this one would continue.
 bool awaits_check(const Situation& s, const std::string& machine) {
   return std::ranges::any_of(s.items.demand().wanting(), [&](uint32_t i) {
-    const Vote* vote = s.items[i].is_lengthy ? s.items[i].votes.find(machine) : nullptr;
+    const Vote* vote = s.items[i].generates() ? s.items[i].votes.find(machine) : nullptr;
     return vote != nullptr && vote->responses.front().continues() && !s.holders(s.items[i]).empty();
   });
 }
@@ -77,6 +57,17 @@ size_t places(const Situation& s, const std::string& machine, const Item& item) 
   return item.needed - (keep && item.needed > 0 ? 1 : 0);
 }
 
+bool has_place(const Situation& s, const std::string& machine, const Item& item, size_t claims) {
+  return may_vote(s, machine, item) && pending_answers(s, item) + claims < places(s, machine, item);
+}
+
+bool continues_at(const Situation& s, const Item& last, uint32_t position) {
+  if (position == s.items.size()) return false;
+  const Item& next = s.items.at_position(position);
+  return next.prefix == last.prefix && next.needed > 0 && next.votes.size() == 0 &&
+         s.holders(next).empty();
+}
+
 Allocator::Allocator(const Situation& s, const Pace& pace, Instant now)
     : situation_(s), pace_(pace), now_(now) {
   for (const auto& [name, machine] : s.machines.lent()) {
@@ -86,10 +77,10 @@ Allocator::Allocator(const Situation& s, const Pace& pace, Instant now)
   }
   size_t leased = 0;
   for (const auto& [id, lease] : s.leases.all()) leased += lease.items.size();
-  if (s.items.demand().wanting().size() > leased) return;
+  if (s.items.demand().scoring_positions().size() > leased) return;
   unleased_.emplace();
-  for (const uint32_t i : s.items.demand().wanting()) {
-    const Item& item = s.items[i];
+  for (const uint32_t position : s.items.demand().scoring_positions()) {
+    const Item& item = s.items.at_position(position);
     if (item.needs_lot() || (pending_answers(s, item) < item.needed && !is_answered_alone(s, item)))
       unleased_->insert(item.position);
   }
@@ -100,11 +91,8 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   const Situation& s = situation_;
   LeaseDraft draft(s, pace_, machine, now_);
   for (const uint32_t i : s.items.demand().by_lot()) {
-    if (s.items[i].chosen == machine) offer(s.items[i], Scope::kOwnItems, draft);
-  }
-  // Texts that have begun come before new ones. Their checkers are still chosen at random.
-  for (const uint32_t i : s.items.demand().continued()) {
-    if (s.items[i].votes.size() == 0) offer(s.items[i], Scope::kOwnItems, draft);
+    const Item& item = s.items[i];
+    if (item.chosen == machine && !item.generates()) offer(item, Scope::kOwnItems, draft);
   }
   const auto found = open().lower_bound(static_cast<uint32_t>(rng.below(s.items.size())));
   const uint32_t drawn = found == open().end() ? *open().begin() : *found;
@@ -117,7 +105,7 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
     if (continues_at(s, last, end)) start = end;
   }
   offer_from(start, Scope::kUnclaimed, draft);
-  if (draft.empty()) offer_from(first_sample(s.items, drawn), Scope::kAnything, draft);
+  if (draft.empty()) offer_from(drawn, Scope::kAnything, draft);
 
   std::optional<Lease> lease = std::move(draft).finish();
   if (!lease) return lease;
@@ -126,20 +114,9 @@ std::optional<Lease> Allocator::next_lease(const std::string& machine, Rng& rng)
   return lease;
 }
 
-std::optional<Lease> Allocator::cached_segments(const std::string& machine) const {
-  const Situation& s = situation_;
-  if (s.items.demand().continued().empty()) return std::nullopt;
-  LeaseDraft draft(s, pace_, machine, now_);
-  for (const uint32_t i : s.items.demand().continued()) {
-    if (has_cached_prefix(s.items[i], machine)) offer(s.items[i], Scope::kOwnItems, draft);
-  }
-  return std::move(draft).finish();
-}
-
 void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
   const Situation& s = situation_;
   const std::string& machine = draft.machine();
-  if (!draft.takes(item)) return;
   // After a failure it tries other items first, which shows whether it or the item is at fault.
   const bool is_retry = item.failures.contains(machine) && !s.machines.is_reliable(machine);
   if (is_retry && !item.is_probe && scope != Scope::kAnything) return;
@@ -149,17 +126,7 @@ void Allocator::offer(const Item& item, Scope scope, LeaseDraft& draft) const {
 }
 
 void Allocator::offer_range(Position from, Position to, Scope scope, LeaseDraft& draft) const {
-  const std::set<uint32_t>& begun = situation_.items.demand().begun_positions();
-  while (from != to && !draft.is_full()) {
-    const Item& item = situation_.items.at_position(*from++);
-    offer(item, scope, draft);
-    if (!draft.takes_only_begun() || draft.contains(item)) continue;
-    // A machine with a full batch still looks for checks, unless it has no room for those either.
-    if (item.is_lengthy && item.votes.size() > 0 && !draft.takes(item)) return;
-    const auto next = begun.upper_bound(item.position);
-    if (next == begun.end() || (to != open().end() && *next >= *to)) return;
-    from = open().lower_bound(*next);
-  }
+  while (from != to && !draft.is_full()) offer(situation_.items.at_position(*from++), scope, draft);
 }
 
 void Allocator::offer_from(uint32_t position, Scope scope, LeaseDraft& draft) const {
@@ -188,6 +155,7 @@ bool Allocator::is_left_to_faster(const Item& item, const std::string& machine) 
   for (const std::string& other : pace_.fastest()) {
     double wait = pace_.seconds_for(other, item.bytes) * (1 + pace_.fair_share(other));
     if (wait >= allowed) break;
+    if (s.leases.texts_of(other) > 0) continue;
     for (const LeaseId& id : s.leases.of(other))
       wait += pace_.seconds_left(*s.leases.find(id)) / s.machines.find(other)->engines;
     faster += wait < allowed && has_place(s, other, item) ? 1 : 0;

@@ -336,36 +336,6 @@ TEST_F(LargeItemsTest, AListHasRoomFor256KiB) {
   EXPECT_EQ(shard("a1").size(), 2u);
 }
 
-// Each item costs 1,616 + 256 * 64 = 18,000.
-class GeneratedItemsTest : public AllocationTest {
- protected:
-  GeneratedItemsTest() : AllocationTest({.items = 100, .bytes = 1616, .max_tokens = 256}) {}
-};
-
-TEST_F(GeneratedItemsTest, ALeaseIsLargeEnoughToBatch) {
-  ready({"a1"});
-  EXPECT_EQ(shard("a1").size(), 1u) << "not measured yet";
-  for (const auto& [speed, count] : {std::pair{100u, 1u}, {1000, 6}, {3100, 20}, {1 << 30, 64}}) {
-    measure("a1", speed);
-    EXPECT_EQ(shard("a1").size(), count) << speed << " a second";
-  }
-}
-
-class RepeatedItemsTest : public AllocationTest {
- protected:
-  RepeatedItemsTest() : AllocationTest({.items = 24, .max_tokens = 256, .samples = 8}) {}
-};
-
-TEST_F(RepeatedItemsTest, ALeaseHasAllSamplesOfADocument) {
-  ready({"a1", "b1", "c1", "d1", "e1", "f1"});
-  measure("a1", 1 << 20);
-  for (uint64_t seed = 0; seed < 10; ++seed) {
-    const Indices leased = shard("a1", seed);
-    ASSERT_EQ(leased.size(), 8u);
-    EXPECT_EQ(leased.front() / 8, leased.back() / 8);
-  }
-}
-
 // ---- Copies.
 
 TEST_F(OneVoteAllocationTest, WithoutSpeedsTheOldestLeaseIsCopiedOnce) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "compat/releases.h"
 #include "roles/coordinator/scheduling/allocation.h"
 #include "roles/coordinator/scheduling/grant.h"
 #include "roles/coordinator/scheduling/stragglers.h"
@@ -19,38 +20,24 @@ namespace {
 constexpr Duration kChosenFor = seconds(30);
 constexpr size_t kCheckedTokenCost = 4;  // A draft is scored like text.
 
-// The time that a chosen voter gets beyond kChosenFor once it holds a lengthy item. Even a checker
-// may have to generate the whole text.
-Duration time_to_generate(const Item& item) {
-  return std::max<Duration>(seconds(120), Lease::kTimePerToken * item.max_tokens);
-}
+// The time that a chosen voter gets beyond kChosenFor once it holds a text. Even a checker may have
+// to generate all of it.
+Duration time_to_generate(const Item& item) { return Lease::kTimePerToken * item.max_tokens; }
 
-// The lease's cost without the tokens that its machine did not have to generate.
-size_t work_done(const Lease& lease, const Items& items) {
-  size_t work = lease.bytes;
-  for (uint32_t i : lease.items) {
-    const Vote* vote = items[i].generates() ? items[i].votes.find(lease.machine) : nullptr;
-    if (vote == nullptr) continue;
-    work -= kGeneratedTokenCost * items[i].max_tokens;
-    work += (vote->took_draft() ? kCheckedTokenCost : kGeneratedTokenCost) *
-            vote->responses.front().tokens();
-  }
-  return work;
+Machines::AnsweredText measurement(Instant now, const Leases& leases, const Lease& lease,
+                                   const Item& item, const Vote& vote) {
+  const uint32_t tokens = vote.responses.front().tokens();
+  const size_t token_cost = vote.took_draft() ? kCheckedTokenCost : kGeneratedTokenCost;
+  return {.tokens = tokens,
+          .was_check = vote.took_draft(),
+          .cost = 1 + item.text_bytes() + token_cost * tokens,
+          .batch = std::max(lease.batch_texts, leases.texts_of(lease.machine)),
+          .time = lease.is_measured ? now - lease.granted : Duration()};
 }
 
 // After a failure, a machine gets one lease at a time until it has answered one.
 size_t engines_to_fill(const Machines::Lent& machine) {
   return machine.failures > 0 ? 1 : machine.engines;
-}
-
-// Checks that shared the engine with other leases say nothing about its speed.
-bool shows_speed(const Lease& lease, const Items& items) {
-  const auto was_generated = [&](uint32_t i) {
-    const Vote* vote = items[i].votes.find(lease.machine);
-    return vote != nullptr && !vote->took_draft();
-  };
-  return lease.is_measured &&
-         (lease.crowding == 1 || std::ranges::any_of(lease.items, was_generated));
 }
 
 }  // namespace
@@ -66,23 +53,47 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   draw_voters(now, s, effects);
   const std::vector<std::string> idle = idle_machines(now, effects);
   if (idle.empty()) return;
+  const VoteDemand& demand = items_.demand();
+  if (demand.text_positions().empty() && demand.check_positions().empty())
+    return grant_scoring(now, s, idle, effects);
+  // Texts come first, because the job would otherwise end with a few long ones.
+  using Source = TextAllocator::Source;
+  TextAllocator texts(s, now);
+  for (const Source source : {Source::kOwn, Source::kChecks, Source::kMoreChecks, Source::kTexts,
+                              Source::kRetries, Source::kWaiting}) {
+    grant_texts(now, texts, source, idle, effects);
+  }
+  grant_scoring(now, s, idle, effects);
+  grant_texts(now, texts, Source::kLate, idle, effects);
+  if (leases_.texts() > 0) watch_for_late_leases(now, effects);
+}
+
+void Leasing::grant_texts(Instant now, TextAllocator& allocator, TextAllocator::Source source,
+                          const std::vector<std::string>& names, Effects& effects) {
+  for (const std::string& name : names) {
+    while (takes_lease(name) && can_receive(now, name, effects)) {
+      auto lease = allocator.next_lease(name, source, rng_);
+      if (!lease) break;
+      if (lease->is_copy) MUSTER_PROBE("a late text is copied");
+      if (source == TextAllocator::Source::kWaiting) recall_from_others(*lease, effects);
+      grant(std::move(*lease), effects);
+    }
+  }
+}
+
+void Leasing::grant_scoring(Instant now, const Situation& s, const std::vector<std::string>& names,
+                            Effects& effects) {
+  if (items_.demand().scoring_positions().empty()) return;
   const Pace pace(s, now);
   Allocator allocator(s, pace, now);
   std::vector<std::string> still_idle;
-  for (const std::string& name : idle) {
-    while (can_receive(now, name, effects)) {
-      auto lease = allocator.cached_segments(name);
-      if (!lease) break;
-      grant(std::move(*lease), effects);
-      if (!can_extend_batch(name)) break;
-    }
-  }
-  for (const std::string& name : idle) {
+  for (const std::string& name : names) {
+    // Each batch of scored items would hold up all running texts.
+    if (leases_.texts_of(name) > 0) continue;
     while (can_receive(now, name, effects)) {
       auto lease = allocator.next_lease(name, rng_);
       if (!lease) break;
       grant(std::move(*lease), effects);
-      if (can_extend_batch(name)) continue;
       if (leases_.of(name).size() >= engines_to_fill(*machines_.find(name))) break;
     }
     if (leases_.of(name).empty()) still_idle.push_back(name);
@@ -93,11 +104,9 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
 void Leasing::draw_voters(Instant now, const Situation& s, Effects& effects) {
   for (uint32_t i : items_.demand().by_lot()) {
     const Item& item = items_[i];
-    const bool is_at_it = leases_.holders(i).contains(item.chosen) &&
-                          !(item.is_lengthy && item.votes.has(item.chosen));
+    const bool is_at_it = leases_.holders(i).contains(item.chosen);
     const bool can = is_at_it || may_be_drawn(s, item.chosen, item);
-    const bool needs_time =
-        is_at_it && item.is_lengthy && now < item.chosen_until + time_to_generate(item);
+    const bool needs_time = is_at_it && now < item.chosen_until + time_to_generate(item);
     if ((now >= item.chosen_until && !needs_time) || !can) {
       items_.choose(i, draw_voter(s, item, rng_), now + kChosenFor);
     }
@@ -123,13 +132,22 @@ bool Leasing::needs_lease(const std::string& name, const Machines::Lent& machine
          static_cast<double>(lease.bytes) < kShortLeaseSeconds * machine.bytes_per_second;
 }
 
-// Lengthy texts end at different times, so others join them while they run.
-bool Leasing::can_extend_batch(const std::string& name) const {
-  constexpr size_t kMaxLeases = 48;  // A worker holds 64, including those that it is still storing.
+// A worker also holds the leases whose answers it is still storing, so a quarter of its places
+// stays free.
+bool Leasing::takes_lease(const std::string& name) const {
+  const Machines::Lent& machine = *machines_.find(name);
   const std::set<LeaseId>& held = leases_.of(name);
-  const auto is_lengthy = [this](const LeaseId& id) { return leases_.find(id)->is_lengthy(); };
-  return held.size() < kMaxLeases && std::ranges::all_of(held, is_lengthy) &&
-         machines_.known().at(name).gives_logprobs && machines_.is_reliable(name);
+  if (leases_.texts_of(name) == 0) return needs_lease(name, machine);
+  if (held.size() < engines_to_fill(machine)) return true;
+  if (!machines_.is_reliable(name)) return false;
+  if (machine.reports_capacity()) return held.size() < kMaxLeasesOfWorker * 3 / 4;
+  const auto takes_a_turn = [this](const LeaseId& id) {
+    return !compat::starts_at_once_in_release_3(leases_.find(id)->max_tokens);
+  };
+  return machines_.known().at(name).gives_logprobs &&
+         held.size() < kMaxLeasesOfOlderWorker * 3 / 4 &&
+         static_cast<size_t>(std::ranges::count_if(held, takes_a_turn)) <
+             compat::kLeasesInEngineOfRelease3 * machine.engines;
 }
 
 // This process holds a large grant until it has arrived, and only one for each machine. A slow
@@ -150,7 +168,7 @@ std::vector<std::string> Leasing::idle_machines(Instant now, Effects& effects) {
   std::vector<std::string> idle;
   for (const auto& [name, machine] : machines_.lent()) {
     if (!machine.ready || machines_.is_retiring(name)) continue;
-    if (!needs_lease(name, machine) && !can_extend_batch(name)) continue;
+    if (!takes_lease(name)) continue;
     if (machine.not_before > now) {
       look_again_at(machine.not_before, effects);
     } else {
@@ -179,13 +197,19 @@ void Leasing::copy_stragglers(Instant now, const Situation& s, const Pace& pace,
     MUSTER_PROBE("an idle machine copies a lease");
     grant(std::move(*copy), effects);
   }
-  // A lease becomes late without any event.
+  watch_for_late_leases(now, effects);
+}
+
+// A lease becomes late without any event.
+void Leasing::watch_for_late_leases(Instant now, Effects& effects) {
   const Duration quiet = now - leases_.all().rbegin()->second.granted;
   look_again_at(now + std::max<Duration>(milliseconds(100), quiet / 2), effects);
 }
 
 void Leasing::grant(Lease granted, Effects& effects) {
-  machines_.note_last_item(granted.machine, granted.items.back());
+  // Checks arrive between the leases that continue with one prefix.
+  if (!granted.generates() || !granted.without_draft.empty())
+    machines_.note_last_item(granted.machine, granted.items.back());
   granted.is_in_transit = items_[granted.items.front()].is_large();  // Such an item is alone.
   const LeaseId id = leases_.add(std::move(granted));
   const Lease& lease = *leases_.find(id);
@@ -194,15 +218,13 @@ void Leasing::grant(Lease granted, Effects& effects) {
                    describe(lease.items) + (lease.is_copy ? ", a copy" : ""),
                {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
   effects.count(Count::What::kLeaseGranted);
-  if (lease.is_lengthy()) {
-    leases_.note_load(lease.machine, open_items(items_, leases_, lease.machine).size() /
-                                         machines_.find(lease.machine)->engines);
-  }
   const std::string& owner = *machines_.owner(lease.machine);
   const bool reads_answers = machines_.reads_answers(lease.machine);
   pb::Envelope envelope = grant_of(key_, id, lease, owner, items_, keys_, reads_answers,
                                    machines_.known().at(lease.machine).gives_logprobs);
   envelope.mutable_grant()->set_batch_key(batch_key(run_secret_, lease.machine));
+  if (machines_.find(lease.machine)->reports_capacity())
+    envelope.mutable_grant()->set_reads_more_leases(true);
   effects.send.push_back({std::move(envelope)});
   effects.wake_by(lease.deadline);
 }
@@ -223,9 +245,14 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
     const bool held_still =
         std::find(held.items().begin(), held.items().end(), item) != held.items().end();
     if (!may_go_on(name, item) || !held_still || items_[item].votes.has(name)) continue;
-    lease.add(items_[item]);
+    // An older coordinator may have mixed texts with other items.
+    if (lease.items.empty() || lease.generates() == items_[item].generates())
+      lease.add(items_[item]);
   }
-  const std::set<LeaseId> others = lease.is_lengthy() ? std::set<LeaseId>() : leases_.of(name);
+  std::set<LeaseId> others;
+  for (const LeaseId& other : leases_.of(name)) {
+    if (!lease.generates() && !leases_.find(other)->generates()) others.insert(other);
+  }
   const bool is_latest = others.empty() || *others.rbegin() < id;
   if (lease.items.empty() || !is_latest) return say_withdraw(name, id, effects);
   for (const LeaseId& other : others) withdraw(other, effects);
@@ -241,6 +268,7 @@ void Leasing::adopt(Instant now, const LeaseId& id, const pb::GrantTerms& terms,
 void Leasing::close_answered(Instant now, const std::string& machine) {
   for (const LeaseId& id : std::set(leases_.of(machine))) {
     const Lease& lease = *leases_.find(id);
+    if (lease.generates()) continue;
     // From the end, where an open item is found soonest.
     const bool all_in = std::all_of(lease.items.rbegin(), lease.items.rend(),
                                     [&](uint32_t i) { return items_[i].votes.has(machine); });
@@ -249,38 +277,103 @@ void Leasing::close_answered(Instant now, const std::string& machine) {
     // The oldest leases are already running on the machine's other engines.
     const Machines::Lent* lent = machines_.find(machine);
     for (size_t place = 1; const LeaseId& next : leases_.of(machine)) {
-      if (leases_.find(next)->is_lengthy()) continue;
+      if (leases_.find(next)->generates()) continue;
       if (lent == nullptr || place++ >= lent->engines) leases_.start(next, now);
     }
-    if (!ended || !shows_speed(*ended, items_)) continue;
-    const double work = ended->crowding * static_cast<double>(work_done(*ended, items_));
-    machines_.note_speed(machine, static_cast<size_t>(work), now - ended->granted);
+    if (ended && ended->is_measured)
+      machines_.note_speed(machine, ended->bytes, now - ended->granted);
+  }
+}
+
+void Leasing::close_text(Instant now, const std::string& machine, const Item& item,
+                         Effects& effects) {
+  const Vote* vote = item.votes.find(machine);
+  for (const LeaseId& id : std::set(leases_.with(item.index()))) {
+    const Lease& lease = *leases_.find(id);
+    if (lease.machine != machine) {
+      note_overtaken(now, lease, item);
+      continue;
+    }
+    if (vote != nullptr)
+      machines_.note_text(machine, measurement(now, leases_, lease, item, *vote));
+    leases_.note_answer(machine, now);
+    leases_.note_delivered(id);
+    release(now, id, machine, item.index());
+    const Lease* rest = leases_.find(id);
+    const auto in_vain = [&](uint32_t i) { return is_in_vain(*rest, i); };
+    if (rest != nullptr && std::ranges::all_of(rest->items, in_vain)) withdraw(id, effects);
   }
 }
 
 void Leasing::release(Instant now, const LeaseId& id, const std::string& machine, uint32_t item) {
-  if (!leases_.of(machine).contains(id)) return;
+  const Lease* lease = leases_.find(id);
+  if (lease == nullptr || lease->machine != machine) return;
   leases_.remove_item(id, item);
-  close_answered(now, machine);
+  if (!lease->generates()) return close_answered(now, machine);
+  if (items_[item].votes.disputed()) ended_disputes_.insert(item);
+  if (lease->items.empty()) (void)end(id);
+}
+
+bool Leasing::is_in_vain(const Lease& lease, uint32_t index) const {
+  const Item& item = items_[index];
+  return !item.is_open() || item.votes.has(lease.machine) ||
+         (item.votes.size() > 0 && lease.without_draft.contains(index));
 }
 
 void Leasing::stop_needless(const Item& item, Effects& effects) {
-  for (const std::string& name : std::set(leases_.holders(item.index()))) {
-    for (const LeaseId& id : std::set(leases_.of(name))) {
-      const Lease& lease = *leases_.find(id);
-      const bool in_vain = std::all_of(lease.items.rbegin(), lease.items.rend(), [&](uint32_t i) {
-        return !items_[i].is_open() || items_[i].votes.has(name) ||
-               (items_[i].votes.size() > 0 && lease.without_draft.contains(i));
-      });
-      if (!in_vain) continue;
-      const bool all_in = std::all_of(lease.items.begin(), lease.items.end(),
-                                      [&](uint32_t i) { return items_[i].votes.has(name); });
-      if (all_in) continue;
-      // A copy has overtaken it, so other machines stop leaving checks to it until it answers.
-      if (item.is_settled() && item.generates() && !lease.is_exclusive)
-        (void)machines_.note_fruitless(name);
-      withdraw(id, effects);
+  for (const LeaseId& id : std::set(leases_.with(item.index()))) {
+    const Lease& lease = *leases_.find(id);
+    if (!is_in_vain(lease, item.index())) continue;
+    const auto in_vain = [&](uint32_t i) { return is_in_vain(lease, i); };
+    const auto is_answered = [&](uint32_t i) { return items_[i].votes.has(lease.machine); };
+    const Machines::Lent* machine = machines_.find(lease.machine);
+    if (lease.generates() && machine != nullptr && machine->reports_capacity()) {
+      recall(id, {item.index()}, effects);
+      continue;
     }
+    if (std::all_of(lease.items.rbegin(), lease.items.rend(), in_vain) &&
+        !std::ranges::all_of(lease.items, is_answered))
+      withdraw(id, effects);
+  }
+}
+
+// A machine that is always overtaken would never be measured. Other machines also stop leaving
+// checks to a silent one until it answers.
+void Leasing::note_overtaken(Instant now, const Lease& lease, const Item& item) {
+  if (item.votes.size() == 0) return;
+  if (lease.without_draft.contains(item.index()) && !lease.is_copy) {
+    const uint32_t tokens = item.votes.all().front().responses.front().tokens();
+    machines_.note_overtaken(lease.machine, tokens, now - lease.granted);
+  }
+  const bool is_silent = now - leases_.quiet_since(lease) >= Lease::kExclusiveFor;
+  if (item.needed == 0 && is_silent && machines_.has_claim(lease.machine))
+    (void)machines_.note_fruitless(lease.machine);
+}
+
+// An answer may be in flight. It would count as late, and keep its machine from checking the text.
+void Leasing::recall(const LeaseId& id, const std::vector<uint32_t>& items, Effects& effects) {
+  const Lease& lease = *leases_.find(id);
+  for (const uint32_t item : items) leases_.note_recalled(id, item);
+  if (items.size() == lease.items.size()) return withdraw(id, effects);
+  say_withdraw(lease.machine, id, effects, items);
+  for (const uint32_t item : items) leases_.remove_item(id, item);
+}
+
+void Leasing::recall_from_others(const Lease& lease, Effects& effects) {
+  MUSTER_PROBE("a waiting text moves to another machine");
+  std::map<LeaseId, std::vector<uint32_t>> moved;
+  for (const uint32_t item : lease.items) {
+    for (const LeaseId& id : leases_.with(item)) moved[id].push_back(item);
+  }
+  for (const auto& [id, items] : moved) recall(id, items, effects);
+}
+
+void Leasing::trim_batch(const std::string& name, Effects& effects) {
+  const size_t limit =
+      machines_.known().at(name).batch_limit.texts() * machines_.find(name)->engines;
+  const std::vector<LeaseId> latest_first(leases_.of(name).rbegin(), leases_.of(name).rend());
+  for (const LeaseId& id : latest_first) {
+    if (leases_.texts_of(name) > limit && leases_.find(id)->generates()) withdraw(id, effects);
   }
 }
 
@@ -294,10 +387,11 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
   std::vector<LeaseId> over;
   for (const auto& [id, lease] : leases_.all()) {
     // How long it should take may only be known since others were measured.
-    leases_.end_by(id, machines_.latest_end(lease.granted, lease.machine, lease.bytes));
-    if (lease.ends() <= now) over.push_back(id);
-    effects.wake_by(lease.ends());
-    if (lease.is_exclusive) end_exclusivity(now, id, lease, effects);
+    if (!lease.generates())
+      leases_.end_by(id, machines_.latest_end(lease.granted, lease.machine, lease.bytes));
+    const Instant ends = leases_.end_of(lease);
+    if (ends <= now) over.push_back(id);
+    effects.wake_by(ends);
   }
   std::vector<Expired> expired;
   for (const LeaseId& id : over) {
@@ -308,16 +402,10 @@ std::vector<Leasing::Expired> Leasing::expire(Instant now, Effects& effects) {
                      "; its items will be reassigned",
                  {.job = key_.job(), .machine = lease.machine, .lease = name_of(id)});
     effects.count(Count::What::kLeaseExpired, stood ? "no_progress" : "too_slow");
-    expired.push_back({lease, stood});
+    expired.push_back({lease, stood, leases_.texts_of(lease.machine)});
     withdraw(id, effects);
   }
   return expired;
-}
-
-void Leasing::end_exclusivity(Instant now, const LeaseId& id, const Lease& lease,
-                              Effects& effects) {
-  const Instant due = lease.granted + Lease::kExclusiveFor;
-  now < due ? effects.wake_by(due) : leases_.allow_copies(id);
 }
 
 std::optional<Lease> Leasing::end(const LeaseId& id) {
@@ -334,10 +422,12 @@ void Leasing::withdraw(const LeaseId& id, Effects& effects) {
   (void)end(id);
 }
 
-void Leasing::say_withdraw(const std::string& name, const LeaseId& id, Effects& effects) const {
+void Leasing::say_withdraw(const std::string& name, const LeaseId& id, Effects& effects,
+                           const std::vector<uint32_t>& items) const {
   pb::Envelope say = envelope_to(address(pb::ROLE_WORKER, name));
   *say.mutable_withdraw()->mutable_key() = key_;
   *say.mutable_withdraw()->mutable_lease() = to_message(id);
+  say.mutable_withdraw()->mutable_items()->Add(items.begin(), items.end());
   effects.send.push_back({std::move(say)});
 }
 

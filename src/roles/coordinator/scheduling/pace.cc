@@ -35,16 +35,8 @@ double Pace::seconds_for(const std::string& machine, size_t cost) const {
 }
 
 double Pace::seconds_left(const Lease& lease) const {
-  const double left =
-      seconds_for(lease.machine, lease.bytes) * lease.crowding - to_seconds(now_ - lease.granted);
+  const double left = seconds_for(lease.machine, lease.bytes) - to_seconds(now_ - lease.granted);
   return left >= 0 ? left : -2 * left;
-}
-
-bool Pace::is_overdue(const Lease& lease) const {
-  constexpr double kMargin = 1.5;  // Later segments have a longer context.
-  if (!is_known()) return situation_.leases.is_stalled(lease, now_);
-  return to_seconds(now_ - lease.granted) >
-         kMargin * seconds_for(lease.machine, lease.bytes) * lease.crowding;
 }
 
 double Pace::fair_share(const std::string& machine) const {
@@ -57,13 +49,6 @@ double Pace::fair_share(const std::string& machine) const {
   const double sharers = lent != nullptr && lent->bytes_per_second <= 0 ? lent->engines : 1;
   if (is_known()) return answers * speed_of(machine) / total_speed_ / sharers;
   return answers / static_cast<double>(s.machines.lent().size()) / sharers;
-}
-
-double Pace::fraction_of(const std::string& machine) const {
-  const Machines::Lent& lent = *situation_.machines.find(machine);
-  const double sharers = lent.bytes_per_second <= 0 ? lent.engines : 1;
-  if (is_known()) return speed_of(machine) / total_speed_ / sharers;
-  return 1 / static_cast<double>(situation_.machines.lent().size()) / sharers;
 }
 
 }  // namespace muster::roles::coordinator

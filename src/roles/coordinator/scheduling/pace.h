@@ -20,12 +20,8 @@ class Pace {
   [[nodiscard]] double seconds_for(const std::string& machine, size_t cost) const;
   // The time until a lease ends. The longer it is overdue, the longer it is expected to take.
   [[nodiscard]] double seconds_left(const Lease& lease) const;
-  // Whether a lengthy lease has taken clearly longer than expected.
-  [[nodiscard]] bool is_overdue(const Lease& lease) const;
   // How many of the remaining answers each of its engines would give if all finished together.
   [[nodiscard]] double fair_share(const std::string& machine) const;
-  // The part of all lent machines' speed that one engine of this lent machine has.
-  [[nodiscard]] double fraction_of(const std::string& machine) const;
   // The few fastest machines that can take work and are trusted or proven. Others could win the
   // last items by answering at once without computing.
   [[nodiscard]] const std::vector<std::string>& fastest() const { return fastest_; }

@@ -9,8 +9,8 @@
 namespace muster::roles::coordinator {
 
 // The leased items that a job is waiting for. Idle machines copy the latest ones, so that a slow or
-// hung machine does not delay the end. Disputed items and exclusive leases are not copied. A
-// lengthy text that is being generated on time is copied only by a faster machine.
+// hung machine does not delay the end. Disputed items are not copied. TextStragglers does the
+// same for generated text.
 //
 // An object serves one round of grants. Building it costs a pass over the leased items.
 class Stragglers {
@@ -28,8 +28,6 @@ class Stragglers {
   struct Awaited {
     uint32_t item = 0;
     double seconds = 0;  // Until it is expected to have its votes.
-    // The time that a copier must beat on this item alone. Infinite unless it is such a text.
-    double seconds_alone = 0;
     bool is_copied = false;
   };
 

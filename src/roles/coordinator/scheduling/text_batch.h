@@ -1,42 +1,44 @@
 #pragma once
 
-#include <array>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "roles/coordinator/scheduling/pace.h"
+#include "roles/coordinator/state/situation.h"
 
 namespace muster::roles::coordinator {
 
-// The lengthy items that one machine has open, over all its leases, and the room for more.
-//
-// An engine generates its share of the open texts at once, as far as its speed allows. Checks have
-// room of their own, because they are short and other machines wait for them.
-class TextBatch {
- public:
-  // `machine` is lent. `speed` is in cost per second, and 0 if it is unknown.
-  TextBatch(const Situation& situation, const Pace& pace, const std::string& machine, double speed);
+// What the engines of one machine hold, and how much they should. Counts are for all its engines
+// together, because the worker spreads the items over them.
+struct TextBatch {
+  size_t texts = 0, checks = 0;     // Leased and not answered.
+  uint32_t max_batch = UINT32_MAX;  // The lowest Item::max_batch among them.
+  size_t unconfirmed_bytes = 0;     // Of grants that may not have arrived yet.
+  size_t engines = 1;
+  size_t capacity = 1;  // The texts that it runs at once.
+  size_t queue = 0;     // The further ones that fill free places until the next grant arrives.
+  // Its part of the job's open texts and checks. With these, all machines would finish together.
+  size_t text_share = 0, check_share = 0;
+  // As in TextMeter, or else the median of the other machines. 0: nobody has been measured.
+  double seconds_per_token = 0;
+  bool is_measured = false;
+  bool is_overdue = false;  // One of its leases is.
 
-  // An item whose prompt or earlier segments the machine has cached may exceed its share.
-  [[nodiscard]] bool has_room(const Item& item, bool is_cached) const;
-  [[nodiscard]] bool has_room_for_new_text() const { return is_below(0, share_); }
-  // Adds it to the new lease, which one engine will compute.
-  void add(const Item& item) { ++added_[kind_of(item)]; }
-
- private:
-  static size_t kind_of(const Item& item) { return item.votes.size() == 0 ? 0 : 1; }
-  [[nodiscard]] bool is_below(size_t kind, size_t limit) const;
-
-  std::array<size_t, 2> held_{}, added_{};  // Texts and checks.
-  size_t share_ = 1, capacity_ = 1;         // Of one engine.
-  size_t engines_ = 1;
+  // Counts a leased item.
+  void add(const Item& item);
+  // The most texts that it gets, and the most checks.
+  [[nodiscard]] size_t limit() const { return capacity + queue; }
+  // Whether the machine has answered nothing for clearly longer than this lease should take.
+  [[nodiscard]] bool is_late_with(const Lease& lease, const Leases& leases, Instant now) const;
 };
 
-// The items of the machine's leases that it has not answered.
-std::vector<const Item*> open_items(const Items& items, const Leases& leases,
-                                    const std::string& machine);
+using TextBatches = std::map<std::string, TextBatch>;
 
-// Whether the machine had the same role in the previous segment: generating it, or checking it.
-bool has_cached_prefix(const Item& item, const std::string& machine);
+// The batch of each lent machine. Costs a pass over the machines and the leased texts.
+TextBatches plan_batches(const Situation& situation, Instant now);
+
+// The items of the machine's leases that generate text.
+std::vector<const Item*> leased_texts(const Items& items, const Leases& leases,
+                                      const std::string& machine);
 
 }  // namespace muster::roles::coordinator

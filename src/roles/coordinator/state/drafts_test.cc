@@ -187,7 +187,7 @@ TEST_F(DraftsTest, RightTokensWithAnotherTextAreCharged) {
 TEST_F(DraftsTest, TwoMachinesThatPartAtANearTieStillSettle) {
   ask("a1");
   ready({"b1"});
-  work_for("a1", Lease::kExclusiveFor);
+  work_for("a1", Lease::kTimePerToken * 100);
   ASSERT_EQ(grant(), MachineNames{"b1"}) << "a copy of the slow lease";
   reply("b1", generated({1, 2}));
   reply("a1", generated({1, 3}));
@@ -253,7 +253,7 @@ TEST_F(DraftsTest, ALongItemKeepsItsLeaseWhileItReportsProgress) {
   ready({"a1"});
   measure("a1", 1'000'000);
   ASSERT_EQ(grant(), MachineNames{"a1"});
-  work_for("a1", seconds(400));
+  work_for("a1", seconds(590));
   EXPECT_TRUE(leasing.expire(now, effects).empty());
   work_for("a1", seconds(10));
   EXPECT_EQ(leasing.expire(now, effects).size(), 1u);
@@ -388,11 +388,14 @@ TEST_F(LengthyTextsTest, ABatchIsRefilledAndChecksDoNotWaitForIt) {
     measure(machine, 40 * kGeneratedTokenCost);
   }
   ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
-  EXPECT_EQ(grants["a1"].items_size(), 20);
+  EXPECT_EQ(grants["a1"].items_size(), 20 + 5);
   EXPECT_EQ(grant(), MachineNames{});
-  reply("a1", with_logprobs(2, -1));
+  for (int text = 0; text < 3; ++text) {
+    reply("a1", with_logprobs(2, -1));
+    grants["a1"].mutable_items()->DeleteSubrange(0, 1);
+  }
   ASSERT_EQ(grant(), (MachineNames{"a1", "b1"}));
-  EXPECT_EQ(grants["a1"].items_size(), 1);
+  EXPECT_EQ(grants["a1"].items_size(), 3);
   EXPECT_EQ(drafts_for("b1"), (Drafts{{7, 7}}));
 }
 
@@ -528,10 +531,14 @@ class CopiedBatchTest : public DraftsTest {
   CopiedBatchTest() : DraftsTest(2, 32'768, 4) {
     for (const char* machine : {"a1", "b1"}) {
       ready({machine});
-      measure(machine, 40 * kGeneratedTokenCost);
+      set_time_per_token(machine, milliseconds(100));
       grant();
     }
     work_for("a1", Lease::kExclusiveFor);
+  }
+  void set_time_per_token(const std::string& machine, Duration time) {
+    for (int text = 0; text < 200; ++text)
+      machines.note_text(machine, {.tokens = 1, .cost = kGeneratedTokenCost, .time = time});
   }
 };
 
@@ -542,7 +549,7 @@ TEST_F(CopiedBatchTest, AnEqualMachineCopiesItOnlyWhenItIsOverdue) {
 }
 
 TEST_F(CopiedBatchTest, AFasterMachineCopiesItAndTheOtherTextsContinue) {
-  measure("b1", 400 * kGeneratedTokenCost);
+  set_time_per_token("b1", milliseconds(10));
   ASSERT_EQ(grant(), MachineNames{"b1"});
   reply("b1", generated({1, 2}));
   EXPECT_NE(leases.find(lease_of("a1")), nullptr);

@@ -54,7 +54,6 @@ void Item::set_requests(uint32_t index, const Digest& digest) {
   job_index = index;
   request_digest = digest;
   is_long = facts->kind != eval::Kind::kLoglikelihood;
-  is_lengthy = wire::is_lengthy(facts->max_tokens);
   max_tokens = std::min(wire::kSegmentTokens, facts->max_tokens - segment * wire::kSegmentTokens);
   bytes = 1 + text_bytes() + wire::kGeneratedTokenCost * max_tokens;  // No item is free.
 }

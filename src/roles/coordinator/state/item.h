@@ -94,12 +94,11 @@ struct Item {
   Instant chosen_until{};
   bool has_failed = false;  // It gets no value under this epoch. See ItemFailures.
   bool is_probe = false;    // It shows whether any item of its task can be answered.
-  // After a crash, and until it has a vote: the most items that an engine may have along with it,
+  // After a crash, and until its next vote: the most items that an engine may have along with it,
   // including itself.
   uint32_t max_batch = UINT32_MAX;
 
   // The members below describe a generation.
-  bool is_lengthy = false;               // See wire::is_lengthy().
   bool has_next_sample = false;          // The next item has the same document and prompt.
   uint32_t segment = 0;                  // Its number within the text.
   const Item* previous = nullptr;        // The segment before it.

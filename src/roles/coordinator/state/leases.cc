@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "roles/coordinator/state/items.h"
+#include "wire/generation_limits.h"
 
 namespace muster::roles::coordinator {
 namespace {
@@ -28,20 +29,24 @@ void take_out(std::map<Key, std::set<Value>>& sets, const Key& key, const Value&
 
 void Lease::add(const Item& item) {
   items.push_back(item.index());
-  bytes += item.bytes;
+  bytes += item.generates() ? item.text_bytes() : item.bytes;
   is_long |= item.is_long || item.is_large();
-  is_exclusive |= item.generates();
-  if (item.is_lengthy) lengthy_tokens = std::max(lengthy_tokens, item.max_tokens);
-  if (item.is_lengthy && item.votes.size() == 0) without_draft.insert(item.index());
+  max_tokens = std::max(max_tokens, item.max_tokens);
+  if (item.generates() && item.votes.size() == 0) without_draft.insert(item.index());
 }
 
 Duration Lease::least_time() const {
   constexpr size_t kSlowestBytesPerSecond = 16;  // Four seconds for each generated token.
+  constexpr size_t kSeveralSeconds = 600, kMaxSeconds = 3600;
   if (!is_long) return {};
-  // It may have to wait for room in the engine's batch.
-  if (is_lengthy()) return seconds(std::max<int64_t>(3600, int64_t{4} * lengthy_tokens));
-  const size_t longest = items.size() == 1 ? 3600 : 600;
-  return seconds(static_cast<int64_t>(std::min(longest, bytes / kSlowestBytesPerSecond)));
+  const size_t by_cost = bytes / kSlowestBytesPerSecond;
+  if (generates()) {
+    const size_t by_tokens = batch_tokens * kGeneratedTokenCost / kSlowestBytesPerSecond;
+    return seconds(static_cast<int64_t>(
+        std::max(by_tokens, std::clamp(by_cost, kSeveralSeconds, kMaxSeconds))));
+  }
+  return seconds(
+      static_cast<int64_t>(std::min(items.size() == 1 ? kMaxSeconds : kSeveralSeconds, by_cost)));
 }
 
 LeaseId Leases::add(Lease lease) {
@@ -62,7 +67,15 @@ void Leases::adopt(const LeaseId& id, Lease lease) {
   changed_machines_.insert(lease.machine);
   for (uint32_t item : lease.items) {
     holders_[item].insert(lease.machine);
+    of_item_[item].insert(id);
     take_out(awaited_, item, lease.machine);
+  }
+  if (lease.generates()) {
+    Batch& batch = batches_[lease.machine];
+    batch.max_tokens.insert(lease.max_tokens);
+    lease.batch_tokens = *batch.max_tokens.rbegin();
+    lease.batch_texts = batch.texts += lease.items.size();
+    texts_ += lease.items.size();
   }
   MUSTER_CHECK(leases_.emplace(id, std::move(lease)).second);
 }
@@ -75,22 +88,25 @@ std::optional<Lease> Leases::end(const LeaseId& id) {
   leases_.erase(found);
   changed_machines_.insert(lease->machine);
   take_out(of_machine_, lease->machine, id);
-  for (uint32_t item : lease->items) {
-    if (!has_another(lease->machine, item)) take_out(holders_, item, lease->machine);
+  if (lease->generates()) {
+    Batch& batch = batches_.at(lease->machine);
+    batch.texts -= lease->items.size();
+    texts_ -= lease->items.size();
+    batch.max_tokens.erase(batch.max_tokens.find(lease->max_tokens));
+    if (batch.max_tokens.empty()) batches_.erase(lease->machine);
   }
+  for (uint32_t item : lease->items) unlink(id, lease->machine, item);
   return lease;
+}
+
+void Leases::unlink(const LeaseId& id, const std::string& machine, uint32_t item) {
+  take_out(of_item_, item, id);
+  const auto is_its = [&](const LeaseId& other) { return leases_.at(other).machine == machine; };
+  if (std::ranges::none_of(with(item), is_its)) take_out(holders_, item, machine);
 }
 
 void Leases::await(const Lease& lease) {
   for (uint32_t item : lease.items) awaited_[item].insert(lease.machine);
-}
-
-bool Leases::has_another(const std::string& machine, uint32_t item) const {
-  const auto& ids = of(machine);
-  return std::any_of(ids.begin(), ids.end(), [&](const LeaseId& id) {
-    const auto& items = leases_.at(id).items;
-    return std::find(items.begin(), items.end(), item) != items.end();
-  });
 }
 
 void Leases::renew(const LeaseId& id, Instant deadline) { leases_.at(id).deadline = deadline; }
@@ -100,45 +116,50 @@ void Leases::end_by(const LeaseId& id, Instant latest) {
   lease.latest = std::min(lease.latest, latest);
 }
 
-void Leases::note_load(const std::string& machine, size_t items) {
-  for (const LeaseId& id : of(machine)) {
-    Lease& lease = leases_.at(id);
-    lease.crowding = std::max(lease.crowding,
-                              static_cast<double>(items) / static_cast<double>(lease.items.size()));
-  }
+void Leases::note_answer(const std::string& machine, Instant now) {
+  if (const auto batch = batches_.find(machine); batch != batches_.end())
+    batch->second.last_answer = now;
 }
 
-void Leases::note_lengthy_vote(const std::string& machine, Instant now) {
-  for (const LeaseId& id : of(machine)) leases_.at(id).last_vote = now;
+size_t Leases::texts_of(const std::string& machine) const {
+  const auto batch = batches_.find(machine);
+  return batch == batches_.end() ? 0 : batch->second.texts;
 }
 
-bool Leases::is_stalled(const Lease& lease, Instant now) const {
-  const Duration quiet = now - std::max(lease.granted, lease.last_vote);
-  return std::ranges::all_of(of(lease.machine), [&](const LeaseId& id) {
-    return quiet >= Lease::kTimePerToken * leases_.at(id).lengthy_tokens;
-  });
+Instant Leases::quiet_since(const Lease& lease) const {
+  if (!lease.generates()) return lease.granted;
+  return std::max(lease.granted, batches_.at(lease.machine).last_answer);
+}
+
+Instant Leases::end_of(const Lease& lease) const {
+  const Instant at_least = quiet_since(lease) + lease.least_time();
+  return std::min(lease.deadline, lease.generates() ? at_least : std::max(lease.latest, at_least));
 }
 
 void Leases::note_delivered(const LeaseId& id) {
-  if (std::exchange(leases_.at(id).is_in_transit, false)) ++changes_;
+  Lease& lease = leases_.at(id);
+  if (std::exchange(lease.is_in_transit, false)) ++changes_;
+  if (std::exchange(lease.unconfirmed_bytes, 0) > 0) ++changes_;
 }
 
+// A machine gets no further lease while one is in transit.
 bool Leases::is_receiving(const std::string& machine) const {
-  return std::ranges::any_of(of(machine),
-                             [this](const LeaseId& id) { return leases_.at(id).is_in_transit; });
-}
-
-void Leases::allow_copies(const LeaseId& id) {
-  ++changes_;
-  leases_.at(id).is_exclusive = false;
+  const std::set<LeaseId>& ids = of(machine);
+  return !ids.empty() && leases_.at(*ids.rbegin()).is_in_transit;
 }
 
 void Leases::remove_item(const LeaseId& id, uint32_t item) {
   Lease& lease = leases_.at(id);
   if (std::erase(lease.items, item) == 0) return;
   ++changes_;
-  lease.is_measured = false;
-  if (!has_another(lease.machine, item)) take_out(holders_, item, lease.machine);
+  unlink(id, lease.machine, item);
+  if (!lease.generates()) {
+    lease.is_measured = false;
+    return;
+  }
+  lease.without_draft.erase(item);
+  --batches_.at(lease.machine).texts;
+  --texts_;
 }
 
 void Leases::excuse(Instant now) {
@@ -159,6 +180,8 @@ const std::set<LeaseId>& Leases::of(const std::string& machine) const {
   return under(of_machine_, machine);
 }
 
+const std::set<LeaseId>& Leases::with(uint32_t item) const { return under(of_item_, item); }
+
 const std::set<std::string>& Leases::holders(uint32_t item) const { return under(holders_, item); }
 
 bool Leases::is_awaited(const std::string& machine, uint32_t item) const {
@@ -174,10 +197,21 @@ void Leases::check() const {
   }
   MUSTER_CHECK(named == leases_.size());
   std::map<uint32_t, std::set<std::string>> holders;
+  std::map<uint32_t, std::set<LeaseId>> of_item;
+  std::map<std::string, size_t> texts;
+  size_t all_texts = 0;
   for (const auto& [id, lease] : leases_) {
-    for (uint32_t item : lease.items) holders[item].insert(lease.machine);
+    for (uint32_t item : lease.items) {
+      holders[item].insert(lease.machine);
+      of_item[item].insert(id);
+    }
+    if (!lease.generates()) continue;
+    texts[lease.machine] += lease.items.size();
+    all_texts += lease.items.size();
   }
-  MUSTER_CHECK(holders == holders_);
+  MUSTER_CHECK(holders == holders_ && of_item == of_item_);
+  MUSTER_CHECK(texts.size() == batches_.size() && all_texts == texts_);
+  for (const auto& [machine, count] : texts) MUSTER_CHECK(count == texts_of(machine));
 }
 
 }  // namespace muster::roles::coordinator

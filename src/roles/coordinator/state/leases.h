@@ -17,37 +17,40 @@ namespace muster::roles::coordinator {
 
 struct Item;
 
-// Which machine works on which items, and until when.
+// Which machine works on which items, and until when. Either all of its items generate text, or
+// none does. A text leaves its lease when it is answered; other items stay until the lease ends.
 struct Lease {
   static constexpr Duration kWithoutProgress = seconds(10);
+  // For so long, other machines copy its texts only in the cases that TextStragglers describes.
   static constexpr Duration kExclusiveFor = seconds(30);
-  // What a text may take in a full batch, where TextBatch plans for up to 0.75 s.
+  // What a token is assumed to take in a full batch, until a machine has been measured.
   static constexpr Duration kTimePerToken = seconds(1);
+  static constexpr size_t kMaxPromptBytes = 256U << 10;  // Of a lease with several items.
 
   std::string machine;
   std::vector<uint32_t> items;
-  size_t bytes = 0;
+  size_t bytes = 0;  // As in Item, but without the tokens that may be generated.
   Instant granted{}, deadline{};
-  Instant latest{};             // However much progress there is.
-  bool is_copy = false;         // Other machines hold its items, but are late.
-  bool is_measured = true;      // How long it takes tells the machine's speed.
-  bool is_long = false;         // Some item is long or large.
-  bool is_in_transit = false;   // Its grant has a large prompt, and has not arrived yet.
-  bool is_exclusive = false;    // It generates text and may not be copied yet.
-  uint32_t lengthy_tokens = 0;  // The largest token limit of its lengthy items.
-  // The most items that its engine had open at once, as a multiple of its own.
-  double crowding = 1;
-  std::set<uint32_t> without_draft;  // Its lengthy items that had no vote when it began.
-  Instant last_vote{};               // Of its machine, on a lengthy item of any lease.
+  Instant latest{};            // However much progress there is. Not used for texts.
+  bool is_copy = false;        // Other machines hold its items, but are late.
+  bool is_measured = true;     // How long it takes tells the machine's speed.
+  bool is_long = false;        // Some item is long or large.
+  bool is_in_transit = false;  // Its grant has a large prompt, and has not arrived yet.
 
-  [[nodiscard]] bool is_lengthy() const { return lengthy_tokens > 0; }
+  // The members below describe a lease of texts.
+  uint32_t max_tokens = 0;  // The largest token limit among them.
+  // When it began: the same over all texts of its machine, behind which its own may wait, and the
+  // number of those texts.
+  uint32_t batch_tokens = 0;
+  size_t batch_texts = 0;
+  size_t unconfirmed_bytes = 0;  // The size of its grant, until the machine shows that it has it.
+  std::set<uint32_t> without_draft;  // Its items that had no vote when it began.
+
+  [[nodiscard]] bool generates() const { return max_tokens > 0; }
   void add(const Item& item);
   // How long it may last in any case while it reports progress. A machine's measured speed says
   // little about a long item.
   [[nodiscard]] Duration least_time() const;
-  [[nodiscard]] Instant ends() const {
-    return std::min(deadline, std::max(latest, granted + least_time()));
-  }
 };
 
 // The open leases of a job. One is (epoch, number): those of an earlier epoch may go on under their
@@ -75,13 +78,13 @@ class Leases {
   void end_by(const LeaseId& id, Instant latest);  // Only ever earlier.
   // Its machine begins it only now, because it was busy with another.
   void start(const LeaseId& id, Instant now) { leases_.at(id).granted = now; }
-  // Each engine of the machine has so many items open.
-  void note_load(const std::string& machine, size_t items);
-  void note_lengthy_vote(const std::string& machine, Instant now);
+  // The machine has answered one of its texts.
+  void note_answer(const std::string& machine, Instant now);
   void note_delivered(const LeaseId& id);
-  void allow_copies(const LeaseId& id);
   // The lease continues with its other items, if any.
   void remove_item(const LeaseId& id, uint32_t item);
+  // The machine was told to stop computing this item of the lease.
+  void note_recalled(const LeaseId& id, uint32_t item) { recalled_.emplace(id, item); }
   // Nothing could be heard of them until now: each has all its time again, and what it takes says
   // nothing of its machine.
   void excuse(Instant now);
@@ -94,10 +97,20 @@ class Leases {
   [[nodiscard]] uint64_t changes() const { return changes_; }
   // Those of a machine.
   [[nodiscard]] const std::set<LeaseId>& of(const std::string& machine) const;
-  // Whether the machine of a lengthy lease should have voted by now. A text may wait for room in
-  // the engine's batch, so the machine's longest text counts, and so does a vote on any other.
-  [[nodiscard]] bool is_stalled(const Lease& lease, Instant now) const;
+  // The items in leases that generate text: of one machine, and of all.
+  [[nodiscard]] size_t texts_of(const std::string& machine) const;
+  [[nodiscard]] size_t texts() const { return texts_; }
+  // The later of a lease's grant and its machine's last answer. A text may wait for room in the
+  // engine's batch, so an answer to any other text counts.
+  [[nodiscard]] Instant quiet_since(const Lease& lease) const;
+  // When the lease expires.
+  [[nodiscard]] Instant end_of(const Lease& lease) const;
+  [[nodiscard]] bool was_recalled(const LeaseId& id, uint32_t item) const {
+    return recalled_.contains({id, item});
+  }
   [[nodiscard]] bool is_receiving(const std::string& machine) const;  // A lease is in transit.
+  // The leases that have an item.
+  [[nodiscard]] const std::set<LeaseId>& with(uint32_t item) const;
   // The machines that are at an item.
   [[nodiscard]] const std::set<std::string>& holders(uint32_t item) const;
   // The machine went away with the item, and nobody was granted it since.
@@ -114,7 +127,14 @@ class Leases {
   void check() const;
 
  private:
-  [[nodiscard]] bool has_another(const std::string& machine, uint32_t item) const;
+  // The texts of a machine that holds any.
+  struct Batch {
+    size_t texts = 0;
+    std::multiset<uint32_t> max_tokens;  // Of each lease.
+    Instant last_answer{};
+  };
+
+  void unlink(const LeaseId& id, const std::string& machine, uint32_t item);
 
   uint64_t epoch_;
   uint64_t next_ = 1;
@@ -122,9 +142,13 @@ class Leases {
   std::map<LeaseId, Lease> leases_;
   std::set<std::string> changed_machines_;
   std::map<std::string, std::set<LeaseId>> of_machine_;
+  std::map<uint32_t, std::set<LeaseId>> of_item_;
   std::map<uint32_t, std::set<std::string>> holders_;  // By item.
   std::map<uint32_t, std::set<std::string>> awaited_;  // Likewise: who went away with it.
   std::vector<bool> granted_;                          // Likewise; as long as it has to be.
+  std::map<std::string, Batch> batches_;               // By machine.
+  size_t texts_ = 0;
+  std::set<std::pair<LeaseId, uint32_t>> recalled_;
 };
 
 }  // namespace muster::roles::coordinator

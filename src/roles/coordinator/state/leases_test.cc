@@ -56,13 +56,13 @@ TEST_F(LeasesTest, EndsAtItsDeadlineUnlessThereIsProgressAndAtItsLatestInAnyCase
   mine.deadline = Instant() + seconds(10);
   mine.latest = Instant() + seconds(60);
   const LeaseId id = leases.add(std::move(mine));
-  EXPECT_EQ(leases.find(id)->ends(), Instant() + seconds(10));
+  EXPECT_EQ(leases.end_of(*leases.find(id)), Instant() + seconds(10));
   leases.renew(id, Instant() + seconds(70));
-  EXPECT_EQ(leases.find(id)->ends(), Instant() + seconds(60));
+  EXPECT_EQ(leases.end_of(*leases.find(id)), Instant() + seconds(60));
   leases.end_by(id, Instant() + seconds(90));
-  EXPECT_EQ(leases.find(id)->ends(), Instant() + seconds(60)) << "never later";
+  EXPECT_EQ(leases.end_of(*leases.find(id)), Instant() + seconds(60)) << "never later";
   leases.end_by(id, Instant() + seconds(30));
-  EXPECT_EQ(leases.find(id)->ends(), Instant() + seconds(30));
+  EXPECT_EQ(leases.end_of(*leases.find(id)), Instant() + seconds(30));
 }
 
 TEST_F(LeasesTest, AnExcuseGivesAllTimeAgain) {
@@ -72,9 +72,9 @@ TEST_F(LeasesTest, AnExcuseGivesAllTimeAgain) {
   const LeaseId first = leases.add(std::move(early)), second = leases.add(std::move(late));
   const Instant now = Instant() + seconds(50);
   leases.excuse(now);
-  EXPECT_EQ(leases.find(first)->ends(), now + Lease::kWithoutProgress);
+  EXPECT_EQ(leases.end_of(*leases.find(first)), now + Lease::kWithoutProgress);
   EXPECT_EQ(leases.find(first)->granted, now) << "from when it may take so long";
-  EXPECT_EQ(leases.find(second)->ends(), Instant() + seconds(100)) << "never less";
+  EXPECT_EQ(leases.end_of(*leases.find(second)), Instant() + seconds(100)) << "never less";
 }
 
 }  // namespace

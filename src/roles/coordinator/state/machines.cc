@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "wire/bounds.h"
 #include "wire/envelope.h"
+#include "wire/generation_limits.h"
 #include "wire/owner.h"
 
 namespace muster::roles::coordinator {
@@ -121,6 +122,26 @@ bool Machines::note_engines(const std::string& name, uint32_t engines,
                             const std::string& fallback) {
   lent_.at(name).engines = std::clamp<uint32_t>(engines, 1, kMaxCards);
   return !fallback.empty() && std::exchange(known_.at(name).fallback, fallback) != fallback;
+}
+
+void Machines::note_capacity(const std::string& name, const pb::TextCapacity& capacity) {
+  Lent& machine = lent_.at(name);
+  machine.max_texts = std::min<uint32_t>(capacity.texts(), kMaxEngineTexts);
+  machine.cache_tokens = capacity.cache_tokens();
+}
+
+// A worker's count of tokens begins before the loan, and may be false.
+void Machines::note_load(const std::string& name, const pb::EngineLoad& load) {
+  const auto found = lent_.find(name);
+  if (found == lent_.end()) return;
+  Lent& machine = found->second;
+  const uint32_t max_texts = machine.max_texts * machine.engines;
+  const uint32_t running = std::min(load.running_texts(), max_texts);
+  if (running > std::exchange(machine.running_texts, running)) ++changes_;
+  const uint64_t tokens = load.generated_tokens();
+  const uint64_t before = std::exchange(machine.generated_tokens, tokens).value_or(tokens);
+  if (tokens > before)
+    generated_tokens_ += std::min(tokens - before, uint64_t{max_texts} * kSegmentTokens);
 }
 
 bool Machines::hear_note(const std::string& name, const std::string& note) {
@@ -270,11 +291,46 @@ void Machines::note_speed(const std::string& name, size_t bytes, Duration elapse
   if (machine == lent_.end() || elapsed <= Duration()) return;
   const double speed = static_cast<double>(bytes) / to_seconds(elapsed);
   slowest_ = slowest_ == 0 ? speed : std::min(slowest_, speed);
-  double& average = machine->second.bytes_per_second;
+  const double average = machine->second.bytes_per_second;
   const double weight = average == 0 ? 1 : std::min(1.0, to_seconds(elapsed));
-  average = weight * speed + (1 - weight) * average;
-  known_.at(name).last_speed = average * machine->second.engines;
+  set_speed(name, weight * speed + (1 - weight) * average);
   machine->second.failures = 0;
+}
+
+void Machines::set_speed(const std::string& name, double bytes_per_second) {
+  Lent& machine = lent_.at(name);
+  machine.bytes_per_second = bytes_per_second;
+  known_.at(name).last_speed = bytes_per_second * machine.engines;
+}
+
+// Checks that share the engine with texts say nothing about its speed.
+void Machines::note_text(const std::string& name, const AnsweredText& text) {
+  const auto found = lent_.find(name);
+  if (found == lent_.end()) return;
+  Lent& machine = found->second;
+  machine.failures = 0;
+  known_.at(name).batch_limit.on_answer();
+  if (!text.was_check && !machine.reports_capacity()) generated_tokens_ += text.tokens;
+  if (text.time <= Duration() || (text.was_check && machine.meter.has_generated())) return;
+  if (!text.was_check) machine.meter.add_text(text.tokens, text.time);
+  const double batch = std::max(1.0, static_cast<double>(text.batch) / machine.engines);
+  machine.meter.add_work(text.cost, batch, text.time);
+  set_speed(name, machine.meter.cost_per_second());
+}
+
+void Machines::note_overtaken(const std::string& name, uint32_t tokens, Duration time) {
+  const auto found = lent_.find(name);
+  if (found == lent_.end()) return;
+  TextMeter& meter = found->second.meter;
+  if (to_seconds(time) > meter.seconds_per_token() * tokens) meter.add_text(tokens, time);
+}
+
+void Machines::limit_batch(const std::string& name, size_t texts) {
+  known_.at(name).batch_limit.on_failure(texts / lent_.at(name).engines);
+}
+
+void Machines::lift_batch_limits() {
+  for (auto& [name, known] : known_) known.batch_limit = {};
 }
 
 Instant Machines::latest_end(Instant from, const std::string& name, size_t bytes) const {
@@ -333,6 +389,12 @@ bool Machines::has_claim(const std::string& name) const {
 
 bool Machines::is_reliable(const std::string& name) const {
   return has_claim(name) && find(name)->failures == 0;
+}
+
+bool Machines::is_ready_soon(const std::string& name, Instant now) const {
+  const Known& known = known_.at(name);
+  return may_serve(name) && !find(name)->ready && known.failed_leases == 0 &&
+         (!known.patience || now - known.patience->since < kLoadsLong);
 }
 
 size_t Machines::loading_long(Instant now) const {

@@ -12,6 +12,8 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "roles/coordinator/state/backoffs.h"
+#include "roles/coordinator/state/batch_limit.h"
+#include "roles/coordinator/state/text_meter.h"
 #include "roles/repeat.h"
 #include "roles/role.h"
 
@@ -40,7 +42,14 @@ class Machines {
     double assumed_speed = 0;           // As in pb::Loan, until an attempt fails.
     Instant preparing_at{};             // When it last reported `preparing`.
     Cause unable_cause{}, preparing_cause{};
-    uint32_t engines = 1;  // As in pb::Ready. Each computes a lease of its own.
+    uint32_t engines = 1;    // As in pb::Ready. Each computes a lease of its own.
+    uint32_t max_texts = 0;  // This and the next are as in pb::TextCapacity.
+    uint64_t cache_tokens = 0;
+    uint32_t running_texts = 0;  // This and the next are as in pb::EngineLoad.
+    std::optional<uint64_t> generated_tokens;
+    TextMeter meter;
+
+    [[nodiscard]] bool reports_capacity() const { return max_texts > 0; }
   };
   // Lent to the job now or before.
   struct Known {
@@ -62,6 +71,7 @@ class Machines {
     std::set<uint32_t> failed_items;  // Since its last answer.
     uint32_t failed_leases = 0;       // In the whole job.
     double last_speed = 0;            // Unlike Lent::bytes_per_second, it outlasts a loan.
+    BatchLimit batch_limit;
   };
 
   explicit Machines(uint64_t epoch, uint64_t model_bytes = 0, size_t votes = 2)
@@ -88,6 +98,9 @@ class Machines {
   void on_ready(const std::string& machine, const std::string& numeric_class);
   // Of a lent machine. Returns whether `fallback` is new.
   bool note_engines(const std::string& machine, uint32_t engines, const std::string& fallback);
+  // Of a lent machine.
+  void note_capacity(const std::string& machine, const pb::TextCapacity& capacity);
+  void note_load(const std::string& machine, const pb::EngineLoad& load);
   // What one that is ready says of the model: its first word stays. Whether it is the first to say
   // that.
   bool hear_note(const std::string& machine, const std::string& note);
@@ -126,6 +139,20 @@ class Machines {
   void note_last_item(const std::string& machine, uint32_t item);
   // It has answered so much in that time. Less than a second changes a known speed only in part.
   void note_speed(const std::string& machine, size_t bytes, Duration elapsed);
+  struct AnsweredText {
+    uint32_t tokens = 0;
+    bool was_check = false;
+    size_t cost = 0;   // As in Item::bytes, for the work that it did.
+    size_t batch = 1;  // The texts that the machine held.
+    Duration time{};   // Since the grant. 0: unknown.
+  };
+  void note_text(const std::string& machine, const AnsweredText& text);
+  // It had not finished a text of this length after this time.
+  void note_overtaken(const std::string& machine, uint32_t tokens, Duration time);
+  // It has failed while it held so many texts.
+  void limit_batch(const std::string& machine, size_t texts);
+  // An item has failed by itself, so it may have caused the earlier failures too.
+  void lift_batch_limits();
   // When it must have answered so much, begun at `from`, however much it says: five times what it
   // should take, ten minutes at most. Who was not measured may be four times as slow as the slowest
   // that was.
@@ -162,6 +189,10 @@ class Machines {
   [[nodiscard]] bool is_retiring(const std::string& machine) const {
     return retiring_.contains(machine);
   }
+  // Lent and loading the model, for the first time and not for long.
+  [[nodiscard]] bool is_ready_soon(const std::string& machine, Instant now) const;
+  // By all machines in this job, as they report it. Checks do not count.
+  [[nodiscard]] uint64_t generated_tokens() const { return generated_tokens_; }
   // Lent ones that have been getting ready for long.
   [[nodiscard]] size_t loading_long(Instant now) const;
   // Another machine that could run the job has an engine that reads more models.
@@ -189,12 +220,13 @@ class Machines {
                                     const Known& known) const;
   [[nodiscard]] bool has_enough_voters() const;
   bool watch(Instant now, Known& known);
+  void set_speed(const std::string& machine, double bytes_per_second);
   void hold_back(const std::string& machine, Effects& effects);
 
   uint64_t epoch_, model_bytes_;
   size_t votes_;
   bool is_grouped_ = false;
-  uint64_t changes_ = 0;
+  uint64_t changes_ = 0, generated_tokens_ = 0;
   bool heard_ = false, line_up_ = true;
   std::string nobody_can_;
   uint64_t revision_ = 0;

@@ -60,8 +60,8 @@ std::vector<std::string_view> Owners::able_now(Instant now, const Machines& mach
   if (waits_for_others_) owners.assign(others_.begin(), others_.end());
   std::set<std::string_view> lingering;
   for (const auto& [id, lease] : leases.all()) {
-    if (now - lease.granted < kPatience) continue;
-    if (!lease.is_lengthy() || leases.is_stalled(lease, now)) lingering.insert(lease.machine);
+    const Duration patience = std::max(kPatience, Lease::kTimePerToken * lease.batch_tokens);
+    if (now - leases.quiet_since(lease) >= patience) lingering.insert(lease.machine);
   }
   for (const auto& [name, machine] : machines.lent()) {
     const bool counts = machines.may_serve(name) && !standings.is_quarantined(name);

@@ -9,10 +9,6 @@ void put(ItemIndices& items, uint32_t index, bool in) {
   in ? void(items.insert(index)) : void(items.erase(index));
 }
 
-bool has_begun(const Item& item) {
-  return item.is_lengthy && (item.votes.size() > 0 || item.segment > 0);
-}
-
 }  // namespace
 
 size_t VoteDemand::needed(const Item& item, size_t enough) const {
@@ -25,14 +21,21 @@ void VoteDemand::refresh(Item& item) {
   const size_t enough = enough_(item);
   const size_t wants = needed(item, enough);
   const bool provisional = item.is_open() && enough < redundancy_ && item.votes.wanted(enough) == 0;
-  // A settled segment shares its position with the open one, and must not remove it.
-  if (wants != item.needed) put(positions_, item.position, wants > 0);
-  if (wants > 0 || item.needed > 0) put(begun_, item.position, wants > 0 && has_begun(item));
+  const bool was_wanting = item.needed > 0;
   votes_wanted_ += wants - item.needed;
   provisional_ += (provisional ? 1 : 0) - (item.provisional ? 1 : 0);
   item.needed = wants;
   item.provisional = provisional;
+  // A settled segment shares its position with the open one, and must not remove it.
+  if (wants > 0 || was_wanting) update_positions(item);
   update_sets(item);
+}
+
+void VoteDemand::update_positions(const Item& item) {
+  const bool wants = item.needed > 0;
+  if (!item.generates()) return put(scoring_, item.position, wants);
+  put(texts_, item.position, wants && item.votes.size() == 0);
+  put(checks_, item.position, wants && item.votes.size() > 0);
 }
 
 void VoteDemand::update_sets(const Item& item) {
@@ -48,14 +51,14 @@ void VoteDemand::update_sets(const Item& item) {
 void VoteDemand::check(const std::vector<Item>& items) const {
   VoteDemand fresh(redundancy_, enough_);
   for (const Item& item : items) {
-    MUSTER_CHECK(positions_.contains(item.position) == (item.needed > 0));
-    MUSTER_CHECK(begun_.contains(item.position) == (item.needed > 0 && has_begun(item)));
     MUSTER_CHECK(item.needed == needed(item, enough_(item)));
     MUSTER_CHECK(!item.provisional || (item.is_open() && item.needed == 0));
     fresh.votes_wanted_ += item.needed;
     fresh.provisional_ += item.provisional ? 1 : 0;
+    fresh.update_positions(item);
     fresh.update_sets(item);
   }
+  MUSTER_CHECK(fresh.scoring_ == scoring_ && fresh.texts_ == texts_ && fresh.checks_ == checks_);
   MUSTER_CHECK(fresh.wanting_ == wanting_ && fresh.continued_ == continued_);
   MUSTER_CHECK(fresh.by_lot_ == by_lot_ && fresh.tried_ == tried_ && fresh.outvoted_ == outvoted_);
   MUSTER_CHECK(fresh.votes_wanted_ == votes_wanted_ && fresh.provisional_ == provisional_);

@@ -30,11 +30,13 @@ class VoteDemand {
   [[nodiscard]] bool is_full(const Item& item) const {
     return item.votes.size() >= ItemVotes::most_asked(redundancy_);
   }
-  // The items that need votes, by index and by Item::position.
+  // The items that need votes, by index.
   [[nodiscard]] const ItemIndices& wanting() const { return wanting_; }
-  [[nodiscard]] const std::set<uint32_t>& wanting_positions() const { return positions_; }
-  // Those of the positions whose item is lengthy, and has a vote or an earlier segment.
-  [[nodiscard]] const std::set<uint32_t>& begun_positions() const { return begun_; }
+  // The same by Item::position, in three parts: items that generate nothing, texts without a vote,
+  // and texts with one.
+  [[nodiscard]] const std::set<uint32_t>& scoring_positions() const { return scoring_; }
+  [[nodiscard]] const std::set<uint32_t>& text_positions() const { return texts_; }
+  [[nodiscard]] const std::set<uint32_t>& check_positions() const { return checks_; }
   // Subsets of wanting(): Item::needs_lot(); later segments; tried, but no answer can give a value.
   [[nodiscard]] const ItemIndices& by_lot() const { return by_lot_; }
   [[nodiscard]] const ItemIndices& continued() const { return continued_; }
@@ -51,12 +53,13 @@ class VoteDemand {
 
  private:
   [[nodiscard]] size_t needed(const Item& item, size_t enough) const;
+  void update_positions(const Item& item);
   void update_sets(const Item& item);
 
   size_t redundancy_;
   Enough enough_;
   ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_;
-  std::set<uint32_t> positions_, begun_;
+  std::set<uint32_t> scoring_, texts_, checks_;
   size_t votes_wanted_ = 0, provisional_ = 0;
   uint64_t changes_ = 0;
 };

@@ -42,11 +42,11 @@ TEST_F(VoteDemandTest, AProvisionalItemReopensWhenOneVoteIsNoLongerEnough) {
   enough = 1;
   vote("a", -3);
   EXPECT_EQ(demand.provisional(), 1u);
-  EXPECT_TRUE(demand.wanting_positions().empty());
+  EXPECT_TRUE(demand.scoring_positions().empty());
   enough = 2;
   demand.refresh(item);
   EXPECT_EQ(demand.provisional(), 0u);
-  EXPECT_TRUE(demand.wanting_positions().contains(6));
+  EXPECT_TRUE(demand.scoring_positions().contains(6));
 }
 
 TEST_F(VoteDemandTest, ASettledSegmentLeavesThePositionToTheOpenOne) {
@@ -58,7 +58,7 @@ TEST_F(VoteDemandTest, ASettledSegmentLeavesThePositionToTheOpenOne) {
   demand.refresh(item);
   demand.refresh(settled);
   EXPECT_EQ(demand.continued(), ItemIndices{10});
-  EXPECT_TRUE(demand.wanting_positions().contains(6));
+  EXPECT_TRUE(demand.scoring_positions().contains(6));
 }
 
 TEST_F(VoteDemandTest, TheCheckFindsAMissingRefresh) {

@@ -1,0 +1,39 @@
+#include "roles/coordinator/results/activity.h"
+
+#include <algorithm>
+
+#include "roles/coordinator/scheduling/text_batch.h"
+
+namespace muster::roles::coordinator {
+
+double items_done(const Situation& s, size_t redundancy) {
+  return static_cast<double>(s.items.size()) -
+         static_cast<double>(s.items.demand().votes_wanted()) / static_cast<double>(redundancy);
+}
+
+void add_engine_load(const Situation& s, Instant now, pb::Activity& activity) {
+  if (s.leases.texts() == 0) return;
+  size_t running = 0, capacity = 0;
+  for (const auto& [name, batch] : plan_batches(s, now)) {
+    const Machines::Lent& lent = *s.machines.find(name);
+    const size_t held = s.leases.texts_of(name);
+    const bool is_scoring = held == 0 && !s.leases.of(name).empty();
+    if (!lent.ready || !lent.reports_capacity() || is_scoring) continue;
+    running += std::min<size_t>({lent.running_texts, held, batch.capacity});
+    capacity += batch.capacity;
+  }
+  activity.set_running_texts(static_cast<uint32_t>(running));
+  activity.set_max_texts(static_cast<uint32_t>(capacity));
+}
+
+double TokenRate::update(Instant now, uint64_t tokens) {
+  constexpr Duration kMinWindow = seconds(2), kMaxWindow = seconds(10);
+  if (tokens == 0) samples_.clear();  // The time of loading the model does not count.
+  samples_.emplace_back(now, tokens);
+  while (samples_.size() > 2 && now - samples_.front().first > kMaxWindow) samples_.pop_front();
+  const auto& [since, before] = samples_.front();
+  if (now - since < kMinWindow) return 0;
+  return static_cast<double>(tokens - before) / to_seconds(now - since);
+}
+
+}  // namespace muster::roles::coordinator

@@ -1,0 +1,357 @@
+// Which machine gets which texts, from the first grant to the end of a job.
+#include <gmock/gmock.h>
+
+#include "roles/coordinator/results/activity.h"
+#include "roles/coordinator/scheduling/leasing.h"
+#include "roles/coordinator/settling.h"
+#include "roles/coordinator/state/situation_stage.h"
+#include "wire/bounds.h"
+#include "wire/records/no_keys.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+using Indices = std::vector<uint32_t>;
+
+class TextLeasingTest : public SituationStage {
+ protected:
+  explicit TextLeasingTest(const StageSetting& its = {.items = 2000, .max_tokens = 256})
+      : SituationStage(its) {
+    settling.begin(now, effects);
+  }
+
+  // Without `texts`, a worker of release 3.
+  void join(const std::string& machine, uint32_t texts, uint32_t engines = 1,
+            uint64_t cache_tokens = 0) {
+    ready({machine});
+    pb::Lend lend;
+    lend.add_loans()->set_machine(machine);
+    lend.mutable_loans(0)->set_gives_logprobs(true);
+    (void)machines.arrive(now, lend, effects);
+    pb::TextCapacity capacity;
+    capacity.set_texts(texts);
+    capacity.set_cache_tokens(cache_tokens);
+    machines.note_capacity(machine, capacity);
+    (void)machines.note_engines(machine, engines, "");
+  }
+  void report_running(const std::string& machine, uint32_t texts) {
+    pb::EngineLoad load;
+    load.set_running_texts(texts);
+    machines.note_load(machine, load);
+  }
+  void set_pace(const std::string& machine, Duration per_token) {
+    machines.note_text(machine, {.tokens = 100, .cost = 1, .time = 100 * per_token});
+  }
+
+  void grant() {
+    effects = {};
+    leasing.grant_all(now, situation(), effects);
+    for (const Send& send : effects.send) {
+      for (const pb::ItemRequests& item : send.envelope.grant().items())
+        terms[{send.envelope.to().machine(), item.item()}] = send.envelope.grant().terms();
+    }
+  }
+  // The machine's texts, or its checks, in the order of their grants.
+  [[nodiscard]] Indices held(const std::string& machine, bool checks = false) const {
+    Indices indices;
+    for (const Item* item : leased_texts(items, leases, machine)) {
+      if ((item->votes.size() > 0) == checks) indices.push_back(item->index());
+    }
+    return indices;
+  }
+  [[nodiscard]] Indices withdrawn_items() const {
+    Indices indices;
+    for (const Send& send : effects.send) {
+      for (const uint32_t item : send.envelope.withdraw().items()) indices.push_back(item);
+    }
+    return indices;
+  }
+  // Under its latest grant of the item.
+  void reply(const std::string& machine, uint32_t index) {
+    OpenedRecord opened{sha256(machine), machine, {}};
+    opened.record.set_epoch(key.epoch());
+    pb::Answer& answer = *opened.record.mutable_answer();
+    answer.set_item(index);
+    answer.set_request_digest(items[index].digest());
+    answer.set_numeric_class("A");
+    *answer.mutable_grant() = terms.at({machine, index});
+    pb::Response& response = *answer.add_responses();
+    response.add_token_ids(7);
+    response.add_logprobs(-1);
+    response.set_tokens(1);
+    response.set_ending(pb::ENDING_END_TOKEN);
+    ASSERT_TRUE(settling.take_answer(now, opened, machine.substr(0, 1), effects));
+  }
+  void reply_to_oldest(const std::string& machine, size_t count) {
+    const Indices texts = held(machine);
+    for (size_t i = 0; i < count; ++i) reply(machine, texts.at(i));
+  }
+  // Time passes while all machines report progress.
+  void work_for(Duration time) {
+    now += time;
+    for (const auto& [id, lease] : leases.all()) {
+      leases.note_delivered(id);
+      leases.renew(id, now + Lease::kWithoutProgress);
+    }
+  }
+
+  NoKeys keys;
+  Rng rng{1};
+  Journal journal{key, keys};
+  Leasing leasing{key, keys, items, leases, machines, rng};
+  Settling settling{key,
+                    setting.redundancy,
+                    false,
+                    {items, leases, machines, owners, standings, journal, leasing}};
+  std::map<std::pair<std::string, uint32_t>, pb::SignedRecord> terms;
+};
+
+TEST_F(TextLeasingTest, EachEngineGetsItsBatchAndAShortQueue) {
+  join("a1", 256);
+  join("b1", 16, 4);
+  grant();
+  EXPECT_EQ(held("a1").size(), 256U + 64);
+  EXPECT_EQ(held("b1").size(), 4U * (16 + 4));
+}
+
+TEST_F(TextLeasingTest, TheQueueIsRefilledOnceItIsHalfEmptyAndChecksJoinAtOnce) {
+  join("a1", 64);
+  join("b1", 64);
+  grant();
+  work_for(seconds(10));
+  reply_to_oldest("a1", 7);
+  grant();
+  EXPECT_EQ(held("a1").size(), 73U);
+  EXPECT_EQ(held("b1", true).size(), 7U);
+  EXPECT_EQ(held("b1").size(), 80U);
+  reply_to_oldest("a1", 1);
+  grant();
+  EXPECT_EQ(held("a1").size(), 80U);
+  EXPECT_TRUE(held("a1", true).empty());
+}
+
+TEST_F(TextLeasingTest, TextsThatEndQuicklyGetALongerQueue) {
+  join("a1", 64);
+  grant();
+  work_for(seconds(2));
+  reply_to_oldest("a1", 40);
+  grant();
+  EXPECT_EQ(held("a1").size(), 64U + 32);
+}
+
+TEST_F(TextLeasingTest, TheCacheLimitsABatchUntilTheEngineRunsMore) {
+  join("a1", 256, 1, uint64_t{20} * (256 + 100 / 4));
+  grant();
+  EXPECT_EQ(held("a1").size(), 20U + 5);
+  report_running("a1", 24);
+  grant();
+  EXPECT_EQ(held("a1").size(), 24U + 6);
+  pb::Activity activity;
+  add_engine_load(situation(), now, activity);
+  EXPECT_EQ(activity.running_texts(), 24U);
+  EXPECT_EQ(activity.max_texts(), 24U);
+}
+
+TEST_F(TextLeasingTest, AWorkerOfRelease3GetsNoLeaseThatItWouldLeaveWaiting) {
+  join("a1", 0);
+  join("b1", 64);
+  measure("a1", 1 << 20);
+  grant();
+  reply_to_oldest("b1", 1);
+  grant();
+  EXPECT_EQ(leases.of("a1").size(), 2U);
+  EXPECT_TRUE(held("a1", true).empty());
+}
+
+TEST_F(TextLeasingTest, AfterAFailureOneTextIsTriedAndThenHalfTheBatch) {
+  join("a1", 256);
+  machines.limit_batch("a1", 320);
+  machines.back_off(now, "a1");
+  now += seconds(10);
+  grant();
+  ASSERT_EQ(held("a1").size(), 1U);
+  reply_to_oldest("a1", 1);
+  grant();
+  EXPECT_EQ(held("a1").size(), 160U);
+}
+
+TEST_F(TextLeasingTest, ALeaseLastsWhileItsMachineAnswersOtherTexts) {
+  join("a1", 1);
+  grant();
+  work_for(seconds(1000));
+  reply_to_oldest("a1", 1);
+  work_for(seconds(4 * 256 - 1));
+  EXPECT_TRUE(leasing.expire(now, effects).empty());
+  work_for(seconds(1));
+  EXPECT_EQ(leasing.expire(now, effects).size(), 1U);
+}
+
+class LongPromptsTest : public TextLeasingTest {
+ protected:
+  LongPromptsTest() : TextLeasingTest({.items = 60, .bytes = 200'000, .max_tokens = 256}) {}
+};
+
+TEST_F(LongPromptsTest, FourMiBAreSentBeforeTheWorkerConfirmsThem) {
+  join("a1", 256);
+  grant();
+  EXPECT_EQ(held("a1").size(), 21U);
+  work_for(seconds(1));
+  grant();
+  EXPECT_EQ(held("a1").size(), 42U);
+}
+
+class FewTextsTest : public TextLeasingTest {
+ protected:
+  explicit FewTextsTest(size_t redundancy = 2)
+      : TextLeasingTest({.redundancy = redundancy, .items = 100, .max_tokens = 256}) {}
+
+  // a1 has all texts and would need 256 s for the longest. b1 is four times as fast.
+  void hold_all_slowly() {
+    join("a1", 256);
+    set_pace("a1", seconds(1));
+    grant();
+    join("b1", 256);
+    set_pace("b1", milliseconds(250));
+  }
+};
+
+TEST_F(FewTextsTest, AHugeClaimGainsNoLargerShare) {
+  join("a1", UINT32_MAX);
+  join("b1", 64);
+  grant();
+  EXPECT_EQ(held("a1").size(), 50U);
+  EXPECT_EQ(held("b1").size(), 50U);
+}
+
+TEST_F(FewTextsTest, SharesFollowSpeedUpToEachCapacity) {
+  for (const char* machine : {"a1", "b1"}) join(machine, 256);
+  join("c1", 10);
+  set_pace("a1", seconds(1));
+  set_pace("b1", milliseconds(800));
+  set_pace("c1", milliseconds(1));
+  grant();
+  EXPECT_EQ(held("a1").size(), 40U);
+  EXPECT_EQ(held("b1").size(), 50U);
+  EXPECT_EQ(held("c1").size(), 10U);
+}
+
+TEST_F(FewTextsTest, AMachineThatIsLoadingKeepsItsShare) {
+  join("a1", 256);
+  arrive({"b1"});
+  grant();
+  EXPECT_EQ(held("a1").size(), 50U);
+}
+
+TEST_F(FewTextsTest, WaitingTextsMoveAndTheirLateAnswersAreIgnored) {
+  join("a1", 80);
+  grant();
+  const Indices before = held("a1");
+  ASSERT_EQ(before.size(), 100U);
+  join("b1", 80);
+  grant();
+  const Indices moved = held("b1");
+  EXPECT_EQ(moved.size(), 20U);
+  EXPECT_EQ(held("a1").size(), 80U);
+  EXPECT_THAT(withdrawn_items(), testing::UnorderedElementsAreArray(moved));
+  EXPECT_THAT(moved, testing::IsSubsetOf(before.begin() + kMostLeaseItems, before.end()));
+  reply("a1", moved[0]);
+  EXPECT_EQ(items[moved[0]].votes.size(), 0U);
+}
+
+TEST_F(FewTextsTest, OnlyAProvenMachineCopiesAYoungLease) {
+  hold_all_slowly();
+  grant();
+  EXPECT_TRUE(held("b1").empty());
+  trust("b1");
+  work_for(seconds(1));
+  grant();
+  ASSERT_EQ(held("b1").size(), 100U);
+  const uint32_t text = held("b1")[0];
+  reply("b1", text);
+  EXPECT_EQ(withdrawn_items(), Indices{text});
+  grant();
+  EXPECT_EQ(held("a1", true), Indices{text});
+  EXPECT_EQ(held("a1").size(), 99U);
+}
+
+TEST_F(FewTextsTest, ATextThatWillEndSoonIsNotCopiedUntilItsMachineIsOverdue) {
+  hold_all_slowly();
+  work_for(seconds(200));
+  grant();
+  EXPECT_TRUE(held("b1").empty());
+  work_for(seconds(184));
+  grant();
+  EXPECT_EQ(held("b1").size(), 100U);
+}
+
+TEST_F(FewTextsTest, OnlyAnIdleMachineCopiesACheckAndNotAtOnce) {
+  join("a1", 256);
+  grant();
+  join("b1", 256);
+  reply_to_oldest("a1", 100);
+  grant();
+  ASSERT_EQ(held("b1", true).size(), 100U);
+  join("c1", 256);
+  trust("c1");
+  work_for(seconds(29));
+  grant();
+  EXPECT_TRUE(leases.of("c1").empty());
+  work_for(seconds(20));
+  grant();
+  EXPECT_EQ(held("c1", true).size(), 100U);
+  EXPECT_TRUE(leases.of("a1").empty());
+}
+
+class OneVoteTextsTest : public FewTextsTest {
+ protected:
+  OneVoteTextsTest() : FewTextsTest(1) {}
+};
+
+TEST_F(OneVoteTextsTest, AFasterMachineCopiesAtOnceAndAThirdDoesNot) {
+  hold_all_slowly();
+  grant();
+  EXPECT_EQ(held("b1").size(), 100U);
+  join("c1", 256);
+  set_pace("c1", milliseconds(250));
+  grant();
+  EXPECT_TRUE(held("c1").empty());
+}
+
+class SamplesTest : public TextLeasingTest {
+ protected:
+  SamplesTest() : TextLeasingTest({.items = 24, .max_tokens = 256, .prefixes = 1, .samples = 8}) {}
+};
+
+TEST_F(SamplesTest, TheSamplesOfADocumentStayTogether) {
+  for (const char* machine : {"a1", "b1", "c1", "d1", "e1", "f1"}) join(machine, 64);
+  grant();
+  for (const auto& [id, lease] : leases.all()) {
+    ASSERT_EQ(lease.items.size(), 8U);
+    EXPECT_EQ(lease.items.front() / 8, lease.items.back() / 8);
+  }
+  EXPECT_EQ(leases.texts(), 24U);
+}
+
+TEST(TokenRate, CoversTheLastTenSecondsWithoutTheLoad) {
+  TokenRate rate;
+  const auto at = [&](int second, uint64_t tokens) {
+    return rate.update(Instant() + seconds(second), tokens);
+  };
+  EXPECT_EQ(at(0, 0), 0);
+  EXPECT_EQ(at(5, 0), 0);
+  EXPECT_EQ(at(6, 100), 0);
+  EXPECT_EQ(at(10, 500), 100);
+  EXPECT_EQ(at(20, 700), 20);
+}
+
+TEST(BatchLimit, GrowsMoreSlowlyAfterEachFailure) {
+  BatchLimit limit;
+  for (const size_t expected : {32 + 8, 20 + 4, 12 + 2}) {
+    limit.on_failure(64);
+    for (int answer = 0; answer < 16; ++answer) limit.on_answer();
+    EXPECT_EQ(limit.texts(), expected);
+  }
+}
+
+}  // namespace
+}  // namespace muster::roles::coordinator
