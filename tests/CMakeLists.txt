@@ -13,6 +13,7 @@ elseif(MUSTER_WHOLE)
   add_test(NAME sim.retiring_store COMMAND sim_seeds 592951249 1)
   add_test(NAME sim.failed_item_with_all_classes COMMAND sim_seeds 346 1)
   # Rates of wrong answers in pools with liars, and how soon a server of 10,000 notices who is lost.
+  add_test(NAME sim.batches COMMAND sim_seeds 1 1 batches)
   add_test(NAME sim.liars COMMAND muster sim --liars 5000)
   add_test(NAME sim.detection COMMAND muster sim --nodes 10000)
   add_test(NAME sim.scaling COMMAND muster sim --scale 200)

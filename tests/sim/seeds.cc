@@ -4,10 +4,12 @@
 //                                   "anything": what the seeds draw
 //   sim_seeds FIRST ITEMS liars     the rates of wrong answers, as muster sim --liars
 //   sim_seeds FIRST NODES nodes     what a large pool costs, as muster sim --nodes
+//   sim_seeds FIRST COUNT batches   pools that generate in large batches
 #include <cstdio>
 #include <cstdlib>
 #include <string>
 
+#include "sim/batches.h"
 #include "sim/campaign.h"
 #include "sim/detection.h"
 #include "sim/liars.h"
@@ -19,6 +21,7 @@ int main(int argc, char** argv) {
   const uint64_t first = std::strtoull(argv[1], nullptr, 10);
   const uint64_t count = std::strtoull(argv[2], nullptr, 10);
   if (only == "liars") return muster::sim::print_liars(count, first);
+  if (only == "batches") return muster::sim::print_batches(first, count);
   if (only == "nodes") {
     return muster::sim::print_detection({.nodes = static_cast<int>(count), .seed = first});
   }
