@@ -2,6 +2,7 @@
 
 Efficiency is the shortest possible time for two votes on all working machines, divided by the time of `muster run`.
 Dask gets two independent tasks per item on a running cluster. It compares and stores nothing.
+The jobs that generate text are in bench/batches/cases.py.
 """
 
 import argparse
@@ -18,6 +19,8 @@ from tests.support.processes import Pool, free_port
 from tests.support.programs import BIN, DATASETS, NEOX
 from tests.support.sleeping import FAILS, HANGS, SleepingPool
 from tests.support.status import metrics
+
+from .batches import cases as batches
 
 FAST, NORMAL, SLOW = 0.025, 0.1, 0.4  # Seconds per item.
 VOTES = 2
@@ -120,7 +123,7 @@ def plot(efficiencies: dict[str, tuple[float, float]], path: str) -> None:
 
 
 def main() -> None:
-    names = [*CASES, "simulated", "prefixes"]
+    names = [*CASES, *batches.CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--cases", type=lambda text: text.split(","), default=names, help=", ".join(names))
     parser.add_argument("--seconds", type=float, default=20, help="the work per machine")
@@ -135,7 +138,8 @@ def main() -> None:
         parser.error("--plot needs Dask and the cases " + ", ".join(PLOTTED))
 
     efficiencies = {}
-    print(f"{'Pool':12} {'Items':>6} {'Time':>8} {'Efficiency':>10} {'Dask':>6}  Speed against its fastest machine")
+    if CASES.keys() & args.cases:
+        print(f"{'Pool':12} {'Items':>6} {'Time':>8} {'Efficiency':>10} {'Dask':>6}  Speed against its fastest machine")
     for name in filter(CASES.get, args.cases):
         case = CASES[name]
         items = case.items(args.seconds)
@@ -144,6 +148,8 @@ def main() -> None:
         ours, theirs = efficiencies[name] = args.seconds / took, args.seconds / peer if peer else math.nan
         shown, speed = f"{theirs:.1%}" if peer else "-", items * min(case.machines) / took
         print(f"{name:12} {items:6} {took:6.1f} s {ours:10.1%} {shown:>6}  {speed:.1f}", flush=True)
+    if generating := [name for name in args.cases if name in batches.CASES]:
+        batches.print_cases(generating, args.bin)
     if "simulated" in args.cases:
         # Exit code 1 is the simulator's verdict on the efficiency, which the test sim.scaling checks.
         if subprocess.call([os.path.join(args.bin, "muster"), "sim", "--scale", "1000"]) not in (0, 1):

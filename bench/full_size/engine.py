@@ -63,7 +63,7 @@ def main() -> None:
             settings = json.loads((folder / "settings.json").read_text())
             if message["type"] == "load":
                 log.write("loads 1\n")
-                send(_READY | {"id": message["id"], "kinds": ["loglikelihood", "generate"]})
+                send(_READY | {"id": message["id"], "kinds": ["loglikelihood", "generate"], "max_texts": 256})
             for item in message.get("items", []):
                 reply = answer(item["requests"], settings)
                 for result in reply.get("results", []):
