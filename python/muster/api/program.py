@@ -99,6 +99,8 @@ class Output(Listener):
         if self._quiet or self.progress is None or time.monotonic() < self._next_progress:
             return
         reason = self.progress["reason"]
+        if not reason and (rate := self.progress.get("tokens_per_second")):
+            reason = f"{rate:.0f} tokens/s"
         self._show("{settled} of {total} items settled".format(**self.progress) + (reason and f"; {reason}"))
         self._next_progress = time.monotonic() + _PROGRESS_SECONDS
         self.progress = None

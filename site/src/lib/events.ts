@@ -4,13 +4,13 @@ import type { Schemas } from './api.ts';
 import { with_changes } from './marks.ts';
 import { run_word } from './words.ts';
 
-type Shared = Pick<Schemas['Job'], 'job' | 'run' | 'state' | 'reason' | 'settled' | 'total' | 'items_per_s' | 'seconds_left' | 'ended_at_ms'>;
+type Shared = Pick<Schemas['Job'], 'job' | 'run' | 'state' | 'reason' | 'settled' | 'total' | 'items_per_s' | 'seconds_left' | 'ended_at_ms' | 'activity'>;
 
 export function with_event<T extends Shared>(job: T, event: Schemas['JobEvent']): T {
   if (job.job !== event.job || job.run !== event.run) return job;
-  const { state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, machines_at_work } = event;
+  const { state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, machines_at_work } = event;
   const rest = 'machines_at_work' in job ? { machines_at_work } : {};
-  return { ...job, state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, ...rest };
+  return { ...job, state, reason, settled, total, items_per_s, seconds_left, ended_at_ms, activity, ...rest };
 }
 
 export function with_job_event<T extends { items: Schemas['Job'][] }>(page: T, event: Schemas['JobEvent']): T {

@@ -18,6 +18,7 @@
   import SweepLink from '../parts/scores/SweepLink.svelte';
   import Timeline from '../parts/jobs/Timeline.svelte';
   import When from '../parts/display/When.svelte';
+  import { activity_words } from '../lib/activity.ts';
   import { with_options } from '../lib/model_options.ts';
   import { session } from '../lib/session.svelte.ts';
   import { GET, POST, answer, type Schemas } from '../lib/api.ts';
@@ -152,6 +153,7 @@
         <p class="row small-text second">
           <span><a href="#machines" onclick={() => (wants_machines = true)}>{counted(data.machines_at_work, 'machine')}</a> working</span>
           {#if data.items_per_s}<span>{rate(data.items_per_s)} items/s</span>{/if}
+          {#each activity_words(data.activity) as words, i (i)}<span>{words}</span>{/each}
           {#if is_scored}<span>{data.partial ? `${count(data.partial.scored_tasks)} of ${counted(data.tasks.length, 'task')} scored` : 'A task’s scores appear when all its items are settled.'}</span>{/if}
         </p>
       {:else if data.state === 'waiting'}

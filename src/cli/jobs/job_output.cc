@@ -11,6 +11,7 @@
 #include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "results/samples_file.h"
+#include "wire/job_phase.h"
 #include "wire/job_state.h"
 
 namespace muster::cli {
@@ -106,6 +107,10 @@ Json progress_line(const pb::JobRow& row) {
           {"settled", row.settled_items()},
           {"total", row.total_items()},
           {"machines", row.activity().machines()},
+          {"phase", wire::phase_name(row)},
+          {"tokens_per_second", row.activity().tokens_per_second()},
+          {"running_texts", row.activity().running_texts()},
+          {"max_texts", row.activity().max_texts()},
           {"limit", row.activity().limit()},
           {"reason", row.reason()}};
 }

@@ -6,6 +6,7 @@
 
 #include "base/cause.h"
 #include "cli/local/local_run.h"
+#include "cli/output/progress.h"
 #include "client/job_pages.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -90,6 +91,7 @@ Status submit_job(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest 
     cache->say = pool.on_news;
     MUSTER_TRY_STATUS(client::obtain_model(pinned, *cache));
   }
+  if (wire::route_of(pinned).uses_lm_eval) show_step("preparing the tasks with lm-eval");
   if (!plan.files.empty()) return submit_files(pool, plan, pinned, submit);
   std::string reason = reason_to_build_here(plan);
   if (reason.empty()) {

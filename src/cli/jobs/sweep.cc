@@ -15,6 +15,7 @@
 #include "results/summary.h"
 #include "wire/failure.h"
 #include "wire/job_state.h"
+#include "wire/route.h"
 
 namespace muster::cli {
 namespace {
@@ -96,6 +97,10 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     pb::Activity& activity = *sum.mutable_activity();
     activity.set_machines(activity.machines() + job.row.activity().machines());
     activity.set_open_tokens(activity.open_tokens() + job.row.activity().open_tokens());
+    activity.set_tokens_per_second(activity.tokens_per_second() +
+                                   job.row.activity().tokens_per_second());
+    activity.set_running_texts(activity.running_texts() + job.row.activity().running_texts());
+    activity.set_max_texts(activity.max_texts() + job.row.activity().max_texts());
     activity.set_items_done(activity.items_done() + (is_done ? static_cast<double>(total)
                                                              : job.row.activity().items_done()));
     if (activity.limit().empty()) activity.set_limit(job.row.activity().limit());
@@ -107,6 +112,8 @@ pb::JobRow combined_progress(const std::vector<SweepJob>& jobs) {
     sum.set_coordinator(job.row.coordinator());
   }
   if (!all_wait) sum.clear_reason();
+  if (sum.total_items() == 0)
+    sum.mutable_activity()->set_phase(jobs.front().row.activity().phase());
   return sum;
 }
 
@@ -219,6 +226,8 @@ void Sweep::on_error(SweepJob& job, const Error& error) {
 // An error fails a job that was done.
 Status Sweep::score_locally(SweepJob& job) {
   if (!output_.scorer) return {};
+  if (wire::route_of(job.row).scored_by == wire::ScoredBy::kClient)
+    show_step("computing the scores with lm-eval");
   auto scored = client::score_local_tasks(pool_, *output_.scorer, job.row);
   if (scored) {
     job.row = std::move(scored->row);

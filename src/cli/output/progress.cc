@@ -3,10 +3,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdio>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/printable.h"
 #include "cli/output/terminal.h"
@@ -42,6 +44,31 @@ std::string waiting_words(const std::string& reason) {
   return words.empty() || words.starts_with("waiting") ? words : "waiting: " + words;
 }
 
+// What the job is doing if no machine computes for that reason; otherwise empty.
+std::string phase_words(const pb::JobRow& row) {
+  if (row.activity().phase() == pb::Activity::SCORING) return "computing the scores";
+  return row.activity().phase() == pb::Activity::BUILDING ? "building the requests" : "";
+}
+
+// "1250 tokens/s, batches 98% full", or as much of that as is known.
+std::vector<std::string> generation_words(const pb::Activity& activity) {
+  std::vector<std::string> words;
+  if (const double rate = activity.tokens_per_second(); rate > 0) {
+    std::array<char, 48> text{};
+    std::snprintf(text.data(), text.size(), "%.*f tokens/s", rate < 10 ? 1 : 0, rate);
+    words.emplace_back(text.data());
+  } else if (activity.open_tokens() > 0) {
+    words.push_back(std::to_string(activity.open_tokens()) + " tokens in open texts");
+  }
+  if (activity.running_texts() > 0 && activity.max_texts() > 0) {
+    const double part = std::min(1.0, 1.0 * activity.running_texts() / activity.max_texts());
+    words.push_back("batches " + std::to_string(std::lround(100 * part)) + "% full");
+  }
+  return words;
+}
+
+bool is_terminal() { return ::isatty(STDERR_FILENO) == 1 && !is_plain_terminal(); }
+
 // A line that wraps could not be drawn over.
 std::string fitting(const std::string& text, size_t columns) {
   return cut_to_columns(printable(text, kMostWords), columns - 1);
@@ -49,40 +76,48 @@ std::string fitting(const std::string& text, size_t columns) {
 
 }  // namespace
 
-ProgressView::ProgressView() : terminal_(::isatty(STDERR_FILENO) == 1 && !is_plain_terminal()) {}
+ProgressView::ProgressView() : terminal_(is_terminal()) {}
 
 std::string ProgressView::rate(const pb::JobRow& row) const {
+  const pb::Activity& activity = row.activity();
+  // A waiting job has no rate.
+  if (activity.machines() == 0 && !(row.reason().empty() && phase_words(row).empty())) return "";
+  std::vector<std::string> words = generation_words(activity);
+  if (activity.machines() > 0) words.insert(words.begin(), machines_text(activity.machines()));
   const std::chrono::duration<double> passed = shown_at_ - first_at_;
   const double done = items_done(row) - first_done_;
-  const uint32_t working = row.activity().machines();
-  std::string machines = working == 0 ? "" : "  " + machines_text(working);
-  if (working == 0 && !row.reason().empty()) return "";  // A waiting job has no rate.
-  if (const uint64_t tokens = row.activity().open_tokens(); tokens > 0) {
-    machines += (machines.empty() ? "  " : ", ") + std::to_string(tokens) + " tokens in open texts";
-    if (row.settled_items() == 0) return machines;  // Their lengths are unknown.
+  const bool has_only_open_texts = activity.open_tokens() > 0 && row.settled_items() == 0;
+  if (first_done_ >= 0 && done > 0 && passed.count() >= kMinRateSeconds && !has_only_open_texts) {
+    const double per_second = done / passed.count();
+    std::array<char, 48> text{};
+    std::snprintf(text.data(), text.size(), "%.2f items/s", per_second);
+    if (activity.tokens_per_second() <= 0) words.emplace_back(text.data());
+    const double left = static_cast<double>(row.total_items()) - items_done(row);
+    words.push_back("about " + duration_text(left / per_second) + " left");
   }
-  if (first_done_ < 0 || done <= 0 || passed.count() < kMinRateSeconds) return machines;
-  const double per_second = done / passed.count();
-  char text[96];
-  const double left = static_cast<double>(row.total_items()) - items_done(row);
-  std::snprintf(text, sizeof text, "%.2f items/s, about %s left", per_second,
-                duration_text(left / per_second).c_str());
-  return machines + (machines.empty() ? "  " : ", ") + text;
+  std::string line;
+  for (const std::string& word : words) line.append(line.empty() ? "  " : ", ").append(word);
+  return line;
 }
 
-std::string ProgressView::bar(const pb::JobRow& row) const {
+// The bar shrinks to leave room for the figures.
+std::string ProgressView::bar(const pb::JobRow& row, size_t columns) const {
+  constexpr int64_t kMinBarWidth = 4, kFrameWidth = 4;
   const int64_t total = std::max<int64_t>(1, row.total_items());
   const int64_t settled = std::clamp<int64_t>(row.settled_items(), 0, total);
-  const auto filled =
-      static_cast<int64_t>(kBarWidth * static_cast<double>(settled) / static_cast<double>(total));
+  const std::string figures =
+      std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items()) + rate(row);
+  const int64_t room = static_cast<int64_t>(columns) - std::ssize(prefix_ + figures) - kFrameWidth;
+  const int64_t width = std::clamp(room, kMinBarWidth, kBarWidth);
+  const int64_t filled = width * settled / total;
   return "[" + std::string(static_cast<size_t>(filled), '#') +
-         std::string(static_cast<size_t>(kBarWidth - filled), '.') + "] " +
-         std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items()) + rate(row);
+         std::string(static_cast<size_t>(width - filled), '.') + "] " + figures;
 }
 
 // Every new job has the cause kNoCoordinator until a coordinator first reports on it. It is true
 // only if the job is still unassigned at the next update.
 std::string ProgressView::reason_of(const pb::JobRow& row) {
+  if (row.reason().empty()) return phase_words(row);
   if (wire::waiting_cause(row) != Cause::kNoCoordinator) return waiting_words(row.reason());
   const bool is_unassigned = row.coordinator().empty();
   return std::exchange(was_unassigned_, is_unassigned) && is_unassigned ? row.reason() : "";
@@ -101,16 +136,21 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
   const std::string reason = countdown.empty() ? reason_of(row) : countdown;
   const std::string behind = reason.empty() ? "" : "  ";
   const size_t columns = terminal_ ? terminal_columns() : 0;
+  const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (columns >= kLeastColumns) {
-    const std::string line = countdown.empty() ? bar(row) + behind + reason : countdown;
+    const std::string line = !countdown.empty() ? countdown
+                             : is_built         ? bar(row, columns) + behind + reason
+                             : reason.empty()   ? "starting the job"
+                                                : reason;
     std::fprintf(stderr, "\r\033[K%s", fitting(prefix_ + line, columns).c_str());
     std::fflush(stderr);
     drawn_ = true;
     return;
   }
-  const bool moved = items_done(row) != last_done_ || row.activity().open_tokens() != last_tokens_;
+  const bool moved = items_done(row) != last_done_ ||
+                     row.activity().open_tokens() != last_tokens_ ||
+                     row.activity().tokens_per_second() != last_token_rate_;
   const bool due = (moved && now - last_line_ > kLineEvery) || reason != last_reason_;
-  const bool is_built = row.total_items() > 0;  // Before that there may be a reason to wait, too.
   if (!due || (!is_built && reason.empty())) return;
   const std::string items = prefix_ + std::to_string(row.settled_items()) + " of " +
                             std::to_string(row.total_items()) + " items settled" + rate(row) +
@@ -118,6 +158,7 @@ void ProgressView::show(const pb::JobRow& row, std::chrono::steady_clock::time_p
   std::fprintf(stderr, "%s%s\n", is_built ? items.c_str() : "", reason.c_str());
   last_done_ = items_done(row);
   last_tokens_ = row.activity().open_tokens();
+  last_token_rate_ = row.activity().tokens_per_second();
   last_line_ = now;
   last_reason_ = reason;
 }
@@ -130,6 +171,10 @@ void ProgressView::say(const std::string& text) {
 void ProgressView::clear() {
   if (drawn_) std::fprintf(stderr, "\r\033[K");
   drawn_ = false;
+}
+
+void show_step(const std::string& step) {
+  if (is_terminal()) std::fprintf(stderr, "\r\033[K%s\n", step.c_str());
 }
 
 std::string summary_line(const pb::JobRow& row, const std::string& page) {

@@ -26,18 +26,21 @@ class ProgressView {
 
  private:
   std::string reason_of(const pb::JobRow& row);
-  [[nodiscard]] std::string bar(const pb::JobRow& row) const;
+  [[nodiscard]] std::string bar(const pb::JobRow& row, size_t columns) const;
   [[nodiscard]] std::string rate(const pb::JobRow& row) const;
 
   bool terminal_;
   bool drawn_ = false, was_unassigned_ = false;
   uint64_t last_tokens_ = 0;
-  double first_done_ = -1, last_done_ = -1;
+  double first_done_ = -1, last_done_ = -1, last_token_rate_ = 0;
   std::chrono::steady_clock::time_point first_at_{}, last_line_{}, shown_at_{};
   std::string last_reason_, prefix_;
   std::set<std::string> shown_limits_;
   QuorumCountdown countdown_;
 };
+
+// Names a slow step of the command itself. It prints nothing unless stderr is a terminal.
+void show_step(const std::string& step);
 
 // "finished in 42 s on 4 machines", followed by `page` unless that is empty.
 std::string summary_line(const pb::JobRow& row, const std::string& page);

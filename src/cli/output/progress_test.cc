@@ -93,5 +93,35 @@ TEST(Progress, CountsFirstVotesAndShowsTheMachinesAndEachLimitOnce) {
             "0 of 100 items settled  waiting: no machine\n");
 }
 
+TEST(Progress, ShowsThePhaseAndTheEnginesWhileNoItemSettles) {
+  testing::internal::CaptureStderr();
+  ProgressView view;
+  pb::JobRow row;
+  pb::Activity& activity = *row.mutable_activity();
+  const auto show = [&](int second) {
+    view.show(row, std::chrono::steady_clock::time_point(std::chrono::seconds(second)));
+  };
+  activity.set_phase(pb::Activity::BUILDING);
+  show(10);
+  row.set_total_items(12);
+  activity.set_phase(pb::Activity::COMPUTING);
+  activity.set_machines(1);
+  activity.set_running_texts(12);
+  activity.set_max_texts(16);
+  for (const int second : {20, 30}) {
+    activity.set_tokens_per_second(second * 10.01);
+    show(second);
+  }
+  activity.Clear();
+  activity.set_phase(pb::Activity::SCORING);
+  row.set_settled_items(12);
+  show(31);
+  EXPECT_EQ(testing::internal::GetCapturedStderr(),
+            "building the requests\n"
+            "0 of 12 items settled  1 machine, 200 tokens/s, batches 75% full\n"
+            "0 of 12 items settled  1 machine, 300 tokens/s, batches 75% full\n"
+            "12 of 12 items settled  computing the scores\n");
+}
+
 }  // namespace
 }  // namespace muster::cli

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "eval/tasks/task.h"
+#include "wire/job_phase.h"
 #include "wire/job_state.h"
 
 namespace muster::io {
@@ -60,12 +61,13 @@ class Page {
     add("coordinator", "coordinator");
     families_.push_back(std::move(family));
   }
-  void add_jobs() {
-    MetricFamily family{"muster_jobs", "Jobs that have not ended.", MetricType::Gauge, {}};
-    for (const std::string state : {"assigned", "waiting"}) {
-      const auto found = reading_.roles.gauges.jobs.find(state);
-      const auto value = found == reading_.roles.gauges.jobs.end() ? 0 : found->second;
-      family.metric.push_back(number(family.type, static_cast<double>(value), {{"state", state}}));
+  void add_gauges(const char* name, const char* help, const std::map<std::string, uint64_t>& values,
+                  const char* label, const std::vector<std::string>& kinds) {
+    MetricFamily family{name, help, MetricType::Gauge, {}};
+    for (const std::string& kind : kinds) {
+      const auto found = values.find(kind);
+      const auto value = found == values.end() ? 0 : found->second;
+      family.metric.push_back(number(family.type, static_cast<double>(value), {{label, kind}}));
     }
     families_.push_back(std::move(family));
   }
@@ -104,7 +106,18 @@ std::vector<std::string> task_names() {
 void add_server(Page& page, const Reading& reading) {
   const Reading::Refused refused = reading.refused.value_or(Reading::Refused());
   page.add_machines();
-  page.add_jobs();
+  const roles::Gauges& gauges = reading.roles.gauges;
+  page.add_gauges("muster_jobs", "Jobs that have not ended.", gauges.jobs, "state",
+                  {"assigned", "waiting"});
+  page.add_gauges("muster_job_phases", "Assigned jobs, by what they are doing.", gauges.job_phases,
+                  "phase", {wire::kPhaseNames.begin() + 1, wire::kPhaseNames.end()});
+  page.add(MetricType::Gauge, "muster_pool_tokens_per_second",
+           "Tokens that all jobs generate per second.", gauges.pool_tokens_per_second);
+  page.add(MetricType::Gauge, "muster_pool_running_texts",
+           "Texts in the batches of all engines that generate.",
+           static_cast<double>(gauges.pool_running_texts));
+  page.add(MetricType::Gauge, "muster_pool_max_texts", "Texts that those batches can hold.",
+           static_cast<double>(gauges.pool_max_texts));
   page.add(MetricType::Gauge, "muster_wanted_workers",
            "Workers that the running jobs could keep busy.",
            static_cast<double>(reading.roles.gauges.wanted_workers));
@@ -131,6 +144,21 @@ void add_coordinator(Page& page) {
                  Count::What::kVoteDisagreed);
 }
 
+void add_worker(Page& page, const Reading& reading) {
+  const roles::Gauges& gauges = reading.roles.gauges;
+  page.add(MetricType::Counter, "muster_computed_tokens_total",
+           "Tokens that the native engine computed instead of finding them in its KV cache.",
+           static_cast<double>(reading.computed_tokens));
+  page.add(MetricType::Counter, "muster_generated_tokens_total",
+           "Tokens that this worker's engines generated.",
+           static_cast<double>(gauges.generated_tokens));
+  page.add(MetricType::Gauge, "muster_running_texts",
+           "Texts in the batches of this worker's engines.",
+           static_cast<double>(gauges.running_texts));
+  page.add(MetricType::Gauge, "muster_max_texts", "Texts that those batches can hold.",
+           static_cast<double>(gauges.max_texts));
+}
+
 void add_mailer(Page& page) {
   page.add_counts("muster_mails_total", "Email delivery attempts, by outcome.",
                   Count::What::kMailSent, "outcome", {"accepted", "refused", "not_now", "away"});
@@ -150,11 +178,7 @@ std::string metrics_text(const Reading& reading, int64_t started_unix_s) {
   if (has(pb::ROLE_SERVER)) add_server(page, reading);
   if (has(pb::ROLE_COORDINATOR)) add_coordinator(page);
   if (has(pb::ROLE_MAILER)) add_mailer(page);
-  if (has(pb::ROLE_WORKER)) {
-    page.add(MetricType::Counter, "muster_computed_tokens_total",
-             "Tokens that the native engine computed instead of finding them in its KV cache.",
-             static_cast<double>(reading.computed_tokens));
-  }
+  if (has(pb::ROLE_WORKER)) add_worker(page, reading);
   if (has(pb::ROLE_COORDINATOR) || has(pb::ROLE_WORKER)) {
     page.add_durations(
         "muster_ack_duration_seconds",

@@ -37,6 +37,8 @@ TEST(Metrics, OfAServer) {
   reading.roles.counts = {{{Count::What::kJobEnded, "failed"}, 4},
                           {{Count::What::kCommitOutcome, "unknown"}, 5}};
   reading.refused = {6, 7};
+  reading.roles.gauges.job_phases = {{"loading", 8}};
+  reading.roles.gauges.pool_tokens_per_second = 9.5;
   const auto lines = lines_of(reading);
   for (const char* line :
        {"muster_build_info{version=\"" MUSTER_VERSION "\"} 1",
@@ -49,7 +51,8 @@ TEST(Metrics, OfAServer) {
         "# TYPE muster_database_commits_total counter",
         "muster_database_commits_total{outcome=\"unknown\"} 5",
         "muster_database_commits_total{outcome=\"done\"} 0", "muster_connections_refused_total 6",
-        "muster_messages_refused_total 7"}) {
+        "muster_messages_refused_total 7", "muster_job_phases{phase=\"loading\"} 8",
+        "muster_job_phases{phase=\"scoring\"} 0", "muster_pool_tokens_per_second 9.5"}) {
     EXPECT_THAT(lines, Contains(line));
   }
   EXPECT_THAT(lines, Not(Contains(StartsWith("muster_lease")))) << "it counts none";

@@ -10,6 +10,7 @@
 #include "roles/server/lending/demand.h"
 #include "roles/server/lending/trust.h"
 #include "roles/server/state/leaving.h"
+#include "wire/job_phase.h"
 #include "wire/model/capabilities.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
@@ -191,7 +192,12 @@ void count_all(const Situation& pool, Gauges& gauges) {
     ++gauges.machines[{role, state_in_short(pool, machine, node)}];
   }
   for (const std::string& id : pool.jobs.live()) {
-    ++gauges.jobs[pool.jobs.at(id).row.coordinator().empty() ? "waiting" : "assigned"];
+    const pb::JobRow& row = pool.jobs.at(id).row;
+    ++gauges.jobs[row.coordinator().empty() ? "waiting" : "assigned"];
+    ++gauges.job_phases[std::string(wire::phase_name(row))];
+    gauges.pool_tokens_per_second += row.activity().tokens_per_second();
+    gauges.pool_running_texts += row.activity().running_texts();
+    gauges.pool_max_texts += row.activity().max_texts();
   }
 }
 

@@ -11,6 +11,7 @@
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
 #include "wire/job_options.h"
+#include "wire/job_phase.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
@@ -42,6 +43,14 @@ Json seconds_left(const JobNow& job) {
                         settled * kShareToJudgeBy >= total;
   if (!is_known) return nullptr;
   return static_cast<double>(total - settled) / job.items_per_s;
+}
+
+void add_activity(const pb::JobRow& row, Json& json) {
+  if (is_over(row) || wire::phase_name(row).empty()) return;
+  json["activity"] = {{"phase", wire::phase_name(row)},
+                      {"tokens_per_s", row.activity().tokens_per_second()},
+                      {"running_texts", row.activity().running_texts()},
+                      {"max_texts", row.activity().max_texts()}};
 }
 
 Json total_of(const pb::JobRow& row) {
@@ -379,6 +388,7 @@ Json job_json(const JobNow& job) {
             {"by", nullptr},
             {"mine", false},
             {"scores", main_scores_json(row)}};
+  add_activity(row, json);
   if (request.is_private()) json["private"] = true;
   if (const Json settings = results::public_settings(request); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
@@ -478,6 +488,7 @@ Json job_event(const JobNow& job) {
             {"ended_at_ms", ended_ms(row)}};
   if (const int64_t scored = wire::partially_scored_tasks(row); scored > 0)
     json["scored_tasks"] = scored;
+  add_activity(row, json);
   return json;
 }
 

@@ -36,6 +36,9 @@ bool tells_more(const pb::JobRow& now, const pb::JobRow& before) {
   return now.run() != before.run() || now.settled_items() != before.settled_items() ||
          now.total_items() != before.total_items() || now.reason() != before.reason() ||
          now.coordinator() != before.coordinator() ||
+         now.activity().phase() != before.activity().phase() ||
+         now.activity().tokens_per_second() != before.activity().tokens_per_second() ||
+         now.activity().running_texts() != before.activity().running_texts() ||
          wire::partially_scored_tasks(now) != wire::partially_scored_tasks(before);
 }
 
