@@ -2053,6 +2053,7 @@ export interface components {
             adaptive: boolean;
             /** @description Items settled per second, averaged over the last 60 s. Null after the run has ended. */
             items_per_s: number | null;
+            activity?: components["schemas"]["JobActivity"];
             /** @description The estimated seconds remaining, based on items_per_s. Null unless the run is active and at least 5 % of its items are settled. */
             seconds_left: number | null;
             /**
@@ -3367,6 +3368,17 @@ export interface components {
             /** @description Whether the machine has joined for the first time. */
             joined: boolean;
         };
+        /** @description What a run is doing. Absent after it has ended, and until its coordinator reports. */
+        JobActivity: {
+            /** @enum {string} */
+            phase: "building" | "loading" | "computing" | "scoring";
+            /** @description Tokens generated per second, over the last 10 s. */
+            tokens_per_s: number;
+            /** @description The texts in the engines' batches. */
+            running_texts: number;
+            /** @description The texts that those batches can hold. 0 while nothing is generated. */
+            max_texts: number;
+        };
         /** @description A run's progress or state changed. Sent on topic job:J, and on topic pool at most once per second per run. */
         JobEvent: {
             job: components["schemas"]["JobId"];
@@ -3388,6 +3400,7 @@ export interface components {
             total: number | null;
             /** @description Items settled per second, or null after the run has ended. */
             items_per_s: number | null;
+            activity?: components["schemas"]["JobActivity"];
             /** @description The estimated seconds remaining, or null if unknown. */
             seconds_left: number | null;
             /**
