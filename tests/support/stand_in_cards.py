@@ -145,7 +145,7 @@ class _Engine:
 
     def compute(self, worker: socket.socket) -> None:
         queue: list[Message] = []
-        due = 0.0
+        due, generated = 0.0, 0
         while True:
             while not queue or select.select([worker], [], [], 0)[0]:
                 message = receive(worker)
@@ -155,7 +155,10 @@ class _Engine:
             due += self.step_seconds
             time.sleep(max(0, due - time.monotonic()))
             scores = isinstance(queue[0]["requests"][0], list)
-            for item in queue[: 1 if scores else BATCH_TEXTS]:
+            running = 0 if scores else min(len(queue), BATCH_TEXTS)
+            generated += running
+            load = {"running_texts": running, "generated_tokens": generated}
+            for item in queue[: running or 1]:
                 item["left"] -= 1
                 if item["left"] > 0:
                     continue
@@ -169,7 +172,8 @@ class _Engine:
                 with (self.folder / "work").open("a") as log:
                     log.write(json.dumps([f"{self.name} {self.visible}", prompt]) + "\n")
                 results = [_result(item)] * len(item["requests"])
-                send(worker, {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results})
+                answer = {"type": "scores", "id": item["id"], "model_digest": "0" * 64, "results": results}
+                send(worker, answer | load)
 
 
 def main() -> None:

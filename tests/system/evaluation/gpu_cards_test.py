@@ -8,9 +8,11 @@ from pathlib import Path
 from typing import Any
 
 from tests.support.evaluation import score_command
+from tests.support.processes import free_port
 from tests.support.programs import NEOX
-from tests.support.stand_in_cards import FREE_BYTES, Card, StandInCards, items_text
+from tests.support.stand_in_cards import BATCH_TEXTS, FREE_BYTES, Card, StandInCards, items_text
 from tests.support.stand_in_driver import NAME, make_driver
+from tests.support.status import metrics
 from tests.support.test_cases import PoolTest
 from tests.support.waiting import eventually
 
@@ -70,6 +72,31 @@ class Cards(PoolTest):
         self.ask(9, generates=True, max_tokens=9000)
         segments = [sorted(map(prompts.count, set(prompts))) for prompts in self.cards.take_work().values()]
         self.assertEqual(segments, [[3, 3, 3]] * 3)
+
+    def test_samples_share_a_card_until_its_batch_is_full(self) -> None:
+        self.lend([{}] * 2)
+        self.ask(BATCH_TEXTS, generates=True, per_prompt=BATCH_TEXTS)
+        self.assertEqual(len(self.cards.take_work()), 1)
+        self.ask(2 * BATCH_TEXTS, generates=True, per_prompt=2 * BATCH_TEXTS)
+        self.assertEqual(len(self.cards.take_work()), 2)
+
+    def test_progress_and_metrics_show_full_batches(self) -> None:
+        port = free_port()
+        self.cards = StandInCards(self.path("cards"), [{}] * 2, step_seconds=0.05)
+        self.start_pool([["--role", "storage"], ["--status_port", str(port)]], env=self.cards.env)
+        questions = Path(self.path("questions.jsonl"))
+        questions.write_text("".join(json.dumps({"question": f"{n}?", "answer": "a"}) + "\n" for n in range(5000)))
+        run = self.begin_run(*JOB, "--tasks", str(questions), "--json")
+        full = {"phase": "computing", "running_texts": 2 * BATCH_TEXTS, "max_texts": 2 * BATCH_TEXTS}
+
+        def shows_full_batches() -> bool:
+            lines = map(json.loads, list(run.printed))
+            return any(line.items() >= full.items() and line["tokens_per_second"] > 0 for line in lines)
+
+        run.wait_until(shows_full_batches, "the batches were never full")
+        shown = metrics(port)
+        self.assertEqual(shown["muster_max_texts"], 2 * BATCH_TEXTS)
+        self.assertGreater(shown["muster_generated_tokens_total"], 0)
 
     def test_a_text_beyond_the_cache_spreads_the_model(self) -> None:
         self.lend([{"room_tokens": 5000}] * 2)
