@@ -9,6 +9,7 @@ from torch.nn import functional
 from vllm import _cpu_ops
 from vllm.model_executor.kernels.linear.fp8.cpu import CPUFp8BlockLinearKernel
 from vllm.model_executor.layers.rotary_embedding.base import RotaryEmbedding
+from vllm.v1.worker.gpu.sample import sampler
 
 
 def _map_slots(
@@ -78,5 +79,7 @@ def install() -> None:
         cpu_attention_with_kv_cache=_attention,
         cpu_gemm_wna16=_int4_product,
     )
+    # muster always asks for the arg-max, and Triton's interpreter is slow on a real vocabulary.
+    sampler.gumbel_sample = lambda logits, *_, **__: logits.argmax(1)
     RotaryEmbedding.forward_cpu = RotaryEmbedding.forward_native
     CPUFp8BlockLinearKernel.is_supported = lambda *_: (True, None)
