@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 #: bench parity        muster-engine against transformers on the reference items of two tiny tasks; --device cuda
 #: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
+#: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts] --model NAME --dtype D --items N --texts N
 #: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
+#: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
 #: bench memory        a worker's peak memory with a random bfloat16 model of 3 B parameters; needs 6 GB of disk
 #: bench memory native the native engine's peak memory with 7 B parameters (needs 14 GB of disk), and against the context
 #: bench busy          the engine's share of the CPU beside busy processes, and with six engines at once; --other DIR
@@ -42,6 +44,7 @@ cmd_bench() {
   case "$name" in
     agreement | memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
+    command) setup_tests; setup_transformers transformers,test; tools matplotlib; measure $tools command $BIN "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;
     engine) setup_tests; setup_transformers transformers,test; setup_llama_cpp; measure $transformers engine $BIN $MODELS "$@" ;;
     large) setup_tests; setup_transformers transformers,test; measure $transformers full_size.cases "$@" ;;
@@ -57,6 +60,7 @@ cmd_bench() {
     scale) setup_tests; tools distributed matplotlib numpy cbor2; measure $tools scale "$@" ;;
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     slurm) with_slurm bench.slurm "$@" ;;
+    steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
     *) usage_error ;;
   esac
