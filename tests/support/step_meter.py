@@ -145,11 +145,11 @@ def vllm_steps(engine: Engine, requests: list[Generate], logits: Logits, count: 
     with as_on_gpu():
         for step in range(count + 1):
             spans = [(f"{key}-0", len(prompt.tokens) - 1 + step, 1) for key, prompt in enumerate(prompts)]
-            values = logits()
+            values = meter.on_device(logits, time.perf_counter())
             with meter:
                 passes.observe(spans, values, lambda hidden: hidden)
                 passes.force_tokens(values)
                 assert passes.take_events() == {}
-            costs.append(meter.cost)
+            costs.append(replace(meter.cost))
     assert passes.generated_tokens == count * len(requests)
     return costs[1:]
