@@ -18,7 +18,7 @@
   import SweepLink from '../parts/scores/SweepLink.svelte';
   import Timeline from '../parts/jobs/Timeline.svelte';
   import When from '../parts/display/When.svelte';
-  import { activity_words } from '../lib/activity.ts';
+  import { activity_words } from '../parts/jobs/activity.ts';
   import { with_options } from '../lib/model_options.ts';
   import { session } from '../lib/session.svelte.ts';
   import { GET, POST, answer, type Schemas } from '../lib/api.ts';

@@ -11,8 +11,8 @@
 #include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "results/samples_file.h"
-#include "wire/job_phase.h"
 #include "wire/job_state.h"
+#include "wire/results/job_phase.h"
 
 namespace muster::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "eval/tasks/task.h"
-#include "wire/job_phase.h"
 #include "wire/job_state.h"
+#include "wire/results/job_phase.h"
 
 namespace muster::io {
 namespace {

@@ -10,10 +10,10 @@
 #include "roles/server/lending/demand.h"
 #include "roles/server/lending/trust.h"
 #include "roles/server/state/leaving.h"
-#include "wire/job_phase.h"
 #include "wire/model/capabilities.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/records/run_key.h"
+#include "wire/results/job_phase.h"
 #include "wire/role_flag.h"
 #include "wire/wide_job.h"
 

@@ -1,6 +1,6 @@
 // What a running job is doing, in a few words each.
-import type { Schemas } from './api.ts';
-import { count, rate } from './format.ts';
+import type { Schemas } from '../../lib/api.ts';
+import { count, rate } from '../../lib/format.ts';
 
 const kPhaseWords: Record<Schemas['JobActivity']['phase'], string> = {
   building: 'building the requests',
