@@ -22,6 +22,7 @@ constexpr std::chrono::minutes kMaxLoadStall{30};
 constexpr std::chrono::seconds kLoadProbeInterval{10};
 constexpr std::chrono::minutes kWaitForSlowCopies{1};  // After the first copy has loaded.
 constexpr size_t kMaxPausedTexts = 4096;
+constexpr uint64_t kDefaultMaxTexts = 32;  // For an engine that was not upgraded with its worker.
 constexpr int kMaxCardFaults = 3, kMaxItemFaultsOnGpus = 2;
 
 // The native engine omits generation for a tokenizer that it can encode with but not decode.
@@ -309,8 +310,9 @@ Status EngineGroup::on_load_reply(Copy& copy, const Json& reply) {
   numeric_class_ = reported;
   copy.tolerance = get_number(reply, "tolerance").value_or(0);
   copy.room_tokens = static_cast<uint64_t>(get_int(reply, "room_tokens").value_or(0));
+  const uint64_t max_texts = count_in(reply, "max_texts");
   copy.max_texts = static_cast<uint32_t>(
-      std::clamp<uint64_t>(count_in(reply, "max_texts"), 1, wire::kMaxEngineTexts));
+      std::min<uint64_t>(max_texts > 0 ? max_texts : kDefaultMaxTexts, wire::kMaxEngineTexts));
   capacity_.set_texts(std::max(capacity_.texts(), copy.max_texts));
   capacity_.set_cache_tokens(std::max(capacity_.cache_tokens(), count_in(reply, "cache_tokens")));
   copy.is_ready = true;

@@ -43,8 +43,8 @@ bool needs_long_generation(const pb::JobRequest& request) {
 }
 
 uint32_t text_tokens_of(const pb::JobRequest& request) {
-  constexpr int64_t kPromptTokens =
-      2048;  // The prompts and the tasks' own limits are not known yet.
+  // The prompts and the tasks' own limits are not known yet.
+  constexpr int64_t kPromptTokens = 2048;
   if (!has_kind(request, pb::REQUEST_KIND_GENERATE)) return 0;
   const Json kwargs = gen_kwargs_of(request);
   const std::vector<std::string> keys = eval::token_limit_keys(kwargs);
