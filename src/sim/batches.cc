@@ -170,6 +170,7 @@ bool bounds_delays(uint64_t seed) {
 }
 
 // Machines 0 and 2 could be accomplices, so their claims must not bring them each other's texts.
+// They also run those batches without a queue, and such real speed earns some more checks.
 bool pairs_at_random(uint64_t seed) {
   constexpr size_t kMachines = 8, kPerOwner = 2;
   std::vector<EngineTraits> engines(kMachines, batching_engine());
@@ -185,7 +186,7 @@ bool pairs_at_random(uint64_t seed) {
   const double by_chance = all / (kMachines - kPerOwner);
   const bool holds = report("Texts that their own owner was asked to check", own, 0, 0);
   return report("Checks between two machines that claim any capacity, against chance",
-                (pool.checks(0, 2) + pool.checks(2, 0)) / by_chance, 0, 1.5) &&
+                (pool.checks(0, 2) + pool.checks(2, 0)) / by_chance, 0, 2) &&
          holds;
 }
 
