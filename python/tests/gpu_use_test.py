@@ -97,3 +97,12 @@ def test_compiled_kernels_are_kept_for_the_latest_models(tmp_path: Path, monkeyp
         folders.append(Path(os.environ["VLLM_CACHE_ROOT"]).parent)
         os.utime(folders[-1], (step, step))
     assert set(tmp_path.iterdir()) == {download, *folders[2:]}
+
+
+def test_compiled_kernels_stay_in_the_folder_that_the_user_gave_vllm(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(os, "environ", {"VLLM_CACHE_ROOT": str(tmp_path)})
+    for model in ("first", "second"):
+        compile_cache.use_for(Path(model))
+        assert Path(os.environ["VLLM_CACHE_ROOT"]).parents[1] == tmp_path / "muster"

@@ -18,7 +18,9 @@ def use_for(model: Path) -> None:
     a name (src/io/hub/disk_budget.cc).
     """
     home = Path(os.path.expanduser(os.environ.get("XDG_CACHE_HOME") or "~/.cache"))
-    root = Path(os.environ.get("MUSTER_ENGINE_CACHE") or home / "muster/vllm")
+    chosen = os.environ.get("VLLM_CACHE_ROOT")
+    root = Path(os.environ.get("MUSTER_ENGINE_CACHE") or (Path(chosen, "muster") if chosen else home / "muster/vllm"))
+    os.environ["MUSTER_ENGINE_CACHE"] = str(root)  # A later call must not take the folder below for the user's.
     own = root / hashlib.sha256(bytes(model.absolute())).hexdigest()[:_NAME_DIGITS]
     os.environ["VLLM_CACHE_ROOT"] = str(own / _SUBFOLDER)
     with contextlib.suppress(OSError):  # The engines of other cards delete too. vLLM reports a folder that is unusable.
