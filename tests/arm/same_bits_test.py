@@ -96,6 +96,12 @@ class ExactPlatform:
     def test_pythia_has_the_same_bits(self):
         self.assertEqual(answers(self.platform, PYTHIA), answers(REFERENCE, PYTHIA))
 
+    def test_batches_of_any_size_have_the_same_bits(self):
+        requests = [{"context": f"{number} is", "until": [], "max_gen_toks": 3} for number in range(70)]
+        expected = REFERENCE.answer("generate", PYTHIA, requests)
+        for size in (4, 11, 16, 70):  # These take different kernels.
+            self.assertEqual(self.platform.answer("generate", PYTHIA, requests[:size]), expected[:size])
+
     def test_random_models_have_the_same_bits(self):
         for model in random_models():
             with self.subTest(model=model.name):
