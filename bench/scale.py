@@ -8,7 +8,6 @@ The jobs that generate text are in bench/batches/cases.py.
 import argparse
 import contextlib
 import logging
-import math
 import os
 import subprocess
 import sys
@@ -53,7 +52,6 @@ CASES = {
     "lab-4+hangs": Case([NORMAL] * 4, is_lab=True, volunteer=HANGS),
     "lab-4+fails": Case([NORMAL] * 4, is_lab=True, volunteer=FAILS),
 }
-PLOTTED = ("lab-4", "lab-8", "owners-16", "owners-64")
 
 
 def time_muster(case: Case, items: int, bin_dir: str) -> float:
@@ -107,21 +105,6 @@ def computed_tokens(workers: int, limit: int, bin_dir: str) -> float:
         return sum(metrics(port)["muster_computed_tokens_total"] for port in ports) / votes
 
 
-def plot(efficiencies: dict[str, tuple[float, float]], path: str) -> None:
-    from matplotlib import pyplot
-
-    machines = [len(CASES[name].machines) for name in PLOTTED]
-    figure, axes = pyplot.subplots(figsize=(5, 2.8), layout="constrained")
-    axes.plot(machines, [count / VOTES for count in machines], ":", color="gray", label="ideal")
-    for column, (label, style) in enumerate((("muster", "o-"), ("Dask", "x--"))):
-        speeds = [efficiencies[name][column] * len(CASES[name].machines) / VOTES for name in PLOTTED]
-        axes.plot(machines, speeds, style, label=label)
-    axes.set(xlabel="Machines, with each item computed twice", ylabel="Speed against one machine", xticks=machines)
-    axes.spines[["top", "right"]].set_visible(False)
-    axes.legend(frameon=False)
-    figure.savefig(path, dpi=110, metadata={"Software": None})
-
-
 def main() -> None:
     names = [*CASES, *batches.CASES, "simulated", "prefixes"]
     parser = argparse.ArgumentParser(description=__doc__)
@@ -130,14 +113,10 @@ def main() -> None:
     parser.add_argument("--limit", type=int, default=10, help="the items per mmlu subject")
     parser.add_argument("--bin", default=BIN, help="the folder of the programs")
     parser.add_argument("--no_dask", action="store_true")
-    parser.add_argument("--plot", metavar="PNG")
     args = parser.parse_args()
     if not set(args.cases) <= set(names):
         parser.error("--cases must be among " + ", ".join(names))
-    if args.plot and (args.no_dask or not set(PLOTTED) <= set(args.cases)):
-        parser.error("--plot needs Dask and the cases " + ", ".join(PLOTTED))
 
-    efficiencies = {}
     if CASES.keys() & args.cases:
         print(f"{'Pool':12} {'Items':>6} {'Time':>8} {'Efficiency':>10} {'Dask':>6}  Speed against its fastest machine")
     for name in filter(CASES.get, args.cases):
@@ -145,8 +124,8 @@ def main() -> None:
         items = case.items(args.seconds)
         took = time_muster(case, items, args.bin)
         peer = None if args.no_dask else time_dask(case, items)
-        ours, theirs = efficiencies[name] = args.seconds / took, args.seconds / peer if peer else math.nan
-        shown, speed = f"{theirs:.1%}" if peer else "-", items * min(case.machines) / took
+        ours, speed = args.seconds / took, items * min(case.machines) / took
+        shown = f"{args.seconds / peer:.1%}" if peer else "-"
         print(f"{name:12} {items:6} {took:6.1f} s {ours:10.1%} {shown:>6}  {speed:.1f}", flush=True)
     if generating := [name for name in args.cases if name in batches.CASES]:
         batches.print_cases(generating, args.bin)
@@ -157,8 +136,6 @@ def main() -> None:
     if "prefixes" in args.cases:
         ratio = computed_tokens(8, args.limit, args.bin) / computed_tokens(1, args.limit, args.bin)
         print(f"5-shot mmlu: 8 workers compute {ratio:.3f} times the tokens of two single engines")
-    if args.plot:
-        plot(efficiencies, args.plot)
 
 
 if __name__ == "__main__":

@@ -13,7 +13,7 @@
 #: bench machines      a server's CPU and memory with many idle machines, and their time to reconnect: COUNT
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
-#: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B --plot PNG
+#: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
 #: bench slurm         the efficiency of four workers on a real one-node Slurm; needs root; --items N
 #: bench large         jobs of the real size with stand-in engines: memory, database size, CPU time; --cases A,B --scale X --bin DIR
@@ -57,7 +57,7 @@ cmd_bench() {
         run python3 -m bench.parity $BIN "$model" "tests/data/parity_$(basename "$model").jsonl.gz" "$@"
       done ;;
     pool) setup_models; build release; run bench/pool.sh $BIN "$@"; MUSTER_BIN=$BIN run python3 -m bench.recovery ;;
-    scale) setup_tests; tools distributed matplotlib numpy cbor2; measure $tools scale "$@" ;;
+    scale) setup_tests; tools distributed numpy cbor2; measure $tools scale "$@" ;;
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     slurm) with_slurm bench.slurm "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
