@@ -199,7 +199,8 @@ void Supervising::expire_leases(Instant now, Effects& effects) {
     const Lease& lease = expired.lease;
     const Instant at = expired.stood ? lease.deadline - Lease::kWithoutProgress : now;
     if (is_part_of_last_failure(at, lease, parts_.machines)) continue;
-    if (lease.generates()) parts_.machines.limit_batch(name, expired.texts);
+    if (lease.generates() && expired.texts > parts_.machines.find(name)->engines)
+      parts_.machines.limit_batch(name, expired.texts);
     parts_.report.note_event(now, name,
                              "lost a lease of " + describe(expired.lease.items) +
                                  (expired.stood ? ": no progress for 10 s"

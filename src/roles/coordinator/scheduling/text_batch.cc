@@ -55,7 +55,7 @@ size_t engine_capacity(const Machines::Lent& lent, size_t cache_tokens_per_text)
   }
   if (lent.cache_tokens == 0) return lent.max_texts;
   const uint64_t fitting = lent.cache_tokens / cache_tokens_per_text;
-  const uint64_t running = lent.running_texts / lent.engines;
+  const uint64_t running = (lent.running_texts + lent.engines - 1) / lent.engines;
   return std::clamp<uint64_t>(std::max(fitting, running), 1, lent.max_texts);
 }
 
@@ -127,10 +127,13 @@ void share_texts(std::vector<Sharer> sharers, size_t open_texts) {
   }
 }
 
-// Capacity does not count here, or a machine could claim its way to an accomplice's texts.
+// Neither capacity nor engines count here, or a machine could claim its way to an accomplice's
+// texts.
 void share_checks(std::vector<Sharer> sharers, size_t open_checks) {
-  for (Sharer& sharer : sharers) sharer.capacity = static_cast<double>(sharer.batch->engines);
-  set_speeds(sharers);
+  for (Sharer& sharer : sharers) {
+    const double seconds = sharer.batch->seconds_per_token;
+    sharer.speed = seconds > 0 ? 1 / seconds : 1;
+  }
   const double all_speed = total_speed(sharers);
   for (const Sharer& sharer : sharers) {
     const double share = static_cast<double>(open_checks) * sharer.speed / all_speed;

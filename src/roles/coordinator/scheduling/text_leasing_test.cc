@@ -284,6 +284,38 @@ TEST_F(FewTextsTest, ATextThatWillEndSoonIsNotCopiedUntilItsMachineIsOverdue) {
   EXPECT_EQ(held("b1").size(), 100U);
 }
 
+TEST_F(FewTextsTest, AMachineThatAnswersNowAndThenDoesNotKeepItsBatch) {
+  hold_all_slowly();
+  for (int turn = 0; turn < 11; ++turn) {
+    work_for(seconds(25));
+    machines.note_text("a1", {.tokens = 256, .cost = 1, .time = seconds(25) * (turn + 1)});
+    leases.note_answer("a1", now);
+  }
+  grant();
+  EXPECT_FALSE(held("b1").empty());
+}
+
+TEST_F(FewTextsTest, TextsThatAreRunningDoNotMoveWhateverTheEstimate) {
+  join("a1", 256, 8, uint64_t{10} * (256 + 100 / 4));
+  grant();
+  report_running("a1", 95);
+  machines.back_off(now, "a1");
+  join("b1", 256);
+  grant();
+  EXPECT_EQ(held("b1").size(), 5U);
+}
+
+TEST_F(FewTextsTest, ClaimedEnginesBringNoMoreChecks) {
+  join("a1", 256);
+  grant();
+  join("b1", 256, kMaxCards);
+  join("c1", 256);
+  reply_to_oldest("a1", 90);
+  const TextBatches batches = plan_batches(situation(), now);
+  EXPECT_EQ(batches.at("b1").check_share, 30U);
+  EXPECT_EQ(batches.at("c1").check_share, 30U);
+}
+
 TEST_F(FewTextsTest, OnlyAnIdleMachineCopiesACheckAndNotAtOnce) {
   join("a1", 256);
   grant();

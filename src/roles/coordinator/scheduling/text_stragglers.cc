@@ -11,6 +11,9 @@ TextStragglers::TextStragglers(const Situation& s, TextBatches& batches, Instant
     : situation_(s), batches_(batches), now_(now) {
   for (const auto& [name, batch] : batches) {
     if (s.leases.of(name).empty()) idle_.insert(idle_.end(), name);
+    const Machines::Lent& lent = *s.machines.find(name);
+    const size_t running = std::max<size_t>(batch.capacity, lent.running_texts);
+    if (lent.reports_capacity() && batch.texts > running) running_.emplace(name, running);
   }
 }
 
@@ -19,15 +22,15 @@ void TextStragglers::take_waiting(TextDraft& draft) {
   const Situation& s = situation_;
   const std::string& machine = draft.machine();
   const size_t limit = std::min(draft.batch().text_share, draft.batch().capacity);
-  if (!s.machines.is_reliable(machine)) return;
-  for (auto& [name, holder] : batches_) {
-    if (!s.machines.find(name)->reports_capacity()) continue;
+  if (draft.batch().texts >= limit || !s.machines.is_reliable(machine)) return;
+  for (const auto& [name, running] : running_) {
+    TextBatch& holder = batches_.at(name);
     const std::set<LeaseId>& ids = s.leases.of(name);
-    for (auto id = ids.rbegin(); id != ids.rend() && holder.texts > holder.capacity; ++id) {
+    for (auto id = ids.rbegin(); id != ids.rend() && holder.texts > running; ++id) {
       for (const uint32_t i : s.leases.find(*id)->without_draft) {
         if (draft.is_closed() || draft.batch().texts >= limit) return;
         const Item& item = s.items[i];
-        const bool is_movable = holder.texts > holder.capacity && item.votes.size() == 0 &&
+        const bool is_movable = holder.texts > running && item.votes.size() == 0 &&
                                 !item.needs_lot() && s.holders(item).size() == 1;
         if (is_movable && may_vote(s, machine, item) && draft.add(item, limit)) --holder.texts;
       }
@@ -51,7 +54,13 @@ bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
   if (item.votes.size() > 0) return !is_exclusive && idle_.contains(machine);
   const TextBatch& holder = batches_.at(lease.machine);
   if (holder.is_overdue && holder.is_late_with(lease, s.leases, now_)) return true;
-  if (!would_overtake(batches_.at(machine), holder, lease)) return false;
+  // A machine that answers one text now and then is never overdue.
+  constexpr double kMaxGenerations = 4;
+  const TextBatch& copier = batches_.at(machine);
+  const double patience = kMaxGenerations * copier.seconds_per_token * lease.max_tokens;
+  const bool is_old = !is_exclusive && patience > 0 && to_seconds(now_ - lease.granted) > patience;
+  if (is_old && idle_.contains(machine)) return true;
+  if (!would_overtake(copier, holder, lease)) return false;
   return !is_exclusive || item.needed == 1 || s.standings.is_trusted(machine) ||
          s.machines.known().at(machine).is_vouched_for;
 }

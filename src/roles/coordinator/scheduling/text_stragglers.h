@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -19,9 +20,10 @@ class TextStragglers {
 
   // Adds copies. The first answer counts, and the other machine is told to stop.
   //
-  // A text is copied if its machine is overdue, or if the copier generates twice as fast and would
-  // reach the token limit first. A check is copied only by an idle machine. A dishonest machine
-  // could seem fast, so it gets no copy of a young lease unless one vote is enough anyway.
+  // A text is copied if its machine is overdue, if the copier generates twice as fast and would
+  // reach the token limit first, or if the copier is idle and could have generated it four times. A
+  // check is copied only by an idle machine. A dishonest machine could seem fast, so it gets no
+  // copy of a young lease unless one vote is enough anyway.
   void copy_late(TextDraft& draft) const;
 
  private:
@@ -36,6 +38,8 @@ class TextStragglers {
   TextBatches& batches_;
   Instant now_;
   std::set<std::string> idle_;  // At the start of the round.
+  // For each machine with a queue at that time: how many of its texts are running.
+  std::map<std::string, size_t> running_;
 };
 
 }  // namespace muster::roles::coordinator
