@@ -75,10 +75,13 @@ class Cards(PoolTest):
 
     def test_samples_share_a_card_until_its_batch_is_full(self) -> None:
         self.lend([{}] * 2)
-        self.ask(BATCH_TEXTS, generates=True, per_prompt=BATCH_TEXTS)
-        self.assertEqual(len(self.cards.take_work()), 1)
-        self.ask(2 * BATCH_TEXTS, generates=True, per_prompt=2 * BATCH_TEXTS)
-        self.assertEqual(len(self.cards.take_work()), 2)
+        question = Path(self.path("question.jsonl"))
+        for cards in (1, 2):
+            question.write_text(json.dumps({"question": f"{cards}?", "answer": "a"}) + "\n")
+            samples = ("--repeats", str(cards * BATCH_TEXTS), "--gen_kwargs", "do_sample=true,temperature=1")
+            done = self.muster("run", *JOB, "--tasks", str(question), *samples)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual(len(self.cards.take_work()), cards)
 
     def test_progress_and_metrics_show_full_batches(self) -> None:
         port = free_port()
