@@ -80,9 +80,10 @@ void Leases::adopt(const LeaseId& id, Lease lease) {
   MUSTER_CHECK(leases_.emplace(id, std::move(lease)).second);
 }
 
-std::optional<Lease> Leases::end(const LeaseId& id) {
-  const auto found = leases_.find(id);
+std::optional<Lease> Leases::end(const LeaseId& ending) {
+  const auto found = leases_.find(ending);
   if (found == leases_.end()) return std::nullopt;
+  const LeaseId id = ending;  // The argument may be an element of a set that is changed below.
   ++changes_;
   std::optional<Lease> lease = std::move(found->second);
   leases_.erase(found);
