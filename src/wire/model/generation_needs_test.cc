@@ -57,6 +57,7 @@ TEST(GenerationNeeds, NewSettingsChangeTheDigestUnlessTheyAreNeutral) {
 
 TEST(GenerationNeeds, TextsReachTheirLimitWithinTheContext) {
   pb::JobRequest request;
+  request.set_manifest("an upload");
   request.mutable_directory_pin()->set_text_tokens(40'000);
   request.add_kinds(pb::REQUEST_KIND_ROLLING);
   EXPECT_EQ(text_tokens_of(request), 0u);
