@@ -36,7 +36,7 @@ def test_prefixes_are_computed_once_across_leases(model_type, fields, tmp_path):
 
 def test_head_sees_only_scored_positions_in_blocks(llama, monkeypatch):
     engine, rows = tiny.load(llama), []
-    monkeypatch.setattr(network, "_MAX_LOGITS", 4 * 260)
+    monkeypatch.setattr(engine._network, "_max_logits", 4 * 260)
     engine._network.model.lm_head.register_forward_hook(lambda module, inputs, output: rows.append(output.shape[1]))
     tiny.assert_equals_plain(engine, tiny.model("llama"), [Loglikelihood(EXAMPLES + "=", "0123456789")])
     assert rows == [4, 4, 2]
