@@ -1,4 +1,4 @@
-"""Bounds the kernels that vLLM compiles, which it does anew for each model directory."""
+"""Bounds the kernels that vLLM compiles, which it does again for each model directory."""
 
 import contextlib
 import hashlib
