@@ -1,3 +1,4 @@
+add_subdirectory(answers)
 add_subdirectory(files)
 add_subdirectory(statistics)
 muster_library(eval FOLDERS tasks

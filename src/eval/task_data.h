@@ -15,6 +15,8 @@ struct IrtParameters;
 
 // A key of TaskData::config for a user's file: a hash of its prompts before the chat template.
 inline constexpr char kConversationsHash[] = "conversations_hash";
+// Another, if the file's task file names a scorer: that name.
+inline constexpr char kScorerKey[] = "scorer";
 
 // One task of a job with its items. It is the same whether it was built from a built-in task, read
 // from a user's file, or read back from pages.

@@ -30,6 +30,8 @@ struct Verdict {
   // By index into `values`: the answer that a metric extracted by itself, in place of its filter's.
   std::map<uint32_t, std::string> metric_answers;
   VerdictReason reason = VerdictReason::kNoRightAnswer;
+  // Of a code task: what it ran, and why that does not compile. Either may be empty.
+  std::string program, compile_error;
 
   [[nodiscard]] bool is_right() const { return reason == VerdictReason::kRight; }
 };

@@ -172,6 +172,14 @@ inline constexpr JobOption kJobOptions[] = {
      .bound = 4096,
      .phrase = "metadata {text}",
      .is_private = true},
+    // --scorer sets it, unless that names a function. The name of the metric records it.
+    {.field = "scorer",
+     .type = JobOption::Type::kText,
+     .bound = 16,
+     .scope = JobOption::Scope::kGeneration,
+     .comparison = JobOption::Comparison::kInResult,
+     .id_label = "scorer ",
+     .is_in_api = true},
 };
 
 // A text as it is, and any other value as JSON.

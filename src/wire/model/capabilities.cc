@@ -34,6 +34,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
   require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);
+  require(pb::FEATURE_SCORERS, !request.scorer().empty(), needs);
   require(pb::FEATURE_TASK_OPTIONS,
           !request.task_fewshot().empty() || !request.lm_eval().metadata().empty(), needs);
 }

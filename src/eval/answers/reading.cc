@@ -1,0 +1,1 @@
+#include "eval/answers/reading.h"

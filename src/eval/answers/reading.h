@@ -1,0 +1,49 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// muster's scorers, which find the answer in a response of any form (docs/answers.md).
+namespace muster::eval::answers {
+
+enum class Scorer : uint8_t { kNumber, kLetter, kMath, kContains };
+
+// "number", "letter", "math" or "contains".
+std::string_view to_string(Scorer scorer);
+std::optional<Scorer> to_scorer(std::string_view name);
+
+// What a response is judged against.
+struct Problem {
+  std::string question;              // May be empty.
+  std::vector<std::string> choices;  // The first is A. May be empty.
+  // Any of them is right. One may be a worked solution that ends with "#### 70" or "\boxed{70}".
+  std::vector<std::string> targets;
+};
+
+// What a scorer found in one response.
+struct Reading {
+  double score = 0;    // 1 if it is right, or else 0. A user's function may give a value between.
+  std::string answer;  // In a plain form, such as "70" for "$070.00". Empty: none was found.
+  size_t begin = 0, end = 0;  // Where the response has it, in bytes. Equal if that is not known.
+  bool is_marked = false;     // The response calls it the answer, as in "The answer is 70".
+  // Equal for responses that give the same answer, whatever the target. Empty: it has no vote.
+  std::string vote;
+  std::string reason;  // A short phrase that quotes neither the response nor the target.
+};
+
+// The scorer that suits all these targets. kContains suits any.
+Scorer fitting_scorer(std::span<const Problem> problems);
+
+// Whether the scorer can use the problem's targets. `number` cannot use "Paris".
+bool can_judge(Scorer scorer, const Problem& problem);
+
+// Takes time in proportion to the length of its arguments. For kMath the score is 1 only if the
+// answer is written like a target; host/grading/grader.h also finds equivalent ones.
+Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response);
+
+}  // namespace muster::eval::answers

@@ -1,0 +1,72 @@
+#include "wire/results/grades.h"
+
+#include <algorithm>
+#include <array>
+
+namespace muster::wire {
+namespace {
+
+struct MissWords {
+  std::string_view name, phrase;
+};
+
+// By the value of pb::Miss.
+constexpr std::array<MissWords, pb::Miss_ARRAYSIZE> kMissWords{{
+    {"right", ""},
+    {"wrong_answer", "with a wrong answer"},
+    {"no_answer", "with no answer found"},
+    {"cut_at_limit", "cut at the limit"},
+    {"unfinished_thinking", "with unfinished thinking"},
+    {"does_not_compile", "with a program that does not compile"},
+}};
+
+// A task has at most a million items. The bound keeps the sum of a foreign result's counts finite.
+constexpr int64_t kMaxGradedTexts = int64_t{1} << 40;
+
+}  // namespace
+
+const pb::Metric* scorer_metric(const Metrics& metrics) {
+  const auto found = std::find_if(metrics.begin(), metrics.end(), [](const pb::Metric& metric) {
+    return metric.traits().is_of_scorer();
+  });
+  return found == metrics.end() ? nullptr : &*found;
+}
+
+std::string_view miss_name(pb::Miss miss) {
+  return kMissWords.at(pb::Miss_IsValid(miss) ? miss : pb::MISS_WRONG_ANSWER).name;
+}
+
+std::optional<pb::Miss> to_miss(std::string_view name) {
+  const auto* found = std::ranges::find(kMissWords, name, &MissWords::name);
+  if (found == kMissWords.end()) return std::nullopt;
+  return static_cast<pb::Miss>(found - kMissWords.begin());
+}
+
+int64_t count_of(pb::Miss miss, const pb::TaskResult& task) {
+  if (miss >= task.misses_size()) return 0;
+  return std::clamp<int64_t>(task.misses(miss), 0, kMaxGradedTexts);
+}
+
+std::string misses_in_words(const pb::TaskResult& task) {
+  std::string causes;
+  int64_t missed = 0;
+  for (const pb::Miss miss : kMisses) {
+    const int64_t count = count_of(miss, task);
+    if (count == 0) continue;
+    missed += count;
+    causes.append(causes.empty() ? ": " : ", ").append(std::to_string(count) + " ");
+    causes.append(kMissWords.at(miss).phrase);
+  }
+  if (missed == 0) return "";
+  return std::to_string(missed) + " of " + std::to_string(missed + count_of(pb::MISS_NONE, task)) +
+         " texts " + (missed == 1 ? "is" : "are") + " not right" + causes;
+}
+
+void add_misses(const pb::TaskResult& task, pb::TaskResult& group) {
+  if (task.misses().empty()) return;
+  group.mutable_misses()->Resize(pb::Miss_ARRAYSIZE, 0);
+  for (int miss = 0; miss < pb::Miss_ARRAYSIZE; ++miss)
+    group.set_misses(miss, group.misses(miss) + count_of(static_cast<pb::Miss>(miss), task));
+}
+
+}  // namespace muster::wire

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "wire/pb.h"
+#include "wire/results/metric_traits.h"
+
+// muster's own metric for generated answers, and the causes of misses (docs/answers.md).
+namespace muster::wire {
+
+// Its key is "muster_acc,SCORER". A group whose tasks have different scorers has kMixedScorers.
+inline constexpr char kScorerMetric[] = "muster_acc", kMixedScorers[] = "mixed";
+
+// Raise it with a correction that changes the score of generated answers. A repeated command then
+// scores the stored answers again, and results/run_settings.cc keeps the older scores apart.
+inline constexpr uint32_t kMetricsEdition = 1;
+
+// muster_acc, or muster_acc_avg@K with several samples. Null if there is none.
+const pb::Metric* scorer_metric(const Metrics& metrics);
+
+// All but MISS_NONE, in the order in which they are listed.
+inline constexpr pb::Miss kMisses[] = {pb::MISS_WRONG_ANSWER, pb::MISS_NO_ANSWER,
+                                       pb::MISS_CUT_AT_LIMIT, pb::MISS_UNFINISHED_THINKING,
+                                       pb::MISS_DOES_NOT_COMPILE};
+
+// For flags and JSON: "right", "wrong_answer", "no_answer", "cut_at_limit", "unfinished_thinking"
+// or "does_not_compile".
+std::string_view miss_name(pb::Miss miss);
+std::optional<pb::Miss> to_miss(std::string_view name);
+
+// The number of the task's texts with this grade.
+int64_t count_of(pb::Miss miss, const pb::TaskResult& task);
+
+// "7 of 50 texts are not right: 4 wrong answer, 3 cut at the limit". Empty if all are right, or
+// if the task has no grades.
+std::string misses_in_words(const pb::TaskResult& task);
+
+// Adds the counts of a member of a group.
+void add_misses(const pb::TaskResult& task, pb::TaskResult& group);
+
+}  // namespace muster::wire
