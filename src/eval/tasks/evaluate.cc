@@ -274,6 +274,10 @@ std::string answer_text(const Generation& generation, const Response& response) 
   return cut_at_stops(split_thinking(generation.thinks(), response).answer, generation.until);
 }
 
+bool has_unfinished_thinking(const Generation& generation, const Response& response) {
+  return generation.thinks() && !response.answer_offset;
+}
+
 std::string filtered(const Filter& filter, const std::string& text) {
   return apply_filter(filter, text).value_or(kNoFilterMatch);
 }

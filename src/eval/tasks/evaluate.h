@@ -27,6 +27,9 @@ ThinkingAndAnswer split_thinking(bool thinks, const Response& response);
 // string. It is empty if the thinking never ended.
 std::string answer_text(const Generation& generation, const Response& response);
 
+// Whether the text has no answer because its thinking began and never ended.
+bool has_unfinished_thinking(const Generation& generation, const Response& response);
+
 // What the filter takes from text that was cut at the stop strings; "[invalid]" without a match.
 std::string filtered(const Filter& filter, const std::string& text);
 
