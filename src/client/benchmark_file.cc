@@ -90,15 +90,19 @@ Result<files::Settings> read_benchmark_settings(const Path& task_file, const Jso
   return files::to_settings(object);
 }
 
-Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
-                                                std::optional<files::GoldFormat> preferred) {
+Result<files::Table> read_any_table(const Path& path, const files::Settings& settings) {
   MUSTER_TRY_STATUS(check_is_data_file(path));
   MUSTER_TRY(const std::string bytes, read_input(path, files::kMaxFileBytes));
   const bool is_parquet = bytes.starts_with("PAR1") || extension_of(path) == ".parquet";
   auto table = is_parquet ? host::read_parquet(path).and_then(files::table_of_objects)
                           : files::read_table(bytes, kind_of_extension(path), settings);
-  if (!table) return fail(table.error().in(path.string()));
-  return naming_file(path, files::read_documents(*table, settings, preferred));
+  return naming_file(path, std::move(table));
+}
+
+Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
+                                                std::optional<files::GoldFormat> preferred) {
+  MUSTER_TRY(const files::Table table, read_any_table(path, settings));
+  return naming_file(path, files::read_documents(table, settings, preferred));
 }
 
 void add_file_notes(const Path& path, const std::vector<std::string>& notes, Benchmarks& all) {
@@ -170,6 +174,14 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
 bool names_benchmark_file(const std::string& word) {
   return word.find('/') != std::string::npos || has_json_extension(word) ||
          std::ranges::count(kOtherExtensions, extension_of(word)) > 0;
+}
+
+Result<files::Table> read_file_table(const std::string& path,
+                                     const std::vector<std::string>& columns) {
+  files::Settings settings;
+  settings.keep_spaces = true;
+  settings.wanted_columns = columns;
+  return read_any_table(expanded(path), settings);
 }
 
 Result<Benchmarks> read_benchmarks(const std::vector<std::string>& paths, const Json& overrides,

@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/table.h"
 #include "eval/task_data.h"
 #include "eval/tasks/task.h"
 
@@ -12,6 +13,14 @@ namespace muster::client {
 
 // Whether a word of --tasks names a file: it has a slash, or the extension of a data file.
 bool names_benchmark_file(const std::string& word);
+
+// The rows of a file in any format that a benchmark may have, before its columns have a meaning.
+// `columns` are the names that a CSV header must have. Errors name the file.
+//
+// The rows are in the file's order, and cells keep their spaces. Table::find_column() finds a
+// column however the file spells its name. The caller checks that the columns are there.
+Result<eval::files::Table> read_file_table(const std::string& path,
+                                           const std::vector<std::string>& columns);
 
 struct Benchmarks {
   std::vector<eval::TaskData> tasks;  // One per file, in the same order.

@@ -1,13 +1,11 @@
 #include "eval/files/layout.h"
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 #include <set>
 #include <span>
 #include <string_view>
 
-#include "base/lower_case.h"
 #include "base/printable.h"
 #include "base/suggestion.h"
 #include "eval/files/conversation.h"
@@ -43,13 +41,6 @@ constexpr std::string_view kDistractorPrefixes[] = {"incorrect", "wrong", "distr
 constexpr std::string_view kPassageNames[] = {
     "article",     "premise",  "hypothesis", "story",   "paragraph", "paragraphs", "passages",
     "passagetext", "contexts", "ctx",        "support", "scenario",  "dialogue",   "narrative"};
-
-// "Correct Answer" and "correct_answer" are both "correctanswer".
-std::string column_key(std::string_view name) {
-  std::string key = lower(strip(name));
-  std::erase_if(key, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0; });
-  return key;
-}
 
 bool is_among(Names names, std::string_view key) { return std::ranges::count(names, key) > 0; }
 
@@ -106,6 +97,15 @@ Columns spare_columns(const Layout& layout, const Table& table, bool wants_index
 
 Columns unused_columns(const Layout& layout, const Table& table) {
   return spare_columns(layout, table, /*wants_index=*/false);
+}
+
+HeaderScore score_by_names(const std::vector<std::string>& wanted) {
+  return [wanted](const std::vector<std::string>& cells) {
+    const auto found = std::ranges::count_if(wanted, [&](const std::string& name) {
+      return std::ranges::count(cells, column_key(name), column_key) > 0;
+    });
+    return HeaderFit{static_cast<int>(found), found == std::ssize(wanted)};
+  };
 }
 
 class LayoutFinder {
@@ -401,6 +401,7 @@ std::string describe(const Layout& layout, const Table& table) {
 }
 
 HeaderScore header_score(const Settings& settings) {
+  if (!settings.wanted_columns.empty()) return score_by_names(settings.wanted_columns);
   std::set<std::string> prompts, choices;
   if (const auto parts = parse_prompt(settings.prompt.value_or(""))) {
     for (const PromptPart& part : *parts) prompts.insert(column_key(part.column));

@@ -24,6 +24,8 @@ struct Settings {
   std::string encoding;
   bool keep_spaces = false, keep_quotes = false;
   std::vector<std::string> columns;  // Of a CSV file without a header.
+  // Not a key. If the table is not a benchmark, these names identify its header.
+  std::vector<std::string> wanted_columns;
 
   std::optional<std::string> prompt;  // With {column} placeholders.
   std::string description;            // Begins every prompt.

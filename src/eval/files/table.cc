@@ -1,7 +1,9 @@
 #include "eval/files/table.h"
 
 #include <algorithm>
+#include <cctype>
 
+#include "base/lower_case.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
 #include "eval/text.h"
@@ -58,6 +60,15 @@ Status Table::add_object(size_t number, Json object) {
   return add_row(std::move(row));
 }
 
+std::optional<size_t> Table::find_column(std::string_view name) const {
+  if (const auto exact = column_by_name_.find(name); exact != column_by_name_.end()) {
+    return exact->second;
+  }
+  const auto similar = std::ranges::find(columns_, column_key(name), column_key);
+  if (similar == columns_.end()) return std::nullopt;
+  return static_cast<size_t>(similar - columns_.begin());
+}
+
 std::string Table::place(size_t number) const { return unit_ + " " + std::to_string(number); }
 
 std::string Table::place(const Row& row, size_t column) const {
@@ -70,6 +81,12 @@ void Table::report(const RowCount& rows, std::string_view text,
   std::string& note = to.emplace_back(place(rows.first));
   if (rows.count > 1) note.append(" and ").append(std::to_string(rows.count - 1)).append(" more");
   note.append(": ").append(text);
+}
+
+std::string column_key(std::string_view name) {
+  std::string key = lower(strip(name));
+  std::erase_if(key, [](unsigned char c) { return c < 0x80 && std::isalnum(c) == 0; });
+  return key;
 }
 
 Result<Table> table_of_objects(std::vector<Json> objects) {

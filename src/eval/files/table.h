@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -51,6 +52,8 @@ class Table {
 
   [[nodiscard]] const std::vector<std::string>& columns() const { return columns_; }
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
+  // The column with this name, or else the first with the same column_key().
+  [[nodiscard]] std::optional<size_t> find_column(std::string_view name) const;
 
   // "line 7", and "line 7, column 'gold'".
   [[nodiscard]] std::string place(size_t number) const;
@@ -68,6 +71,9 @@ class Table {
   std::vector<Row> rows_;
   size_t values_ = 0;
 };
+
+// "Correct Answer" and "correct_answer" are both "correctanswer".
+std::string column_key(std::string_view name);
 
 // A table of JSON objects that have no line numbers, such as the rows of a Parquet file.
 Result<Table> table_of_objects(std::vector<Json> objects);
