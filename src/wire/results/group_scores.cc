@@ -1,11 +1,12 @@
 #include "wire/results/group_scores.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 
-#include "wire/results/document_count.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/result_outline.h"
 #include "wire/results/revoked_votes.h"
 #include "wire/results/task_notes.h"
 
@@ -20,33 +21,6 @@ std::set<std::string> descendants_of(const pb::JobResult& result, const pb::Grou
     names.insert(group.children().begin(), group.children().end());
   }
   return names;
-}
-
-void add_member(const pb::TaskResult& task, bool is_first, pb::TaskResult& group) {
-  if (is_first) {
-    group.set_output_type(task.output_type());
-    group.set_wanted_votes(task.wanted_votes());
-    group.set_least_votes(task.least_votes());
-  }
-  // The settings of generation apply to a group if they apply to any of its tasks.
-  if (task.output_type() == "generate_until") group.set_output_type(task.output_type());
-  group.set_num_fewshot(std::max(group.num_fewshot(), task.num_fewshot()));
-  group.set_items(group.items() + task.items());
-  group.set_evaluated_documents(group.evaluated_documents() + document_count(task));
-  group.set_cut_prompts(group.cut_prompts() + task.cut_prompts());
-  group.set_cut_to(std::max(group.cut_to(), task.cut_to()));
-  group.set_cut_texts(group.cut_texts() + task.cut_texts());
-  group.set_unfinished_thinking(group.unfinished_thinking() + task.unfinished_thinking());
-  group.set_repeats(std::max(group.repeats(), task.repeats()));
-  group.set_reported(group.reported() || task.reported());
-  group.set_provisional(group.provisional() || task.provisional());
-  group.set_least_votes(std::min(group.least_votes(), task.least_votes()));
-  group.set_items_below(group.items_below() + task.items_below());
-  group.set_items_revoked(group.items_revoked() + task.items_revoked());
-  for (const std::string& name : task.numeric_classes()) {
-    const auto& known = group.numeric_classes();
-    if (std::find(known.begin(), known.end(), name) == known.end()) group.add_numeric_classes(name);
-  }
 }
 
 bool group_has_score(const pb::JobResult& result, const pb::GroupResult& group) {
@@ -65,19 +39,12 @@ bool has_partial_metrics(const pb::JobResult& result, const pb::GroupResult& gro
 }
 
 std::vector<pb::TaskResult> group_scores(const pb::JobResult& result) {
+  std::map<const pb::GroupResult*, OutlineEntry> entries;
+  for (const OutlineEntry& entry : result_outline(result)) entries.emplace(entry.group, entry);
   std::vector<pb::TaskResult> scores;
   for (const pb::GroupResult& group : result.groups()) {
-    if (!group_has_score(result, group)) continue;
-    pb::TaskResult& score = scores.emplace_back();
-    score.set_task(group.group());
-    score.set_version(group.version());
-    score.set_documents(group.documents());
-    *score.mutable_metrics() = group.metrics();
-    const std::set<std::string> members = descendants_of(result, group);
-    size_t added = 0;
-    for (const pb::TaskResult& task : result.tasks()) {
-      if (members.contains(task.task())) add_member(task, added++ == 0, score);
-    }
+    if (!entries.contains(&group) || !group_has_score(result, group)) continue;
+    pb::TaskResult& score = scores.emplace_back(entry_as_task(entries.at(&group)));
     const bool generates = score.output_type() == "generate_until";
     const Notes notes = notes_of(result);
     set_notes(generates ? notes : without_kind(notes, pb::Note::COPYABLE_CHECK), score);

@@ -10,8 +10,7 @@ namespace muster::wire {
 // metric is then not the group's score.
 bool has_partial_metrics(const pb::JobResult& result, const pb::GroupResult& group);
 
-// The groups of a result that have a score, each in the form of a task, parents first. Items,
-// documents and metrics are the group's. Shots, votes and numeric classes come from its tasks.
+// The groups of a result that have a score, parents first. Each is its entry_as_task() with notes.
 std::vector<pb::TaskResult> group_scores(const pb::JobResult& result);
 
 // The groups and tasks that have a score and are not part of a group that has one: mmlu, but
