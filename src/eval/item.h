@@ -13,6 +13,15 @@ namespace muster::eval {
 // The values are those of pb::RequestKind.
 enum class Kind : uint8_t { kLoglikelihood = 0, kRolling = 1, kGenerate = 2 };
 
+struct ThinkingFormat;
+
+// What a prompt shows about the thinking that may follow it. See eval/thinking.h.
+struct PromptThinking {
+  const ThinkingFormat* format = nullptr;  // The markers that the prompt suggests, if any.
+  bool is_open = false;                    // The prompt itself has begun the thinking.
+  bool operator==(const PromptThinking&) const = default;
+};
+
 // How text is generated. An absent setting means the model's default; see pb::Generation.
 struct Generation {
   std::vector<std::string> until;
@@ -29,6 +38,9 @@ struct Generation {
   std::optional<double> min_p, presence_penalty, frequency_penalty;
   std::string think_end;
   std::optional<uint32_t> think_end_id;
+  // These two only decide which part of a text is scored, and are neither hashed nor stored.
+  std::string unawaited_think_end;  // The job's think_end_token, if this request lacks it.
+  std::optional<PromptThinking> prompt_thinking;  // ItemList::read() sets it if there is a marker.
 
   [[nodiscard]] bool thinks() const { return !think_end.empty() || think_end_id.has_value(); }
   bool operator==(const Generation&) const = default;
@@ -66,6 +78,7 @@ struct Response {
   bool is_greedy = false;
   std::string text;                       // Of a generation, not yet cut at the stop strings.
   std::optional<uint32_t> answer_offset;  // As in pb::Response.
+  bool is_ended_by_model = false;         // By an end token or a stop string, not by a limit.
 };
 
 // Names the requests of one item: equal digests, equal questions.

@@ -42,6 +42,7 @@ struct ModelSummary {
   bool uses_yarn = false;
   int64_t context_length = 0;           // In tokens. 0: config.json does not state it.
   uint64_t cache_values_per_token = 0;  // As in pb::ModelPin.
+  uint32_t vocabulary_size = 0;         // The same.
   bool has_chat_template = false;
 
   // Copies the summary into `pin` and resolves the dtype. `requested` are the job's options.

@@ -27,6 +27,8 @@ std::vector<eval::Response> to_responses(const Responses& responses) {
   for (const pb::Response& response : responses) {
     out.push_back({response.loglikelihood(), response.is_greedy(), response.text()});
     if (response.has_answer_offset()) out.back().answer_offset = response.answer_offset();
+    out.back().is_ended_by_model =
+        response.ending() == pb::ENDING_END_TOKEN || response.ending() == pb::ENDING_STOP_STRING;
   }
   return out;
 }
