@@ -11,6 +11,7 @@
 #include "results/run_settings.h"
 #include "wire/pages/run_items.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/result_outline.h"
@@ -70,6 +71,37 @@ const pb::Metric* counterpart_in(const pb::TaskResult& task, const std::string& 
   return nullptr;
 }
 
+// The name of one of muster's metrics without its scorer. Any other name is unchanged.
+std::string without_scorer(const std::string& name) {
+  return name.starts_with(wire::kScorerMetric) ? wire::split_metric_name(name).metric : name;
+}
+
+// A run's metric that estimates the same as `name`, whichever of muster's scorers it has.
+const pb::Metric* counterpart_of_any_scorer(const pb::TaskResult& task, const std::string& name) {
+  const pb::Metric* same = counterpart_in(task, name);
+  return same != nullptr ? same
+                         : named_metric(task.metrics(), without_average(without_scorer(name)));
+}
+
+// Fails unless both runs have this metric of muster's from the same scorer.
+Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b,
+                         const std::string& name) {
+  const pb::Metric *of_a = named_metric(a.metrics(), name),
+                   *of_b = counterpart_of_any_scorer(b, name);
+  if (of_a == nullptr || of_b == nullptr) {
+    const bool has_scorer = wire::scorer_metric((of_a == nullptr ? a : b).metrics()) != nullptr;
+    return fail(Code::kFailed,
+                std::string("run ") + (of_a == nullptr ? "A" : "B") + " has no " +
+                    without_scorer(name) +
+                    (has_scorer ? "" : "; repeat its command with --scorer to score it again"));
+  }
+  const std::string scorer_a = wire::split_metric_name(of_a->name()).filter,
+                    scorer_b = wire::split_metric_name(of_b->name()).filter;
+  if (scorer_a == scorer_b) return {};
+  return fail(Code::kFailed, "run A used the scorer " + scorer_a + " and run B used " + scorer_b +
+                                 "; repeat one command with the other's --scorer");
+}
+
 struct PairedValues {
   std::vector<double> a, b;
 };
@@ -98,10 +130,13 @@ class RunComparer {
     const auto result = values.and_then(test_values);
     if (!result) {
       out.obstacle = result.error().message;
+      out.is_unread = !values && values.error().code == Code::kUnsupported;
       return out;
     }
     out.result = *result;
-    compared_[out.task] = {out, *std::move(values)};
+    out.values_a = std::move(values->a);
+    out.values_b = std::move(values->b);
+    compared_[out.task] = out;
     return out;
   }
 
@@ -112,9 +147,9 @@ class RunComparer {
     for (const pb::TaskResult* task : entry.tasks) {
       const auto found = compared_.find(task->task());
       if (found == compared_.end()) return std::nullopt;
-      const auto& [part, values] = found->second;
-      if (out.metric.empty()) out.metric = part.metric;
-      if (part.metric != out.metric) return std::nullopt;
+      const TaskComparison& part = found->second;
+      if (out.metric.empty()) out.metric = without_scorer(part.metric);
+      if (without_scorer(part.metric) != out.metric) return std::nullopt;
       out.items_a += part.items_a;
       out.items_b += part.items_b;
       out.common += part.common;
@@ -123,10 +158,12 @@ class RunComparer {
       out.has_samples = out.has_samples || part.has_samples;
       out.reported = out.reported || part.reported;
       if (out.settings_difference.empty()) out.settings_difference = part.settings_difference;
-      all.a.insert(all.a.end(), values.a.begin(), values.a.end());
-      all.b.insert(all.b.end(), values.b.begin(), values.b.end());
+      all.a.insert(all.a.end(), part.values_a.begin(), part.values_a.end());
+      all.b.insert(all.b.end(), part.values_b.begin(), part.values_b.end());
     }
-    if (wire::find_metric(entry.group->metrics(), out.metric) == nullptr) return std::nullopt;
+    const pb::Metric* metric = named_metric(entry.group->metrics(), out.metric);
+    if (metric == nullptr) return std::nullopt;
+    out.metric = metric->name();
     if (const auto result = test_values(all)) out.result = *result;
     return out;
   }
@@ -160,7 +197,10 @@ class RunComparer {
                                      TaskComparison& out) const {
     const pb::Metric* main = wire::main_metric(a.result);
     out.metric = sources_.metric.empty() && main != nullptr ? main->name() : sources_.metric;
-    const pb::Metric* metric = wire::find_metric(a.result.metrics(), out.metric);
+    const pb::Metric* metric = named_metric(a.result.metrics(), out.metric);
+    if (sources_.metric.starts_with(wire::kScorerMetric))
+      MUSTER_TRY_STATUS(check_same_scorer(a.result, b.result, out.metric));
+    if (metric != nullptr) out.metric = metric->name();
     out.by_loglikelihood =
         metric != nullptr && metric->traits().lower_is_better() && !metric->traits().is_mean();
     out.lower_is_better = metric != nullptr && metric->traits().lower_is_better();
@@ -203,14 +243,14 @@ class RunComparer {
   }
 
   const CompareSources& sources_;
-  std::map<std::string, std::pair<TaskComparison, PairedValues>> compared_;
+  std::map<std::string, TaskComparison> compared_;
 };
 
 // Whether the run's score of a group weights its tasks otherwise than by their documents. A test
 // over all documents would then be about another number.
 bool has_other_weights(const pb::JobResult& result, const TaskComparison& group) {
   const auto total_of = [&](const pb::TaskResult& task) {
-    const pb::Metric* metric = counterpart_in(task, group.metric);
+    const pb::Metric* metric = counterpart_of_any_scorer(task, group.metric);
     return metric == nullptr ? 0.0
                              : metric->value() * static_cast<double>(wire::document_count(task));
   };
@@ -226,7 +266,8 @@ bool has_other_weights(const pb::JobResult& result, const TaskComparison& group)
 void adjust(std::vector<TaskComparison>& all) {
   std::vector<double> p;
   for (const TaskComparison& one : all) {
-    p.push_back(one.result ? one.result->p_value : std::numeric_limits<double>::quiet_NaN());
+    const double untested = one.is_unread ? 1 : std::numeric_limits<double>::quiet_NaN();
+    p.push_back(one.result ? one.result->p_value : untested);
   }
   const std::vector<double> adjusted = eval::holm_adjusted(p);
   for (size_t i = 0; i < all.size(); ++i) {
@@ -286,7 +327,9 @@ std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
   for (const std::string& task : a.row.request().tasks()) {
     const auto of_a = compared_task(a, task), of_b = compared_task(b, task);
     if (!of_a || !of_b) continue;
-    if (sources.metric.empty() || wire::find_metric(of_a->result.metrics(), sources.metric)) {
+    const pb::Metric* in_b = named_metric(of_b->result.metrics(), sources.metric);
+    if (sources.metric.empty() || named_metric(of_a->result.metrics(), sources.metric) != nullptr ||
+        (in_b != nullptr && in_b->traits().is_of_scorer() && in_b->name() != sources.metric)) {
       all.push_back(comparer.compare_task(*of_a, *of_b));
     }
   }
@@ -303,6 +346,15 @@ std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
   adjust(groups);
   all.insert(all.end(), groups.begin(), groups.end());
   return all;
+}
+
+const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name) {
+  if (const pb::Metric* same = wire::find_metric(metrics, name)) return same;
+  if (name == wire::kScorerMetric) return wire::scorer_metric(metrics);
+  for (const pb::Metric& metric : metrics) {
+    if (metric.traits().is_of_scorer() && without_scorer(metric.name()) == name) return &metric;
+  }
+  return nullptr;
 }
 
 std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,

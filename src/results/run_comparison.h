@@ -8,6 +8,7 @@
 
 #include "eval/statistics/comparison.h"
 #include "wire/pb.h"
+#include "wire/results/metric_traits.h"
 
 namespace muster::results {
 
@@ -39,12 +40,17 @@ struct TaskComparison {
   bool has_samples = false;         // A run has several items per document.
   bool reported = false;            // A run's scores were computed by its submitter.
   std::string settings_difference;  // See describe_difference().
+  // CompareSources::values declined to read it. It counts as p = 1 when the others are adjusted.
+  bool is_unread = false;
+  std::vector<double> values_a, values_b;  // Of a task with a result: one per common document.
 };
 
 struct CompareSources {
-  std::string metric;  // Empty: each task's main metric. Else A's tasks without it are skipped.
+  // Empty: each task's main metric. Otherwise see named_metric(). A task is skipped if A lacks the
+  // metric, unless B has it and it is named without a scorer. Different scorers are not compared.
+  std::string metric;
   // As read_document_values(). Without it, only a main metric by which each item is right or wrong
-  // can be compared.
+  // can be compared. It fails with kUnsupported to decline a task.
   std::function<Result<std::vector<double>>(const RunItems& run, const pb::TaskResult& task,
                                             uint32_t index, size_t count)>
       values;
@@ -59,6 +65,10 @@ struct CompareSources {
 // one has a smaller --limit, rebuilding or `first_documents` shows that it begins like the other.
 std::vector<TaskComparison> compare_runs(const RunItems& a, const RunItems& b,
                                          const CompareSources& sources = {});
+
+// The metric with this name, or null. One of muster's may be named without its scorer, as in
+// "muster_acc_maj@8", and "muster_acc" also names its average over several samples.
+const pb::Metric* named_metric(const wire::Metrics& metrics, const std::string& name);
 
 // The main metric's value for each of the task's documents. None unless the marks determine them.
 std::optional<std::vector<double>> values_from_marks(const pb::TaskResult& task,

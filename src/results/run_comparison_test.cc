@@ -223,5 +223,81 @@ TEST(RunComparison, AGroupIsComparedOverTheItemsOfItsTasks) {
   EXPECT_EQ(compare_runs(a, b, {.with_groups = true}).size(), 1u);
 }
 
+// Tasks t and u of three items, all wrong by the main metric, in a group. An empty scorer: none.
+RunItems scored_run(const std::string& of_t, const std::string& of_u, double value,
+                    const std::string& name = "muster_acc") {
+  RunItems run = run_of({{"t", "000"}, {"u", "000"}});
+  pb::GroupResult& group = *run.row.mutable_result()->add_groups();
+  group.set_group("g");
+  for (const int index : {0, 1}) {
+    pb::TaskResult& task = task_of(run, index);
+    task.set_items(3);
+    group.add_children(task.task());
+    add_metric(task, "exact_match").set_is_proportion(true);
+    const std::string& scorer = index == 0 ? of_t : of_u;
+    if (scorer.empty()) continue;
+    pb::MetricTraits& traits = add_metric(task, std::string(name).append(",").append(scorer));
+    traits.set_is_of_scorer(true);
+    traits.set_is_mean(true);
+    task.mutable_metrics(1)->set_value(value);
+  }
+  if (of_t.empty() || of_u.empty()) return run;
+  pb::Metric& pooled = *group.add_metrics() = task_of(run).metrics(1);
+  if (of_t != of_u) pooled.set_name(name + ",mixed");
+  return run;
+}
+
+CompareSources by_metric(const std::string& metric) {
+  return {.metric = metric,
+          .values =
+              [](const RunItems&, const pb::TaskResult& task, uint32_t index, size_t count) {
+                return Result<std::vector<double>>(
+                    std::vector<double>(count, task.metrics(static_cast<int>(index)).value()));
+              },
+          .with_groups = true};
+}
+
+TEST(RunComparison, MustersMetricIsNamedWithoutItsScorer) {
+  const RunItems a = scored_run("number", "letter", 0), b = scored_run("number", "letter", 1);
+  const auto all = compare_runs(a, b, by_metric("muster_acc"));
+  ASSERT_EQ(all.size(), 3U);
+  EXPECT_EQ(all[0].metric, "muster_acc,number");
+  EXPECT_EQ(all[1].metric, "muster_acc,letter");
+  EXPECT_EQ(all[2].metric, "muster_acc,mixed");
+  EXPECT_EQ(all[2].result.value().counts.value().only_b, 6);
+  EXPECT_EQ(compare_runs(a, b, by_metric("")).at(0).result.value().difference, 0);
+  EXPECT_EQ(compare_runs(a, b, by_metric("muster_acc,letter")).size(), 1U);
+  const RunItems sampled = scored_run("number", "letter", 0.5, "muster_acc_avg@4");
+  for (const char* name : {"muster_acc", "muster_acc_avg@4"}) {
+    const TaskComparison group = compare_runs(sampled, b, by_metric(name)).at(2);
+    EXPECT_EQ(group.metric, "muster_acc_avg@4,mixed");
+    EXPECT_EQ(group.result.value().difference, 0.5);
+  }
+}
+
+TEST(RunComparison, DifferentScorersAreNotCompared) {
+  const RunItems a = scored_run("number", "", 0), b = scored_run("math", "letter", 1);
+  const auto all = compare_runs(a, b, by_metric("muster_acc"));
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_TRUE(all[0].obstacle.starts_with("run A used the scorer number and run B used math;"));
+  EXPECT_TRUE(all[1].obstacle.starts_with("run A has no muster_acc;"));
+  EXPECT_TRUE(compare_runs(b, a, by_metric("muster_acc")).at(1).obstacle.starts_with("run B has"));
+  EXPECT_EQ(compare_runs(a, b, by_metric("muster_acc,number")).at(0).obstacle, all[0].obstacle);
+  EXPECT_EQ(compare_runs(a, a, by_metric("muster_acc")).size(), 1U);
+}
+
+TEST(RunComparison, ATaskThatWasNotReadStillCountsAmongTheTests) {
+  CompareSources sources = by_metric("muster_acc");
+  sources.values = [read = sources.values](const RunItems& run, const pb::TaskResult& task,
+                                           uint32_t index,
+                                           size_t count) -> Result<std::vector<double>> {
+    if (task.task() == "u") return fail(Code::kUnsupported, "too many");
+    return read(run, task, index, count);
+  };
+  const auto all =
+      compare_runs(scored_run("number", "number", 0), scored_run("number", "number", 1), sources);
+  EXPECT_DOUBLE_EQ(all.at(0).p_adjusted, 2 * all.at(0).result.value().p_value);
+}
+
 }  // namespace
 }  // namespace muster::results
