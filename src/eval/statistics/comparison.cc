@@ -7,6 +7,7 @@
 #include "eval/statistics/mcnemar.h"
 #include "eval/statistics/paired_bootstrap.h"
 #include "eval/statistics/tango_interval.h"
+#include "eval/statistics/wilson_interval.h"
 
 namespace muster::eval {
 namespace {
@@ -28,6 +29,15 @@ Comparison compare_counts(const PairedCounts& counts, const Coverage& coverage) 
           PairedTest::kMcNemar};
 }
 
+bool are_shares(std::span<const double> values) {
+  return std::ranges::all_of(values, [](double value) { return value >= 0 && value <= 1; });
+}
+
+Interval around_equal_differences(double difference, int64_t items, double z) {
+  const double others = wilson_interval(0, items, z).high;
+  return {difference - others * (1 + difference), difference + others * (1 - difference)};
+}
+
 }  // namespace
 
 Result<Comparison> compare(std::span<const double> a, std::span<const double> b,
@@ -37,7 +47,12 @@ Result<Comparison> compare(std::span<const double> a, std::span<const double> b,
   if (const auto counts = paired_counts(a, b)) return compare_counts(*counts, options.coverage);
   MUSTER_TRY_STATUS(check_values("A", a));
   MUSTER_TRY_STATUS(check_values("B", b));
-  const PairedBootstrap found = paired_bootstrap(a, b, options, rng);
+  PairedBootstrap found = paired_bootstrap(a, b, options, rng);
+  constexpr double kNoWidth = 1e-12;
+  if (found.interval && found.interval->high - found.interval->low < kNoWidth && are_shares(a) &&
+      are_shares(b)) {
+    found.interval = around_equal_differences(found.difference, std::ssize(a), options.coverage.z);
+  }
   return Comparison{
       static_cast<int64_t>(a.size()), std::nullopt, found.difference, found.interval, found.p_value,
       PairedTest::kPairedBootstrap};

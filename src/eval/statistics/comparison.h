@@ -28,6 +28,10 @@ struct Comparison {
 // of both, which alone uses the options besides their coverage, and `rng`. Several comparisons at
 // once want holm_adjusted, and a fork of the rng each.
 //
+// If all values lie between 0 and 1 and all items differ alike, the bootstrap's interval has no
+// width. Other items might differ by anything from -1 to 1, and Wilson's interval for 0 of n bounds
+// their share. That gives the interval, which equals Tango's where both apply.
+//
 //   a, b  one value an item, of the same items in the same order: equally many (checked)
 //
 // kUnsupported when there are no items, or when a value cannot be resampled: it says whose, and of

@@ -68,6 +68,19 @@ TEST(Comparison, OfARunWithItselfSeesNoDifference) {
   EXPECT_LT(got.interval->low, 0);
 }
 
+TEST(Comparison, OfSharesThatAllDifferAlikeHasAWidth) {
+  const std::vector<double> a = {0, 0.25, 0.5, 0.75}, b = {0.25, 0.5, 0.75, 1};
+  const Interval same = compare(a, a, {}, Rng(1)).value().interval.value();
+  const Interval tango = tango_interval({2, 0, 0, 2}, kCoverage95.z);
+  EXPECT_NEAR(same.low, tango.low, 1e-9);
+  EXPECT_NEAR(same.high, tango.high, 1e-9);
+  const Interval shifted = compare(a, b, {}, Rng(1)).value().interval.value();
+  EXPECT_NEAR(shifted.low, -0.3624, 1e-4);
+  EXPECT_NEAR(shifted.high, 0.6174, 1e-4);
+  const std::vector<double> nats = {-3, -5};
+  EXPECT_EQ(compare(nats, nats, {}, Rng(1)).value().interval, (Interval{0, 0}));
+}
+
 TEST(Comparison, OfOneItemSaysNothing) {
   const std::vector<double> wrong = {0}, right = {1}, other = {0.5};
   EXPECT_EQ(compare(wrong, right, {}, Rng(1))->p_value, 1);
