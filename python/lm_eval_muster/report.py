@@ -11,14 +11,19 @@ from muster.option_tables import PROMPT_ARGUMENTS
 
 def job_report(evaluation: Evaluation, results: Results, documents: Mapping[str, set[int]], seed: int) -> Entry | None:
     """`documents` has a job's doc_ids by task. None if its tasks have no metrics."""
-    tasks = [task_scores(one, [results]) for name, one in evaluation.tasks.items() if pool_task_name(name) in documents]
+    tasks = [
+        task_scores(one, [results], evaluation.logs[name])
+        for name, one in evaluation.tasks.items()
+        if pool_task_name(name) in documents
+    ]
     report = build_report(tasks, evaluation.groups)
     for task in tasks:
         if task["output_type"] == "generate_until":
             task["definition"] += f" seed {seed}"  # The job's settings lack it.
         own = [sample for sample in task["samples"] if sample["doc_id"] in documents[task["task"]]]
         if len(own) < len(task["samples"]):
-            task["note"] = f"the metrics cover {len(task['samples'])} documents, of which this job has {len(own)}"
+            note = f"the metrics cover {len(task['samples'])} documents, of which this job has {len(own)}"
+            task["note"] = "; ".join(filter(None, [note, task.get("note")]))
             task["metrics"] = [metric | {"is_mean": False} for metric in task["metrics"]]
             task["samples"] = own
     return report if any(task["metrics"] for task in tasks) else None

@@ -10,8 +10,12 @@ import lm_eval
 import numpy as np
 
 from lm_eval_muster.definition import definition_hash
+from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.items import pool_task_name
-from lm_eval_muster.majority import vote_of
+from lm_eval_muster.majority import Voting
+from lm_eval_muster.programs import describe_programs
+from muster import lm_eval_adapter
+from muster.scoring_log import ScoringLog
 
 # The limits of src/wire/score_limits.h.
 _MAX_METRICS, _MAX_FILTERS, _MAX_ANSWER_BYTES = 64, 4, 256
@@ -37,8 +41,8 @@ def describe_task(task: Any) -> Entry:
     }
 
 
-def task_scores(task: Any, rounds: list[Results]) -> Entry:
-    """Each round is a complete evaluation of the same documents."""
+def task_scores(task: Any, rounds: list[Results], log: ScoringLog) -> Entry:
+    """Each round is a complete evaluation of the same documents. `log` has recorded all of them."""
     name = task.config.task
     by_round = [_samples(results["samples"][name]) for results in rounds]
     samples = [sample for document in zip(*by_round, strict=True) for sample in document]
@@ -59,10 +63,24 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
     filters = [one for one in samples[0] if _extracts(samples, one)][:_MAX_FILTERS]
     # With lm-eval's --samples, the records have other numbers than the requests, which the pool knows.
     doc_ids = sorted({instance.doc_id for instance in task.instances})
+    notes = [f"no value for {', '.join(omitted)}"[:200]] if omitted else []
+    extras: list[Entry] = [{} for _ in samples]
+    main = next((metric for metric in metrics if metric["is_main"]), None)
+    if main and task.OUTPUT_TYPE == "generate_until":
+        records = [sample[main["filter"]] for sample in samples]
+        extras, on_programs = describe_programs(task, log, records, main["metric"])
+        notes += [*on_programs, _note_on_repeats(task)]
+    if len(rounds) > 1:
+        notes.append(_add_votes(Voting(task, log), samples, zip(metrics, columns, strict=True), filters, extras))
+    if log.drawn_verdicts:
+        notes.append(
+            f"{log.drawn_verdicts} of {log.verdicts} verdicts depend on random numbers that the task draws, as in "
+            "lm-eval; equal texts draw equal numbers"
+        )
     return {
         **describe_task(task),
         "definition": definition_hash(task),
-        **({"note": f"no value for {', '.join(omitted)}"[:200]} if omitted else {}),
+        **({"note": "; ".join(filter(None, notes))} if any(notes) else {}),
         "metrics": metrics,
         "filters": filters,
         "samples": [
@@ -70,7 +88,7 @@ def task_scores(task: Any, rounds: list[Results]) -> Entry:
                 "doc_id": doc_ids[index // len(rounds)],
                 "values": [column[index] for column in columns],
                 "answers": [_answer(sample[one]) for one in filters],
-                **({"votes": _votes(task, sample, metrics, filters)} if len(rounds) > 1 else {}),
+                **extras[index],
             }
             for index, sample in enumerate(samples)
         ],
@@ -196,11 +214,46 @@ def _answer(record: Entry) -> str | None:
     return text.encode(errors="replace")[:_MAX_ANSWER_BYTES].decode(errors="ignore")
 
 
-def _votes(task: Any, sample: _Sample, metrics: list[Entry], filters: list[str]) -> list[str | None]:
-    return [
-        vote_of(task, sample[one["filter"]], one["filter"] in filters) if one["metric"] == "exact_match" else None
-        for one in metrics
-    ]
+def _add_votes(
+    voting: Voting,
+    samples: list[_Sample],
+    columns: Iterable[tuple[Entry, list[float | None]]],
+    filters: list[str],
+    extras: list[Entry],
+) -> str:
+    """Adds `votes` to each sample's entry of `extras`, and returns a note."""
+    for metric, values in columns:
+        records, votes = [sample[metric["filter"]] for sample in samples], None
+        if metric["is_mean"] and metric["higher_is_better"] and set(values) <= {0, 1}:
+            votes = voting.votes(metric["metric"], records, metric["filter"] in filters, metric["is_main"])
+        for index, extra in enumerate(extras):
+            extra.setdefault("votes", []).append(votes[index] if votes else None)
+    if not voting.unknown:
+        return ""
+    return (
+        f"the task does not reveal its answers, so the maj@K of {', '.join(dict.fromkeys(voting.unknown))} "
+        "counts all wrong samples as one answer and may be too low"
+    )
+
+
+def _note_on_repeats(task: Any) -> str:
+    """On lm-eval's own setting `repeats`, which leaves it to the task's filters to combine the texts."""
+    first = task.instances[0]
+    if (count := first.repeats or 1) == 1 or first.request_type != "generate_until":
+        return ""
+    is_sampled = pool_settings(first.args[1], first.task_name)["do_sample"]
+    sampling = "--gen_kwargs do_sample=True,temperature=0.6"
+    pipelines = [[step["function"] for step in one["filter"]] for one in task.config.filter_list or ()]
+    if all("take_first" in steps and "majority_vote" not in steps for steps in pipelines) and (
+        lm_eval_adapter.filtered_first_texts(task) == [instance.filtered_resps for instance in task.instances]
+    ):
+        return (
+            f"the task sets repeats: {count}, but only the first text of each document is scored, as in lm-eval; "
+            f"remove that setting, and use muster run --repeats {count}{'' if is_sampled else f' {sampling}'}"
+        )
+    return (
+        "" if is_sampled else f"the task sets repeats: {count} but does not sample, so they are equal; add {sampling}"
+    )
 
 
 def _is_close(mean: float | None, value: float) -> bool:

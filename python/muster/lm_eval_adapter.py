@@ -5,27 +5,34 @@ lm_eval_muster_hook.py, which registers the plugin, also changes lm-eval.
 """
 
 import contextlib
+import copy
 import functools
 import importlib.util
 import inspect
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from muster import versions
+from muster.patching import replaced
 
 # The definitions and calls that this file relies on, by file of lm-eval. White space does not count. The calls are
 # listed because replacing a function that lm-eval no longer calls would fail silently.
 _RELIED_ON = {
     "_cli/run.py": ('"--device"',),
-    "api/task.py": ("def set_config(self, key: str, value: Any, update: bool = False)", "return self._instances"),
+    "api/task.py": (
+        "def set_config(self, key: str, value: Any, update: bool = False)",
+        "return self._instances",
+        "f.apply(self._instances)",
+    ),
     "evaluator.py": (
         'set_config(key="generation_kwargs", value=gen_kwargs, update=True)',
         "results = evaluate(lm=lm, task_dict=loaded,",
         "groups, eval_tasks = _handle_back_comp(",
         "task.build_all_requests(limit=",
         "task.doc_iterator(rank=",
+        "task.process_results(doc, [req.filtered_resps[filter_key] for req in requests])",
     ),
     "evaluator_utils.py": ("def _handle_back_comp(",),
     "tasks/_factory.py": (
@@ -39,6 +46,7 @@ _RELIED_ON = {
     "tasks/_index.py": (
         "class TaskIndex:",
         "def build(paths:",
+        "def _iter_yaml_files(root:",
         "TaskIndex.process_cfg(cfg, yaml_path, path_index)",
         "Entry(name=name, kind=kind, yaml_path=path, tags=",
     ),
@@ -46,8 +54,6 @@ _RELIED_ON = {
     "tasks/manager.py": ("self._factory.build(", "self._check_duplicates(built)"),
     "utils.py": ("env.from_string(template)",),
 }
-# These tasks have no filter. Their `process_results` extracts the answer and passes it to `is_equiv`.
-_MATH_FOLDERS = {("lm_eval", "tasks", name) for name in ("aime", "hendrycks_math", "minerva_math")}
 
 Settings = dict[str, Any]  # Of one task, as in its YAML file.
 
@@ -78,6 +84,22 @@ def index_folder(folder: Path) -> dict[str, IndexEntry]:
     return _index_entries(TaskIndex.build([folder]).values())
 
 
+def task_files(folder: Path) -> list[Path]:
+    from lm_eval.tasks._index import TaskIndex
+
+    return list(TaskIndex._iter_yaml_files(folder))
+
+
+def index_settings(path: Path) -> Settings:
+    """The file's settings for `index_files`. It raises the error for which lm-eval would skip the file."""
+    from lm_eval.tasks._index import TaskIndex
+    from lm_eval.tasks._yaml_loader import load_yaml
+
+    settings: Settings = load_yaml(path, resolve_func=False)
+    TaskIndex.process_cfg(settings, path, {})
+    return settings
+
+
 def index_files(files: Iterable[str], read: Callable[[str], Settings]) -> dict[str, IndexEntry]:
     """Like `index_folder`, but `read` supplies a file's keys `task`, `group`, `tag` and `class`."""
     from lm_eval.tasks._index import TaskIndex
@@ -99,7 +121,7 @@ def caching_includes() -> contextlib.AbstractContextManager[None]:
 
     included = functools.cache(functools.partial(_yaml_loader.load_yaml, resolve_func=False))
     make_loader = functools.cache(_yaml_loader._make_loader)
-    return _replaced(vars(_yaml_loader), load_yaml=lambda path, **_: included(path), _make_loader=make_loader)
+    return replaced(vars(_yaml_loader), load_yaml=lambda path, **_: included(path), _make_loader=make_loader)
 
 
 def read_settings(path: Path | str) -> Settings:
@@ -120,10 +142,12 @@ def import_task_code(path: str) -> None:
 class TaskLoader:
     """Like lm-eval's TaskManager.load, but `create` makes each task, and a task may be selected twice."""
 
-    def __init__(self, index: Mapping[str, IndexEntry], metadata: dict[str, Any]) -> None:
+    def __init__(self, index: Mapping[str, IndexEntry], metadata: dict[str, Any], check: Callable[[str], None]) -> None:
+        """`plan` calls `check` before it reads the file of an entry."""
         from lm_eval.tasks import TaskManager
         from lm_eval.tasks._index import Entry, Kind
 
+        self._check = check
         self._manager = TaskManager(include_defaults=False, metadata=metadata)
         self._manager._check_duplicates = lambda built: None
         for name, (kind, file, tags) in index.items():
@@ -131,8 +155,13 @@ class TaskLoader:
 
     def plan(self, names: list[str], create: Callable[[Settings], Any]) -> Any:
         """`create` gets the result of `read_settings`, so no code of a task runs."""
+
+        def read(path: str, **_: object) -> Settings:
+            self._check(path)
+            return read_settings(path)
+
         with caching_includes():
-            return self._load(names, create, load_yaml=lambda path, **_: read_settings(path))
+            return self._load(names, create, load_yaml=read)
 
     def load(
         self,
@@ -150,13 +179,13 @@ class TaskLoader:
             with around(entry.name):
                 return build_task(entry, overrides)
 
-        with _replaced(vars(self._manager._factory), _build_task=build_inside):
+        with replaced(vars(self._manager._factory), _build_task=build_inside):
             return self._load(names, create)
 
     def _load(self, names: list[str], create: Callable[[Settings], Any], **replacements: object) -> Any:
         from lm_eval.tasks import _factory
 
-        with _replaced(vars(_factory), ConfigurableTask=lambda config: create(config), **replacements):
+        with replaced(vars(_factory), ConfigurableTask=lambda config: create(config), **replacements):
             return self._manager.load(names)
 
 
@@ -180,27 +209,14 @@ def keep_requests(task: Any) -> None:
         instance.resps, instance.filtered_resps = [], {}
 
 
-class _ComparedError(Exception):
-    """Carries an answer out of `process_results`, before its slow comparison."""
-
-
-def math_answer(task: Any, doc: object, responses: list[str]) -> str | None:
-    """The answer that an AIME or MATH task compares with the target. None for any other task."""
-    module = getattr(task.config.process_results, "__globals__", {})
-    if "is_equiv" not in module or Path(module["__file__"]).parts[-4:-1] not in _MATH_FOLDERS:
-        return None
-
-    def stop(answer: object, *_: object) -> None:
-        with contextlib.suppress(Exception):  # The task then compares the plain text too.
-            answer = module["strip_string"](answer)
-        raise _ComparedError(answer)
-
-    try:
-        with _replaced(module, is_equiv=stop):
-            task.process_results(doc, responses)
-    except _ComparedError as compared:
-        return str(compared)
-    return None
+def filtered_first_texts(task: Any) -> list[dict[str, Any]]:
+    """The `filtered_resps` that each request would have if all its texts were equal to the first."""
+    instances = [copy.copy(instance) for instance in task.instances]
+    for instance in instances:
+        instance.resps, instance.filtered_resps = instance.resps[:1] * len(instance.resps), {}
+    with replaced(vars(task), _instances=instances):
+        task.apply_filters()
+    return [instance.filtered_resps for instance in instances]
 
 
 class Evaluation(NamedTuple):
@@ -209,6 +225,7 @@ class Evaluation(NamedTuple):
     tasks: Mapping[str, Any]
     groups: list[Any]
     arguments: dict[str, Any]
+    logs: Mapping[str, Any]  # The ScoringLog of each task.
 
 
 @functools.cache
@@ -217,6 +234,8 @@ def observe_evaluations(model_class: type[Any]) -> None:
     from lm_eval import evaluator
     from lm_eval.api.task import Task
     from lm_eval.evaluator_utils import _handle_back_comp
+
+    from muster.scoring_log import ScoringLog
 
     evaluate, set_config = evaluator.evaluate, Task.set_config
 
@@ -234,11 +253,16 @@ def observe_evaluations(model_class: type[Any]) -> None:
             return evaluate(*args, **kwargs)
         loaded = arguments["task_dict"]
         groups, tasks = (loaded.get("groups", {}), loaded["tasks"]) if "tasks" in loaded else _handle_back_comp(loaded)
-        evaluation = Evaluation(tasks, list(groups.values()), dict(arguments))
+        logs = {name: ScoringLog(task) for name, task in tasks.items()}
+        evaluation = Evaluation(tasks, list(groups.values()), dict(arguments), logs)
         for task in tasks.values():
             evaluation.arguments.update(vars(task).pop("muster_arguments", {}))
         model.begin(evaluation)
-        if results := evaluate(**arguments | {"log_samples": True}):
+        with contextlib.ExitStack() as stack:
+            for log in logs.values():
+                stack.enter_context(log.recording())
+            results = evaluate(**arguments | {"log_samples": True})
+        if results:
             model.report(evaluation, results)
             if not arguments.get("log_samples", True):
                 del results["samples"]
@@ -250,15 +274,3 @@ def observe_evaluations(model_class: type[Any]) -> None:
 def runs_as_command() -> bool:
     """Whether this process is lm-eval's command, rather than a program that uses its Python API."""
     return "lm_eval._cli" in sys.modules
-
-
-@contextlib.contextmanager
-def _replaced(namespace: dict[str, Any], **values: object) -> Iterator[None]:
-    originals = {name: namespace[name] for name in values if name in namespace}
-    namespace.update(values)
-    try:
-        yield
-    finally:
-        for name in values:
-            del namespace[name]
-        namespace.update(originals)

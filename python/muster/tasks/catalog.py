@@ -13,6 +13,7 @@ from lm_eval.api.task import ConfigurableTask
 from muster import lm_eval_adapter
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.index_cache import stock_index
+from muster.tasks.index_own import OwnIndex
 from muster.tasks.request import Request
 
 _MAX_TASKS, _MAX_GROUPS = 4096, 1024  # As in src/wire/job_limits.h.
@@ -47,17 +48,21 @@ class Catalog:
     def __init__(self, request: Request) -> None:
         self._request = request
         self._index = stock_index()
+        self._own: OwnIndex | None = None
         if request.include_path:
             if request.stock_only:
                 raise TaskError(Code.UNSUPPORTED, "a coordinator runs only lm-eval's own tasks", needs_client=True)
             if not os.path.isdir(request.include_path):
                 raise TaskError(Code.NOT_FOUND, f"--include_path {request.include_path}: no such directory")
-            self._index.update(lm_eval_adapter.index_folder(Path(request.include_path)))
+            self._own = OwnIndex(Path(request.include_path))
+            self._index.update(self._own.entries)
         if request.metadata and request.stock_only:
             raise TaskError(Code.UNSUPPORTED, "a coordinator does not read --metadata", needs_client=True)
         # lm-eval passes the model's arguments to tasks that build their documents with its tokenizer.
         metadata = {} if request.stock_only else {"pretrained": request.tokenizer.name} | request.metadata
-        self._loader = lm_eval_adapter.TaskLoader(self._index, metadata)
+        self._loader = lm_eval_adapter.TaskLoader(
+            self._index, metadata, self._own.check if self._own else lambda _: None
+        )
 
     def names(self) -> dict[str, list[str]]:
         kinds = {"tasks": ("TASK", "PY_TASK"), "groups": ("GROUP",), "tags": ("TAG",)}
@@ -68,6 +73,12 @@ class Catalog:
         planned: dict[str, PlannedTask] = {}
 
         def add(config: dict[str, Any]) -> PlannedTask:
+            # lm-eval takes a group's unknown member for a task that the group defines itself.
+            group, _, member = config["task"].rpartition("::")
+            if group and not (config.get("dataset_path") or config.get("custom_dataset")):
+                raise TaskError(
+                    Code.NOT_FOUND, f"group {group} has the unknown task '{member}'; {self._advice(member)}"
+                )
             task = planned.setdefault(config["task"], PlannedTask(config))
             if task.settings != config:
                 raise TaskError(Code.INVALID, f"task {task.task_name} is selected twice with different settings")
@@ -79,6 +90,17 @@ class Catalog:
         if len(plan["groups"]) > _MAX_GROUPS:
             raise TaskError(Code.INVALID, f"--tasks selects more than {_MAX_GROUPS} groups; split them into jobs")
         return plan
+
+    def notes(self, plan: Any) -> dict[str, list[str]]:
+        """By task, on the files of --include_path that are not used."""
+        on_errors = self._own.note_on_errors() if self._own else ""
+        notes = {name: [on_errors] for name in plan["tasks"]}
+        if self._own:
+            for name in (*plan["tasks"], *plan["groups"]):
+                note = self._own.note_on(name)
+                for task in self._tasks_of(name, plan):
+                    notes[task].append(note)
+        return {name: list(filter(None, own)) for name, own in notes.items()}
 
     def shots(self, plan: Any) -> dict[str, int]:
         """The request's `task_fewshot` by task. Of several names for a task, the one with the fewest tasks wins."""
@@ -128,11 +150,8 @@ class Catalog:
         return list(dict.fromkeys(names))
 
     def _advice(self, name: str) -> str:
-        for path in sorted(Path(self._request.include_path).rglob("*.yaml")) if self._request.include_path else ():
-            try:
-                lm_eval_adapter.read_settings(path)
-            except Exception as error:  # lm-eval skips such a file silently.
-                return f"{path} was skipped: {error}"
+        if self._own and (problem := self._own.note_on(name) or self._own.first_error()):
+            return problem
         if name.endswith(".yaml"):
             return "pass the file's folder as --include_path, and the task's name as --tasks"
         similar = difflib.get_close_matches(name[:200], self._index, n=1)

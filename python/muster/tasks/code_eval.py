@@ -38,11 +38,14 @@ class CodeEval:
         return estimates, {test: list(enumerate({"passed": one} for one in own)) for test, own in enumerate(passed)}
 
 
+METRIC = CodeEval()
+
+
 def install() -> None:
     import evaluate
 
     load = evaluate.load
-    evaluate.load = lambda path, *more, **options: CodeEval() if path == "code_eval" else load(path, *more, **options)
+    evaluate.load = lambda path, *more, **options: METRIC if path == "code_eval" else load(path, *more, **options)
 
 
 def take_notes() -> list[str]:

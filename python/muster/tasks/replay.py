@@ -15,6 +15,7 @@ from lm_eval.evaluator import evaluate
 
 from lm_eval_muster.scores import task_scores
 from muster import lm_eval_adapter
+from muster.scoring_log import ScoringLog
 from muster.tasks import code_eval, sandbox
 from muster.tasks.answers import Round
 from muster.tasks.errors import Code, TaskError, failures_of
@@ -40,8 +41,6 @@ class _Replay(LM):  # type: ignore[misc]
 
 def score_task(task: Any, rounds: list[Round]) -> dict[str, Any]:
     """The task's entry in a report. Its requests must have been built."""
-    if langdetect := sys.modules.get("langdetect"):  # IFEval's checks of the language are otherwise random.
-        langdetect.DetectorFactory.seed = 0
     task.process_results = progress.watch(task.process_results)
 
     def evaluate_round(results: Round) -> Any:
@@ -53,7 +52,10 @@ def score_task(task: Any, rounds: list[Round]) -> dict[str, Any]:
             confirm_run_unsafe_code=True,
         )
 
-    return task_scores(task, [evaluate_round(results) for results in rounds])
+    log = ScoringLog(task, with_comparisons=len(rounds) > 1, code_eval=code_eval.METRIC)
+    with log.recording():
+        evaluated = [evaluate_round(results) for results in rounds]
+    return task_scores(task, evaluated, log)
 
 
 def score_in_sandbox(task: Any, rounds: list[Round], readable: list[str], uses_code_eval: bool) -> Any:
