@@ -1,5 +1,6 @@
 """Supplies the tasks' data sets from the bundle, from --data_dir or from the Hub."""
 
+import contextlib
 import copy
 import functools
 import os
@@ -76,6 +77,17 @@ class DataSets:
         card = huggingface_hub.try_to_load_from_cache(path, "README.md", repo_type="dataset")
         return is_refusal(found) or not isinstance(card, str) or _declares_gate(Path(card))
 
+    def note_on_size(self, path: str | None, name: str | None, split: str, rows: int, must_know: bool) -> str:
+        """The note of a built-in task, if the split is from --data_dir and does not have its published size."""
+        if not path or not (folder := self._folder(path)) or tiny.is_bundled(path, self._request.bundle):
+            return ""
+        title = f"{path}{'' if name in (None, 'default') else f'/{name}'}, split {split}"
+        published = self._request.published_rows.get(title) or _rows_in_cards(folder, path, name, split)
+        start = f"in --data_dir, {title}, has {rows} rows"
+        if published:
+            return "" if rows == published else f"{start} instead of the published {published}"
+        return f"{start}, and its published size is unknown" if must_know else ""
+
     def _folder(self, path: str) -> Path | None:
         folder = Path(self._request.data_dir, path)
         return folder if self._request.data_dir and path and folder.is_dir() else None
@@ -110,7 +122,10 @@ class DataSets:
         # The shared cache knows a folder only by its last name, and can miss that a file was replaced.
         cache = str(self._scratch / "data" / str(len(self._loaded)))
         try:
-            return self._load_dataset(str(folder), name, **options | {"cache_dir": cache})
+            # `datasets` would refuse a split of another size than its README states. That gets a note instead.
+            return self._load_dataset(
+                str(folder), name, **options | {"cache_dir": cache, "verification_mode": "no_checks"}
+            )
         except (FileNotFoundError, ValueError):
             # As for built-in tasks, a folder of Parquet files needs no README that lists them.
             files = sorted((folder / (name or "")).rglob("*.parquet"))
@@ -150,6 +165,23 @@ def _unreadable(path: str, error: Exception) -> TaskError:
         code, problem = Code.TRY_LATER, "cannot be downloaded, because the Hugging Face Hub does not answer; retry, or"
     message = f"the data set {path} {problem} put a copy into the folder {path} of --data_dir"
     return TaskError(code, message, needs_client=True)
+
+
+def _rows_in_cards(folder: Path, path: str, name: str | None, split: str) -> int | None:
+    """From the data set's README in the Hub's cache, or else from that of the copy."""
+    cached = None
+    with contextlib.suppress(ValueError):  # The path is no name of a repository.
+        cached = huggingface_hub.try_to_load_from_cache(path, "README.md", repo_type="dataset")
+    for card in ([Path(cached)] if isinstance(cached, str) else []) + [folder / "README.md"]:
+        with contextlib.suppress(OSError, ValueError, TypeError, LookupError, AttributeError, yaml.YAMLError):
+            found = yaml.safe_load(re.split(r"^---\s*$", card.read_text("utf-8"), flags=re.MULTILINE)[1])
+            listed = found["dataset_info"]
+            configs = {
+                one.get("config_name", "default"): one for one in (listed if isinstance(listed, list) else [listed])
+            }
+            config = configs[name or (next(iter(configs)) if len(configs) == 1 else "default")]
+            return int({one["name"]: one for one in config["splits"]}[split]["num_examples"])
+    return None
 
 
 def _declares_gate(card: Path) -> bool:

@@ -37,7 +37,7 @@ class Selection:
         self.groups = [pool_task_name(name) for name in plan["groups"]]
         self._shots = self._catalog.shots(plan)
         self.code: dict[str, TaskCode] = {}
-        self.notes: dict[str, list[str]] = {name: [] for name in self.tasks}
+        self.notes = {pool_task_name(name): notes for name, notes in self._catalog.notes(plan).items()}
         self.data = DataSets(request, scratch)
         for name, task in self.tasks.items():
             with failures_of(f"task {name}"):
@@ -120,7 +120,20 @@ class Selection:
             if default == 0 and self._shots.get(task.config.task):
                 self.notes[name].append("its settings fix it at 0 examples, so --num_fewshot changes nothing")
             task.set_fewshot_seed(request.fewshot_seed)
+            self.notes[name] += self._notes_on_sizes(task)
         return tasks, list(loaded["groups"].values())
+
+    def _notes_on_sizes(self, task: Any) -> list[str]:
+        """An unknown size matters only for the documents that are scored, and not for the few-shot examples."""
+        config, splits = task.config, getattr(task, "dataset", None)
+        scored = config.test_split or config.validation_split
+        examples = (config.fewshot_split or config.training_split) if config.num_fewshot else None
+        notes = []
+        for split in dict.fromkeys((scored, examples)):
+            if split and isinstance(splits, dict) and split in splits:
+                rows = len(splits[split])
+                notes.append(self.data.note_on_size(task.DATASET_PATH, task.DATASET_NAME, split, rows, split == scored))
+        return list(filter(None, notes))
 
     def _set_generation(self, task: Any) -> None:
         """The user's token limit wins under any of its names."""
@@ -174,7 +187,7 @@ class Selection:
     def _adjust(self, config: dict[str, Any]) -> dict[str, Any]:
         if not tiny.is_tiny(name := config["task"]):
             return config
-        self.notes[name] = [tiny.NOTE]
+        self.notes[name].append(tiny.NOTE)
         if config["dataset_path"] == tiny.HELLASWAG and tiny.is_bundled(tiny.HELLASWAG, self._request.bundle):
             config = config | self._hellaswag_examples(name)
         return tiny.with_plain_means(config)
