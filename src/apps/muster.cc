@@ -40,7 +40,7 @@ static void group_commands(CLI::App& app) {
     for (const char* name : names) app.get_subcommand(name)->group(heading);
   };
   group(muster::cli::kForResearchers, {"run", "ls", "status", "jobs", "cancel", "why", "results",
-                                       "compare", "ask", "report", "login", "logout"});
+                                       "score", "compare", "ask", "report", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
                                      "token", "machine", "pardon", "user", "backup", "restore"});
@@ -78,6 +78,7 @@ int main(int argc, char** argv) {
   muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
   muster::cli::add_results_command(app, commands);
+  muster::cli::add_score_command(app, commands);
   muster::cli::add_compare_command(app, commands);
   muster::cli::add_machine_commands(app, commands);
   muster::cli::add_token_commands(app, commands);

@@ -5,10 +5,11 @@
 #include <memory>
 #include <utility>
 
-#include "base/disk/spool.h"
 #include "client/ended_run.h"
 #include "client/job_pages.h"
 #include "client/outage.h"
+#include "client/rescoring.h"
+#include "host/scores/group_results.h"
 #include "host/scores/lm_eval_scorer.h"
 #include "host/scores/score_job.h"
 #include "muster/v1/pages.pb.h"
@@ -22,6 +23,7 @@ namespace muster::client {
 namespace {
 
 constexpr int kScoredItemsPerCall = 128;
+constexpr size_t kPartBytes = 1U << 20;  // The server takes calls of up to 4 MiB.
 
 void add_reported_metrics(const std::string& name,
                           const google::protobuf::RepeatedPtrField<pb::Metric>& metrics,
@@ -65,6 +67,7 @@ Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
   const bool is_wide = wire::is_wide(row.request());
   pb::PutReport call;
   int items = 0;
+  size_t bytes = 0;
   for (const pb::ItemScores& task : tasks) {
     for (int first = 0; first < task.items_size(); first += kScoredItemsPerCall) {
       const int end = std::min(first + kScoredItemsPerCall, task.items_size());
@@ -73,11 +76,13 @@ Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
       part.set_first(static_cast<uint32_t>(first));
       part.mutable_items()->Assign(task.items().begin() + first, task.items().begin() + end);
       items += end - first;
-      if (is_wide && items + kScoredItemsPerCall <= wire::kMaxReportedItems &&
+      bytes += part.ByteSizeLong();
+      if (is_wide && items + kScoredItemsPerCall <= wire::kMaxReportedItems && bytes < kPartBytes &&
           1 + call.more_items_size() < wire::kMaxReportedTasks)
         continue;
       MUSTER_TRY_STATUS(send_report(pool, row, call));
       items = 0;
+      bytes = 0;
     }
   }
   return call.has_items() ? send_report(pool, row, call) : Status();
@@ -86,7 +91,6 @@ Status send_item_scores(PoolClient& pool, const pb::JobRow& row,
 Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
                        const host::JobEvaluation& evaluation, const std::string& source,
                        const pb::JobRequest& settings) {
-  constexpr size_t kPartBytes = 1U << 20;  // The server takes calls of up to 4 MiB.
   MUSTER_TRY_STATUS(send_item_scores(pool, row, evaluation.items));
   pb::PutReport call;
   call.set_report(plain_report(evaluation.result, source, wire::is_wide(row.request())));
@@ -102,19 +106,6 @@ Status send_evaluation(PoolClient& pool, const pb::JobRow& row,
   *call.mutable_scores()->mutable_groups() = evaluation.result.groups();
   *call.mutable_settings() = settings;
   return send_report(pool, row, call);
-}
-
-Result<std::vector<roles::Responses>> read_settled(wire::ItemCursor answers,
-                                                   const eval::TaskData& task) {
-  std::vector<roles::Responses> settled;
-  roles::TextStore texts;
-  for (size_t number = 0; number < task.items.size(); ++number) {
-    const size_t requests = task.items.read(number, eval::Detail::kScoring).requests.size();
-    MUSTER_TRY(const pb::ItemResult* item, answers.at(number, requests));
-    texts.store(settled.emplace_back(item->responses().begin(), item->responses().end()));
-    MUSTER_TRY_STATUS(move_to_spool(texts.take_batch()));
-  }
-  return settled;
 }
 
 // Scores the tasks in which every item is settled or has failed.
@@ -137,7 +128,24 @@ Result<host::JobEvaluation> score_finished_tasks(PoolClient& pool,
     command.causes.back() = finished->second;
     MUSTER_TRY(responses->back(), read_settled(run.answers(task.task), task));
   }
-  return host::score_job(command, host::lm_eval_scorer(lm_eval, row));
+  return host::score_job(command, host::lm_eval_scorer(lm_eval, row), lm_eval);
+}
+
+// A report has no texts, so this reads them from the pool.
+Status grade_reported_tasks(PoolClient& pool, const pb::JobRow& row,
+                            const std::vector<eval::TaskData>& tasks,
+                            host::JobEvaluation& evaluation) {
+  if (row.state() != pb::JOB_STATE_DONE) return {};  // The server refuses the report.
+  MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
+  auto& results = *evaluation.result.mutable_tasks();
+  for (pb::ItemScores& scores : evaluation.items) {
+    MUSTER_TRY_STATUS(grade_stored_task(
+        run, *std::ranges::find(tasks, scores.task(), &eval::TaskData::task),
+        row.request().repeats(), {},
+        *std::ranges::find(results, scores.task(), &pb::TaskResult::task), scores));
+  }
+  host::add_group_grades(evaluation.result);
+  return {};
 }
 
 ScoredRun with_partial_scores(pb::JobRow row, host::JobEvaluation evaluation) {
@@ -167,6 +175,7 @@ Status report_scores(PoolClient& pool, const std::string& job, uint32_t run,
   MUSTER_TRY(const auto tasks, read_job_tasks(pool, row, ""));
   MUSTER_TRY(auto evaluation,
              host::summarize_verdicts(tasks, std::move(report.scores), row.request().repeats()));
+  MUSTER_TRY_STATUS(grade_reported_tasks(pool, row, tasks, evaluation));
   if (Status able = pool.require_feature(pb::FEATURE_DOCUMENT_SCORES, "store scores"); !able) {
     if (able.error().code != Code::kUnsupported) return able;
     evaluation.items.clear();

@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "results/run_settings.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
@@ -50,9 +51,14 @@ std::string key_of_score(const pb::JobRow& run, const std::vector<const pb::Task
   return hasher.finish_sha256().hex().substr(0, kKeyDigits);
 }
 
-}  // namespace
+const pb::Metric* main_or_first_metric(const pb::TaskResult& task) {
+  const pb::Metric* main = wire::main_metric(task);
+  return main != nullptr ? main : &task.metrics(0);
+}
 
-std::vector<MainScore> main_scores(const pb::JobRow& run) {
+// `choose` gives a task's metric, or null to leave the task out.
+std::vector<MainScore> scores_by(const pb::JobRow& run,
+                                 const pb::Metric* (*choose)(const pb::TaskResult&)) {
   std::map<std::string, std::vector<const pb::TaskResult*>> members;
   for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(run))) {
     auto& tasks = members[entry.group ? entry.group->group() : entry.tasks.front()->task()];
@@ -60,14 +66,26 @@ std::vector<MainScore> main_scores(const pb::JobRow& run) {
   }
   std::vector<MainScore> scores;
   for (pb::TaskResult& task : wire::outermost_scores(wire::scores_of(run))) {
-    const pb::Metric* main = wire::main_metric(task);
+    const pb::Metric* metric = choose(task);
+    if (metric == nullptr) continue;
     MainScore& score = scores.emplace_back();
-    score.metric = main != nullptr ? *main : task.metrics(0);
+    score.metric = *metric;
     score.task = std::move(task);
     score.settings = describe_settings(score_settings(run.request(), score.task));
     score.key = key_of_score(run, members[score.task.task()], score);
   }
   return scores;
+}
+
+}  // namespace
+
+std::vector<MainScore> main_scores(const pb::JobRow& run) {
+  return scores_by(run, main_or_first_metric);
+}
+
+std::vector<MainScore> scorer_scores(const pb::JobRow& run) {
+  return scores_by(run,
+                   [](const pb::TaskResult& task) { return wire::scorer_metric(task.metrics()); });
 }
 
 }  // namespace muster::results

@@ -20,4 +20,7 @@ struct MainScore {
 // One score for each requested group, and for each task that is in no such group.
 std::vector<MainScore> main_scores(const pb::JobRow& run);
 
+// The same tasks and groups under muster_acc, as far as they have it.
+std::vector<MainScore> scorer_scores(const pb::JobRow& run);
+
 }  // namespace muster::results

@@ -7,6 +7,7 @@
 #include "results/score_sections.h"
 #include "wire/job_options.h"
 #include "wire/model/option_values.h"
+#include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
@@ -87,6 +88,7 @@ Json by_task(const pb::JobRow& row, Value (pb::TaskResult::*field)() const) {
 Json about_muster(const pb::JobRow& row) {
   Json votes = Json::object(), references = Json::object();
   Json tolerance = Json::object(), ties = Json::object(), task_notes = Json::object();
+  Json misses = Json::object();
   for (const auto& task : wire::scores_of(row).tasks()) {
     references[task.task()] = Json::array();
     for (const std::string& name : task.numeric_classes()) references[task.task()].push_back(name);
@@ -98,6 +100,7 @@ Json about_muster(const pb::JobRow& row) {
     tolerance[task.task()] = is_measured ? Json(task.tolerance()) : Json();
     ties[task.task()] = is_measured ? Json(task.ties()) : Json();
     task_notes[task.task()] = task.note();
+    if (!task.misses().empty()) misses[task.task()] = wire::misses_json(task);
   }
   Json classes = Json::array();
   for (const std::string& name : wire::scores_of(row).numeric_classes()) classes.push_back(name);
@@ -117,6 +120,7 @@ Json about_muster(const pb::JobRow& row) {
       {"samples", by_task(row, &pb::TaskResult::items)},
       {"cut_texts", by_task(row, &pb::TaskResult::cut_texts)},
       {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
+      {"misses", std::move(misses)},
       {"reported", by_task(row, &pb::TaskResult::reported)},
       {"settings", run_settings(row.request())},
       {"uploaded", wire::route_of(row).is_upload()}};

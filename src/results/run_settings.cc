@@ -7,12 +7,15 @@
 #include "base/printable.h"
 #include "eval/text.h"
 #include "wire/job_options.h"
+#include "wire/results/grades.h"
 #include "wire/route.h"
 
 namespace muster::results {
 namespace {
 
 using Phrases = std::vector<std::string>;
+
+constexpr const char* kOutdatedKey = "scored_before_0.4";
 
 std::string settings_text(const Json& value) {
   return value.dump(-1, ' ', false, Json::error_handler_t::replace);
@@ -29,6 +32,7 @@ std::string brief_value(const Json& value) {
 }
 
 std::string setting_phrase(const std::string& key, const Json& value) {
+  if (key == kOutdatedKey) return "scored before muster 0.4";
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (key != option.key || value.is_boolean() != (option.type == wire::JobOption::Type::kSwitch))
       continue;
@@ -90,6 +94,10 @@ Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task) {
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.applies_to(task)) settings.erase(option.key);
   }
+  // The corrections changed only the scores of lm-eval's tasks, chat templates and thinking.
+  const bool may_differ =
+      wire::route_of(request).uses_lm_eval || !request.think_end_token().empty();
+  if (may_differ && wire::has_outdated_metrics(task)) settings[kOutdatedKey] = true;
   return settings;
 }
 

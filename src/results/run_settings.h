@@ -14,7 +14,8 @@ Json run_settings(const pb::JobRequest& request);
 // The same for any reader. An upload's system prompt is private, so a digest replaces it.
 Json public_settings(const pb::JobRequest& request);
 
-// Those of public_settings() that can change the score of this task or group.
+// Those of public_settings() that can change the score of this task or group. A score that
+// a later correction may have changed has a further key.
 Json score_settings(const pb::JobRequest& request, const pb::TaskResult& task);
 
 // Why an option, such as a seed, keeps this score from being ranked. Empty if none does.

@@ -10,6 +10,7 @@
 #include "eval/tasks/evaluate.h"
 #include "results/item_scores.h"
 #include "wire/pages/item_requests.h"
+#include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/partial_result.h"
 
@@ -22,8 +23,9 @@ std::vector<std::string> filters_of(const eval::Scoring& scoring, const pb::Task
     if (std::count(filters.begin(), filters.end(), name) == 0) filters.push_back(name);
   };
   for (const eval::Metric& metric : scoring.metrics) add(metric.filter.name);
-  for (const pb::Metric& metric : result.metrics())
-    add(wire::split_metric_name(metric.name()).filter);
+  for (const pb::Metric& metric : result.metrics()) {
+    if (!metric.traits().is_of_scorer()) add(wire::split_metric_name(metric.name()).filter);
+  }
   if (filters.empty()) add("none");
   return filters;
 }
@@ -113,9 +115,11 @@ class SampleLine {
     for (size_t i = 0; i < responses.size(); ++i) {
       const eval::Request& request = item.requests[i];
       add_response(first + i, request, response_json(request, responses[i]), answered);
-      if (!request.generation.thinks()) continue;
-      line_["thinking"][first + i].push_back(eval::split_thinking(true, responses[i]).thinking);
+      if (!eval::separates_thinking(request.generation)) continue;
+      line_["thinking"][first + i].push_back(
+          eval::split_thinking(request.generation, responses[i]).thinking);
     }
+    if (answered.has_grade()) add_grade(answered);
     if (!has_stored_metrics(task_.scoring, result_)) return add_judged_metrics(item, answered);
     for (size_t i = 0; i < values_.size(); ++i) {
       if (const auto value = stored_value(result_.metrics(static_cast<int>(i)), answered))
@@ -127,8 +131,9 @@ class SampleLine {
   std::string finish() {
     if (!is_complete_) values_.clear();
     for (size_t i = 0; i < values_.size(); ++i) {
-      const auto name = wire::split_metric_name(result_.metrics(static_cast<int>(i)).name());
-      if (name.filter == filter_ && !values_[i].empty())
+      const pb::Metric& metric = result_.metrics(static_cast<int>(i));
+      const auto name = wire::split_metric_name(metric.name());
+      if (name.filter == filter_ && !values_[i].empty() && !metric.traits().is_of_scorer())
         add_metric(name.metric, eval::mean(values_[i]));
     }
     return line_.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
@@ -141,9 +146,24 @@ class SampleLine {
     is_complete_ = false;
     line_["missing"].push_back({{"item", number}, {"cause", result.failure()}});
     for (const eval::Request& request : item.requests) {
-      if (request.generation.thinks()) line_["thinking"][index].push_back(nullptr);
+      if (eval::separates_thinking(request.generation)) line_["thinking"][index].push_back(nullptr);
       add_response(index++, request, nullptr, result);
     }
+  }
+
+  // These keys stand apart, so that the file has the lines and metrics of lm-eval's.
+  void add_grade(const pb::ItemResult& answered) {
+    const pb::Metric* metric = wire::scorer_metric(result_.metrics());
+    const pb::Grade& grade = answered.grade();
+    Json entry{{"correct", wire::is_right(grade)},
+               {"answer", grade.answer().empty() ? Json() : Json(grade.answer())},
+               {"reason", grade.reason()},
+               {"cause", wire::miss_name(grade.miss())},
+               {"reached_limit", answered.responses(0).ending() == pb::ENDING_LIMIT}};
+    if (!grade.program().empty()) entry["program"] = grade.program();
+    line_["muster"]["scorer"] =
+        metric != nullptr ? Json(wire::split_metric_name(metric->name()).filter) : Json();
+    line_["muster"]["grades"].push_back(std::move(entry));
   }
 
   void add_response(size_t index, const eval::Request& request, Json response,
@@ -153,6 +173,7 @@ class SampleLine {
     if (request.kind == eval::Kind::kGenerate && !response.is_null()) {
       const auto text = response.get<std::string>();
       response = filter_answer(task_.scoring, result_, answered, filter_, text).value_or(text);
+      if (!answered.grade().program().empty()) response = answered.grade().program();
     }
     // A filter reduces a task's own repeats to one answer, whereas --repeats scores every sample.
     Json& filtered = line_["filtered_resps"][index];

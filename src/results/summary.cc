@@ -11,7 +11,9 @@
 #include "results/partial_json.h"
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
+#include "wire/results/result_outline.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 #include "wire/task_selection.h"
@@ -99,9 +101,8 @@ std::string csv_record(const std::vector<Json>& fields) {
 }
 
 // A run that stopped early may have some subjects of a group. They get no columns of their own.
-std::vector<MainScore> summarized_scores(const pb::JobRow& run) {
+std::vector<MainScore> summarized_scores(const pb::JobRow& run, std::vector<MainScore> scores) {
   if (!wire::is_over(run.state())) return {};
-  std::vector<MainScore> scores = main_scores(run);
   if (run.state() == pb::JOB_STATE_DONE) return scores;
   const bool stopped_early = !wire::unfinished_tasks(run).empty();
   const std::vector<std::string> selection = wire::selection_of(run.request());
@@ -123,6 +124,26 @@ void add_incomplete_notes(const SummaryRow& row, std::vector<std::string>& lines
                   " incomplete tasks and groups; its own table and results file list them");
 }
 
+std::string column_name(const MainScore& score) {
+  return score.task.task() +
+         (score.metric.traits().is_of_scorer() ? std::string(" ") + wire::kScorerMetric : "");
+}
+
+// The task's own notes belong to its main column.
+std::string column_note(const MainScore& score, const pb::JobRow& run) {
+  if (!score.metric.traits().is_of_scorer()) return wire::actionable_note(score.task);
+  std::string note = wire::misses_in_words(score.task);
+  for (const wire::OutlineEntry& entry : wire::result_outline(wire::scores_of(run))) {
+    if (entry.group == nullptr || entry.group->group() != score.task.task()) continue;
+    for (const pb::TaskResult* task : entry.tasks) {
+      const auto first = std::ranges::find(task->notes(), pb::Note::SCORER, &pb::Note::kind);
+      if (first == task->notes().end()) continue;
+      return note + (note.empty() ? "in " : "; in ") + task->task() + ", " + first->text();
+    }
+  }
+  return note;
+}
+
 std::vector<std::vector<std::string>> transposed(std::vector<std::vector<std::string>> cells) {
   std::vector<std::vector<std::string>> turned(cells.front().size());
   for (std::vector<std::string>& line : cells) {
@@ -139,21 +160,23 @@ const MainScore* Summary::Column::find(size_t row) const {
 }
 
 Summary::Summary(std::vector<SummaryRow> rows) : rows_(std::move(rows)) {
-  for (size_t row = 0; row < rows_.size(); ++row) {
-    for (const MainScore& score : summarized_scores(rows_[row].run)) {
-      column_for(score).scores[row] = score;
+  for (const auto scores_of_run : {main_scores, scorer_scores}) {
+    for (size_t row = 0; row < rows_.size(); ++row) {
+      const pb::JobRow& run = rows_[row].run;
+      for (const MainScore& score : summarized_scores(run, scores_of_run(run)))
+        column_for(score).scores[row] = score;
     }
   }
 }
 
 Summary::Column& Summary::column_for(const MainScore& score) {
-  std::vector<size_t>& namesakes = columns_by_task_[score.task.task()];
+  std::vector<size_t>& namesakes = columns_by_task_[column_name(score)];
   for (const size_t index : namesakes) {
     if (columns_[index].first().key == score.key) return columns_[index];
   }
   namesakes.push_back(columns_.size());
   Column& added = columns_.emplace_back();
-  added.name = score.task.task();
+  added.name = column_name(score);
   if (namesakes.size() > 1) added.name += " (" + std::to_string(namesakes.size()) + ")";
   return added;
 }
@@ -193,8 +216,8 @@ std::vector<std::string> Summary::legend() const {
     if (!column.first().settings.empty()) line += "; " + column.first().settings;
     if (task.reported()) line += "; reported by the submitter";
     if (metric.traits().lower_is_better()) line += "; lower is better";
-    if (column.name != task.task()) {
-      line += "; its items or settings differ, so it is not comparable with " + task.task();
+    if (const std::string first = column_name(column.first()); column.name != first) {
+      line += "; its items or settings differ, so it is not comparable with " + first;
     }
     lines.push_back(std::move(line));
   }
@@ -209,13 +232,12 @@ std::vector<std::string> Summary::notes() const {
   if (std::string note = template_note(rows_); !note.empty()) lines.push_back(std::move(note));
   for (const Column& column : columns_) {
     std::set<std::string> given = {""};
-    for (const auto& entry : column.scores) {
-      const std::string note = wire::actionable_note(entry.second.task);
+    std::map<size_t, std::string> by_row;
+    for (const auto& [row, score] : column.scores) by_row[row] = column_note(score, rows_[row].run);
+    for (const auto& [row, note] : by_row) {
       if (!given.insert(note).second) continue;
-      const auto count = std::ranges::count_if(column.scores, [&](const auto& other) {
-        return wire::actionable_note(other.second.task) == note;
-      });
-      std::string line = column.name + " of " + rows_[entry.first].model;
+      const auto count = std::ranges::count(by_row, note, &decltype(by_row)::value_type::second);
+      std::string line = column.name + " of " + rows_[row].model;
       if (count > 1) line += " and " + std::to_string(count - 1) + " more";
       lines.push_back(line.append(": ").append(note));
     }
@@ -242,6 +264,7 @@ Json Summary::json() const {
       entry["note"] = score->task.note();
       entry["cut_texts"] = score->task.cut_texts();
       entry["unfinished_thinking"] = score->task.unfinished_thinking();
+      if (!score->task.misses().empty()) entry["misses"] = wire::misses_json(score->task);
     }
     Json row = summary_row_json(rows_[i]);
     row["scores"] = std::move(scores);

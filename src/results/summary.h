@@ -20,7 +20,8 @@ struct SummaryRow {
   pb::JobRow run;            // Empty: no job was accepted.
 };
 
-// The main scores of several runs, with a row per model and a column per task or group. Scores that
+// The main scores of several runs, with a row per model and a column per task or group, followed
+// by a column "TASK muster_acc" for each that has that metric. Scores that
 // are not comparable (see MainScore::key) never share a column. A run that failed or was cancelled
 // contributes only its complete, final scores.
 class Summary {

@@ -17,6 +17,7 @@ from muster.api.options import (
     Tasks,
     WaitOptions,
     flags,
+    function_name,
     run_arguments,
 )
 from muster.api.program import Event, call
@@ -43,10 +44,13 @@ def submit(model: StrPath, tasks: Tasks = None, *, quiet: bool = False, **option
         if value and name in RunOptions.__annotations__ and name not in SubmitOptions.__annotations__:
             place = "the job's wait()" if name in OutputOptions.__annotations__ else "muster.run"
             raise UsageError(f"muster.submit does not take {name}; pass it to {place}")
+    if function := function_name(options.get("scorer")):
+        options["scorer"] = None  # The job's wait() calls it.
     output = call("run", ["--detach", *run_arguments(model, tasks, options)], quiet).check()
     connection = {name: value for name, value in options.items() if name in ConnectionOptions.__annotations__}
     job = Job(job_id(output.events("accepted")), quiet=quiet, **cast(ConnectionOptions, connection))
     job.warnings = tuple(output.warnings)
+    job._function = function
     folder = options.get("include_path")
     job._scoring = {
         "score_locally": True,
@@ -68,6 +72,7 @@ class Job:
         self._quiet = quiet
         self._connection = flags(connection)
         self._scoring: WaitOptions = {}
+        self._function: str | None = None
 
     def __repr__(self) -> str:
         return f"Job({self.id!r})"
@@ -86,10 +91,11 @@ class Job:
         warnings = list(self.warnings)
         if options.get("score_locally", True):
             options = self._scoring | options
+        options.setdefault("scorer", self._function)
 
         @functools.cache
         def is_being_scored(part: str) -> bool:
-            if not options.get("score_locally"):
+            if not (options.get("score_locally") or options.get("scorer")):
                 return False
             limit = time.monotonic() + _MIN_WAIT_SECONDS
             asked = call("results", [part, *self._connection], should_stop=lambda: time.monotonic() > limit)

@@ -3,13 +3,16 @@
 import json
 import os
 import shlex
-from collections.abc import Iterable, Mapping, Sequence
+import sys
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Literal, TypedDict
 
 from muster.api.errors import UsageError
 
 StrPath = str | os.PathLike[str]
 Tasks = StrPath | Sequence[StrPath] | None
+# "number", "letter", "math", "contains", "FILE.py:NAME", or a function at the top level of a file.
+Scorer = str | Callable[..., object] | None
 
 
 class ConnectionOptions(TypedDict, total=False):
@@ -26,6 +29,7 @@ class OutputOptions(TypedDict, total=False):
 
 
 class WaitOptions(OutputOptions, total=False):
+    scorer: Scorer
     score_locally: bool
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
@@ -45,6 +49,7 @@ class SubmitOptions(ConnectionOptions, total=False):
     system_instruction: str | None
     fewshot_as_multiturn: bool | None
     repeats: int | None
+    scorer: Scorer
     include_path: StrPath | None
     confirm_run_unsafe_code: bool
     score_locally: bool
@@ -106,7 +111,22 @@ def flags(options: Mapping[str, object]) -> list[str]:
     return arguments
 
 
+def function_name(scorer: Scorer) -> str | None:
+    """FILE.py:NAME with an absolute path, or None for a scorer of muster's own."""
+    if not callable(scorer):
+        file, colon, name = (scorer or "").rpartition(":")
+        return f"{os.path.abspath(os.path.expanduser(file))}:{name}" if colon else None
+    module, name = sys.modules.get(scorer.__module__), getattr(scorer, "__name__", "")
+    file = getattr(module, "__file__", None) or ""
+    # Importing the running script again would repeat its evaluation.
+    if scorer.__module__ == "__main__" or not os.path.isfile(file) or getattr(module, name, None) is not scorer:
+        raise UsageError("the scorer runs in a process of its own; define it in another .py file, and import it")
+    return f"{os.path.abspath(file)}:{name}"
+
+
 def _words(name: str, value: object) -> list[str]:
+    if name == "scorer" and callable(value):
+        return [str(function_name(value))]
     if isinstance(value, Mapping) and name == "num_fewshot":
         return [",".join(f"{_text(task)}={shots}" for task, shots in value.items())] if value else []
     if isinstance(value, Mapping):

@@ -115,7 +115,10 @@ def call(
 ) -> Output:
     """Like `run_program`, but adds --json and collects the output."""
     output = Output(quiet)
-    output.exit_code = run_program([command, "--json", *arguments], output, should_stop=should_stop)
+    environment = {"MUSTER_PYTHON": sys.executable, **os.environ}  # For the function of --scorer.
+    output.exit_code = run_program(
+        [command, "--json", *arguments], output, environment=environment, should_stop=should_stop
+    )
     return output
 
 

@@ -38,6 +38,7 @@ class TaskResult:
     machines that agreed on an item. `num_fewshot` is None if a group's tasks differ. `note` explains omitted metrics.
 
     `items` counts documents, and `samples` all their repeats. `cut_texts` and `unfinished_thinking` count samples.
+    `misses` counts the generated texts that are not right, by cause, such as "no_answer".
     `reported` means that the submitter computed the scores, rather than the pool.
 
     Only in a partial result can a task be `incomplete`, and then it has no `metrics`, or `provisional`, which means
@@ -57,6 +58,7 @@ class TaskResult:
     reported: bool = False
     incomplete: Incomplete | None = None
     provisional: bool = False
+    misses: dict[str, int] = field(default_factory=dict)
 
     def __getitem__(self, metric: str) -> Metric:
         if self.incomplete:
@@ -165,6 +167,7 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
     def total(key: str) -> int:
         return sum(raw["muster"].get(key, {}).get(leaf, 0) for leaf in leaves)
 
+    misses = [counts for leaf in leaves if (counts := raw["muster"].get("misses", {}).get(leaf))]
     return TaskResult(
         name=name,
         metrics=metrics,
@@ -179,4 +182,5 @@ def _read_task(raw: dict[str, Any], name: str) -> TaskResult:
         reported=total("reported") > 0,
         incomplete=next((_read_incomplete(one) for one in partial["incomplete"] if one["task"] == name), None),
         provisional=not set(leaves).isdisjoint(partial["provisional"]),
+        misses={cause: sum(counts[cause] for counts in misses) for cause in (misses[0] if misses else ())},
     )

@@ -69,7 +69,7 @@ Status print_answers(client::PoolClient& pool, const pb::JobRow& row, const wire
     const eval::TaskData& task = asked.tasks[index];
     wire::ItemCursor answers = run.answers(task.task);
     for (size_t number = 0; number < task.items.size(); ++number) {
-      const eval::Item item = task.items.read(number, eval::Detail::kScoring);
+      const eval::Item item = task.items.read(number, eval::Detail::kRequests);
       MUSTER_TRY(const pb::ItemResult* result, answers.at(number, item.requests.size()));
       print_ask_event(
           answer_event(asked.positions[index][number], task.task, item, *result, strip_thinking));

@@ -16,6 +16,7 @@ using Commands = std::map<std::string, std::function<Status()>>;
 void add_pool_commands(CLI::App& app, Commands& commands);  // status, jobs, cancel, why, pardon
 void add_ls_command(CLI::App& app, Commands& commands);
 void add_compare_command(CLI::App& app, Commands& commands);
+void add_score_command(CLI::App& app, Commands& commands);
 void add_machine_commands(CLI::App& app, Commands& commands);
 void add_token_commands(CLI::App& app, Commands& commands);
 void add_login_commands(CLI::App& app, Commands& commands);

@@ -16,6 +16,7 @@
 #include "results/run_comparison.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/results/grades.h"
 
 namespace muster::cli {
 namespace {
@@ -113,12 +114,18 @@ results::CompareSources pool_sources(client::PoolClient& pool, const std::string
           .with_groups = true};
 }
 
+bool has_metric(const RunItems& run, const std::string& metric) {
+  return std::ranges::any_of(run.row.result().tasks(), [&](const pb::TaskResult& task) {
+    return results::named_metric(task.metrics(), metric) != nullptr;
+  });
+}
+
 Status check_metric(const RunItems& run, const std::string& metric) {
+  if (metric.empty() || has_metric(run, metric)) return {};
   std::set<std::string> names;
   for (const pb::TaskResult& task : run.row.result().tasks()) {
     for (const pb::Metric& one : task.metrics()) names.insert(one.name());
   }
-  if (metric.empty() || names.contains(metric)) return {};
   std::string known;
   for (const std::string& name : names) known.append(" ").append(name);
   return fail(Code::kUnsupported, "run " + name_of(run) + " has no metric '" + metric +
@@ -168,8 +175,8 @@ void print_side(const char* letter, const RunItems& run) {
               printable(run.row.job()).c_str(), run.row.run());
 }
 
-void print_result(const TaskComparison& one, bool are_many) {
-  std::printf("\n%s: %s\n", printable(one.task).c_str(),
+void print_result(const TaskComparison& one, bool are_many, const char* label = "") {
+  std::printf("\n%s%s: %s\n", printable(one.task).c_str(), label,
               printable(results::sentence_of(one)).c_str());
   if (!one.settings_difference.empty()) std::printf("  %s\n", one.settings_difference.c_str());
   if (one.reported) std::printf("  This uses reported scores, which the pool has not checked.\n");
@@ -206,11 +213,18 @@ Status compare(const CompareOptions& options) {
   MUSTER_TRY_STATUS(check_metric(a, options.metric));
   Status failure;
   auto all = results::compare_runs(a, b, pool_sources(pool, options.metric, failure));
+  // Each metric is a family of tests of its own.
+  std::vector<TaskComparison> by_scorer;
+  if (options.metric.empty() && has_metric(a, wire::kScorerMetric) &&
+      has_metric(b, wire::kScorerMetric))
+    by_scorer = results::compare_runs(a, b, pool_sources(pool, wire::kScorerMetric, failure));
   MUSTER_TRY_STATUS(failure);
-  const bool are_many = all.size() > 1;
-  if (!options.task.empty()) {
-    std::erase_if(all, [&](const TaskComparison& one) { return one.task != options.task; });
-  }
+  const bool are_many = all.size() > 1, are_many_by_scorer = by_scorer.size() > 1;
+  const auto is_other_task = [&](const TaskComparison& one) {
+    return !options.task.empty() && one.task != options.task;
+  };
+  std::erase_if(all, is_other_task);
+  std::erase_if(by_scorer, is_other_task);
   if (all.empty()) {
     const std::string task =
         options.task.empty() ? "have no task" : "did not both run " + options.task;
@@ -222,12 +236,16 @@ Status compare(const CompareOptions& options) {
   if (options.json) {
     Json tasks = Json::array();
     for (const TaskComparison& one : all) tasks.push_back(result_json(one));
-    const Json out{{"a", side_json(a)}, {"b", side_json(b)}, {"tasks", std::move(tasks)}};
+    Json out{{"a", side_json(a)}, {"b", side_json(b)}, {"tasks", std::move(tasks)}};
+    for (const TaskComparison& one : by_scorer)
+      out[wire::kScorerMetric].push_back(result_json(one));
     std::printf("%s\n", out.dump(-1, ' ', true).c_str());
   } else {
     print_side("A", a);
     print_side("B", b);
     for (const TaskComparison& one : all) print_result(one, are_many);
+    for (const TaskComparison& one : by_scorer)
+      print_result(one, are_many_by_scorer, " by muster_acc");
   }
   if (std::ranges::any_of(all, [](const TaskComparison& one) { return one.result.has_value(); }))
     return {};
@@ -254,8 +272,8 @@ void add_compare_command(CLI::App& app, Commands& commands) {
       ->check(line_of_text(kMostNameBytes));
   command
       ->add_option("--metric", options->metric,
-                   "Compare by this metric instead of each task's main one, such as acc or "
-                   "exact_match,flexible-extract")
+                   "Compare by this metric instead of each task's main one, such as acc, "
+                   "muster_acc or exact_match,flexible-extract")
       ->check(line_of_text(2 * kMostNameBytes));
   command->add_flag("--json", options->json, "Print JSON instead of text");
   add_server_flags(*command, options->server);

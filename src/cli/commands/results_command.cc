@@ -7,6 +7,7 @@
 
 #include "base/hex.h"
 #include "cli/flags/flag_checks.h"
+#include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_lookup.h"
@@ -23,6 +24,7 @@ struct ResultsOptions {
   std::vector<std::string> jobs;
   JobOutput output;
   client::LocalLmEval scorer;
+  std::string answer_scorer;
   bool wait = false, score_locally = false;
 };
 
@@ -66,6 +68,8 @@ Status show_results(ResultsOptions options) {
   options.scorer.proxy = options.server.proxy;
   // Only on request, because the job's owner has chosen the tasks whose code this runs.
   if (options.score_locally) options.output.scorer = options.scorer;
+  MUSTER_TRY(options.output.grading, client::parse_scorer(options.answer_scorer));
+  MUSTER_TRY_STATUS(host::check_can_grade(options.output.grading));
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
@@ -105,6 +109,7 @@ void add_results_command(CLI::App& app, Commands& commands) {
       ->needs(output_path);
   command->add_flag("--json", options->output.json,
                     "Print JSON lines, as 'muster run --json' does, instead of the table");
+  add_scorer_flag(*command, options->answer_scorer);
   auto* score = command->add_flag(
       "--score_locally", options->score_locally,
       "Compute the metrics of a job whose tasks this machine's lm-eval has built");

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/flags/job_flags.h"
+#include "cli/flags/scorer_flag.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_plan.h"
 #include "cli/jobs/run_sweep.h"
@@ -24,7 +25,8 @@ JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
   return {.json = options.json,
           .output_path = options.lm_eval.output_path,
           .log_samples = options.lm_eval.log_samples,
-          .scorer = plan.chat.local};
+          .scorer = plan.chat.local,
+          .grading = plan.grading.scorer ? host::Grading() : plan.grading};
 }
 
 Status run_job(const RunCommandOptions& options) {
@@ -32,6 +34,12 @@ Status run_job(const RunCommandOptions& options) {
     return fail(Code::kInvalidArgument,
                 "--detach writes no files; remove --output_path, and pass it to 'muster results "
                 "JOB' later");
+  }
+  MUSTER_TRY(const host::Grading grading, client::parse_scorer(options.scorer));
+  if (options.detach && !grading.function.empty()) {
+    return fail(Code::kInvalidArgument,
+                "--detach runs no function; remove --scorer, and pass it to 'muster results JOB' "
+                "later");
   }
   watch_for_interrupt();
   MUSTER_TRY(const auto server, options.server.access_of_person());
@@ -69,6 +77,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
           "--json", options->json,
           "Print JSON lines of the types accepted, progress, done and summary instead of the table")
       ->group("Output");
+  add_scorer_flag(*command, options->scorer)->group("Model and tasks");
   add_benchmark_flags(*command, options->benchmark);
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);

@@ -120,11 +120,13 @@ Json done_line(const pb::JobRow& row) {
 }
 
 Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                    const results::TypedNames& names) {
+                    const results::TypedNames& names, const std::string& example) {
   const pb::JobRow joined = joined_run(runs);
+  std::vector<std::string> notes = table_notes(joined);
+  if (!example.empty()) notes.push_back(example);
   return {{"results", joined_results(pool, runs, names)},
-          {"table", results_table(joined)},
-          {"notes", table_notes(joined)}};
+          {"table", results_table(joined) + (example.empty() ? "" : example + "\n")},
+          {"notes", notes}};
 }
 
 void print_json_line(const Json& line) {

@@ -10,6 +10,7 @@
 #include "cli/output/progress.h"
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
+#include "client/rescoring.h"
 #include "results/results_file.h"
 
 namespace muster::cli {
@@ -22,6 +23,7 @@ struct JobOutput {
   bool prints_ids = false;         // For --detach: the ids go to stdout, and no job is followed.
   bool detaches_silently = false;  // The calling program tells its user.
   std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
+  host::Grading grading;  // Unless it is automatic, this machine applies it to each finished job.
 };
 
 // Writes the files that `output` asks for, and returns the path of the results file. A run that is
@@ -41,9 +43,9 @@ Error job_failure(const pb::JobRow& row);
 Json accepted_line(const pb::SubmitReply& reply);
 Json progress_line(const pb::JobRow& row);
 Json done_line(const pb::JobRow& row);
-// The keys `results`, `table` and `notes`.
+// The keys `results`, `table` and `notes`. `example` is a further line for the last two, or empty.
 Json results_fields(client::PoolClient& pool, const std::vector<pb::JobRow>& runs,
-                    const results::TypedNames& names);
+                    const results::TypedNames& names, const std::string& example = "");
 void print_json_line(const Json& line);
 
 }  // namespace muster::cli

@@ -10,6 +10,7 @@
 #include "cli/flags/model_list.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
+#include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
@@ -114,6 +115,7 @@ Result<RunPlan> plan_files(const RunFlags& flags, const std::vector<std::string>
                            RunPlan plan) {
   const eval::TaskOptions options = task_options_of(plan.run);
   MUSTER_TRY(plan.files, load_benchmarks(files, flags.benchmark, options));
+  MUSTER_TRY_STATUS(client::check_targets_fit(plan.grading, plan.files));
   if (options.chat.apply_chat_template) {
     MUSTER_TRY_STATUS(
         client::check_has_lm_eval("a file's chat template is applied on this machine"));
@@ -153,9 +155,14 @@ void drop_unused_generation_options(std::vector<RunPlan>& plans) {
     if (plans.front().run.options.repeats() > 1) print_run_note("--repeats" + why);
     if (!plans.front().run.options.think_end_token().empty())
       print_run_note("--model_args think_end_token" + why);
+    if (!plans.front().grading.is_automatic()) print_run_note("--scorer" + why);
   }
   for (RunPlan& plan : plans) {
-    if (may_generate_text(plan)) continue;
+    if (may_generate_text(plan)) {
+      if (plan.grading.scorer)
+        plan.run.options.set_scorer(std::string(to_string(*plan.grading.scorer)));
+      continue;
+    }
     plan.run.options.clear_repeats();
     if (!plan.run.lm_eval) plan.run.options.clear_think_end_token();
   }
@@ -171,6 +178,10 @@ Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
   RunPlan plan;
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   MUSTER_TRY(plan.models, resolve_models(flags, plan.run));
+  MUSTER_TRY(plan.grading, client::parse_scorer(flags.scorer));
+  // Another machine's coordinator may have the math-verify that this machine lacks.
+  if (runs_locally() || !plan.grading.scorer)
+    MUSTER_TRY_STATUS(host::check_can_grade(plan.grading));
   plan.model_args = flags.lm_eval.model_args;
   if (flags.share_weights || flags.fill_cache) {
     (flags.share_weights ? plan.share : plan.cache).emplace(flags.share).proxy = flags.server.proxy;

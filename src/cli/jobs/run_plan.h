@@ -10,6 +10,7 @@
 #include "cli/flags/server_address.h"
 #include "client/job_request.h"
 #include "client/pool_client.h"
+#include "client/rescoring.h"
 #include "client/weights_sharing.h"
 #include "eval/task_data.h"
 #include "results/results_file.h"
@@ -25,6 +26,7 @@ struct RunFlags {
   ServerAddress server;
   client::ShareOptions share;
   std::vector<std::string> revisions;
+  std::string scorer;
   bool share_weights = false;
   bool fill_cache = false;  // The workers are offline, and read this user's Hub cache.
 };
@@ -38,6 +40,7 @@ struct RunPlan {
   std::optional<client::ShareOptions> share;
   std::optional<client::ShareOptions> cache;  // Set if submit_job() only downloads the model.
   ChatFlags chat;
+  host::Grading grading;
 };
 
 // Checks everything that does not depend on the model, and prints the notes on the flags.

@@ -8,6 +8,7 @@
 
 #include "base/printable.h"
 #include "cli/jobs/joined_runs.h"
+#include "cli/jobs/miss_advice.h"
 #include "cli/local/local_run.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
@@ -42,6 +43,13 @@ std::vector<pb::JobRow> ended_runs(std::span<const SweepJob> jobs) {
     if (wire::is_over(job.row.state())) runs.push_back(job.row);
   }
   return runs;
+}
+
+// One is enough to show how the two metrics differ. Null if no job has one.
+const SweepJob* job_with_example(const std::vector<SweepJob>& jobs) {
+  const auto found =
+      std::ranges::find_if(jobs, [](const auto& job) { return !job.example.empty(); });
+  return found == jobs.end() ? nullptr : &*found;
 }
 
 results::Summary summary_of_jobs(const std::vector<SweepJob>& jobs) {
@@ -243,6 +251,24 @@ Status Sweep::score_locally(SweepJob& job) {
   return {};
 }
 
+// After an error, the job keeps the pool's scores.
+Status Sweep::grade_locally(SweepJob& job) {
+  host::Grading grading = output_.grading;
+  if (grading.is_automatic() && client::lacks_requested_scorer(job.row))
+    grading.scorer = eval::answers::to_scorer(job.row.request().scorer());
+  if (job.row.state() != pb::JOB_STATE_DONE || grading.is_automatic()) return {};
+  show_step("scoring the answers");
+  auto scored = client::regrade_run(pool_, job.row, grading);
+  if (!scored) {
+    return fail(scored.error().code,
+                scored.error().message + ". Job " + job.row.job() +
+                    " keeps its answers, and the same command scores them again");
+  }
+  job.row = std::move(scored->row);
+  job.item_scores = std::move(scored->item_scores);
+  return {};
+}
+
 // Does nothing until all jobs of the model have ended.
 Status Sweep::write_model_files(const SweepJob& job) {
   const std::span<SweepJob> parts = jobs_of_model(job);
@@ -268,6 +294,9 @@ void Sweep::finish(SweepJob& job) {
   view_.clear();
   if (is_single()) interrupt_.reset();
   const Status scored = score_locally(job);
+  if (const Status graded = grade_locally(job); !graded) on_error(job, graded.error());
+  if (job_with_example(jobs_) == nullptr)
+    job.example = quoted_disagreement(pool_, job.row, job.item_scores);
   if (!is_one_model()) print_event(job, done_line(job.row));
   if (job.has_run && running() > 0) show_early_scores(job);
   if (job.row.state() != pb::JOB_STATE_DONE)
@@ -394,7 +423,9 @@ void Sweep::print_model_lines() {
   }
   if (!failed.empty() || runs.size() < jobs_.size()) return;
   Json line{{"type", "done"}, {"state", "done"}};
-  line.update(results_fields(pool_, runs, jobs_.front().names));
+  const SweepJob* quoted = job_with_example(jobs_);
+  line.update(
+      results_fields(pool_, runs, jobs_.front().names, quoted != nullptr ? quoted->example : ""));
   print_json_line(line);
 }
 
@@ -403,8 +434,11 @@ void Sweep::print_model_results() {
   const std::vector<pb::JobRow> runs = ended_runs(jobs_);
   if (!has_scores(runs)) return;
   std::printf("%s", results_table(joined_run(runs)).c_str());
+  if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
+    if (const std::string advice = how_to_list_misses(job.row, !runs_locally()); !advice.empty())
+      view_.say(advice);
     if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
   }
 }
@@ -424,6 +458,8 @@ Status Sweep::print_summary() {
     print_json_line(line);
   } else {
     std::printf("%s", summary_text(summary).c_str());
+    if (const SweepJob* job = job_with_example(jobs_))
+      std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
     std::fflush(stdout);
   }
   return written;

@@ -31,6 +31,7 @@ struct SweepJob {
   bool has_run = false;  // It was seen running, so its items count as progress.
   EarlyScores early_scores;
   std::vector<pb::ItemScores> item_scores;  // As in client::ScoredRun.
+  std::string example;                      // See quoted_disagreement().
 
   [[nodiscard]] bool is_running() const { return !error && row.state() == pb::JOB_STATE_RUNNING; }
   [[nodiscard]] bool is_unsubmitted() const { return !error && row.job().empty(); }
@@ -96,6 +97,7 @@ class Sweep {
   void show_early_scores(SweepJob& job);
   void finish(SweepJob& job);
   Status score_locally(SweepJob& job);
+  Status grade_locally(SweepJob& job);
   Status write_model_files(const SweepJob& job);
   Status detach();
   void show_progress();

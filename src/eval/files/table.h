@@ -11,6 +11,7 @@
 
 #include "base/json.h"
 #include "base/result.h"
+#include "eval/files/limits.h"
 
 namespace muster::eval::files {
 
@@ -42,7 +43,8 @@ using HeaderScore = std::function<HeaderFit(const std::vector<std::string>& name
 class Table {
  public:
   // `unit` is "line" or "row": what Row::number counts.
-  explicit Table(std::string_view unit) : unit_(unit) {}
+  explicit Table(std::string_view unit, size_t max_values = kMaxValues)
+      : unit_(unit), max_values_(max_values) {}
 
   // These three fail with kDataLoss when the table exceeds a limit. Empty rows are skipped.
   Status add_column(std::string name);
@@ -50,6 +52,7 @@ class Table {
   // Adds a JSON object as a row, and its new keys as columns.
   Status add_object(size_t number, Json object);
 
+  [[nodiscard]] const std::string& unit() const { return unit_; }
   [[nodiscard]] const std::vector<std::string>& columns() const { return columns_; }
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
   // The column with this name, or else the first with the same column_key().
@@ -66,6 +69,7 @@ class Table {
 
  private:
   std::string unit_;
+  size_t max_values_;
   std::vector<std::string> columns_;
   std::map<std::string, size_t, std::less<>> column_by_name_;
   std::vector<Row> rows_;
@@ -78,12 +82,19 @@ std::string column_key(std::string_view name);
 // A table of JSON objects that have no line numbers, such as the rows of a Parquet file.
 Result<Table> table_of_objects(std::vector<Json> objects);
 
+// A workbook's cell without a usable value. It is an error only if it is used: cell_text() then
+// fails with the reason.
+Json unreadable_cell(std::string_view reason);
+
 // A cell as text. Numbers and booleans are written as Python writes them, and null is empty.
 // kDataLoss for a list or an object.
 Result<std::string> cell_text(const Json& cell);
 
 // cell_text() of each element.
 Result<std::vector<std::string>> texts_of(const Json& list);
+
+// Whether a cell has a list, an object or several words, rather than a number, an id or a link.
+bool has_prose(const Table& table, size_t column);
 
 // Whether the text has only white space.
 bool is_blank(std::string_view text);

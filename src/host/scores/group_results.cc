@@ -10,7 +10,9 @@
 
 #include "host/scores/repeat_metrics.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
+#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
@@ -141,7 +143,49 @@ pb::IncompleteScore incomplete_group(const GroupScores& given, const GroupMember
   return score;
 }
 
+// The task's size, and its muster_acc under names without the scorer.
+pb::TaskResult scorer_part(const pb::TaskResult& task, std::set<std::string>& scorers) {
+  pb::TaskResult part;
+  part.set_evaluated_documents(wire::document_count(task));
+  for (const pb::Metric& metric : task.metrics()) {
+    if (!metric.traits().is_of_scorer()) continue;
+    const wire::MetricName name = wire::split_metric_name(metric.name());
+    (*part.add_metrics() = metric).set_name(name.metric);
+    scorers.insert(name.filter);
+  }
+  return part;
+}
+
+void add_scorer_metrics(const GroupMembers& members, pb::GroupResult& group) {
+  std::set<std::string> scorers;
+  std::deque<pb::TaskResult> parts;
+  GroupMembers pooled;
+  for (const pb::TaskResult* task : members)
+    pooled.push_back(&parts.emplace_back(scorer_part(*task, scorers)));
+  for (const pb::Metric& first : parts.front().metrics()) {
+    auto metric = pooled_metric(first.name(), pooled, true);
+    if (!metric || std::cmp_equal(group.metrics_size(), wire::kMaxMetrics)) continue;
+    metric->set_name(first.name() + "," +
+                     (scorers.size() == 1 ? *scorers.begin() : wire::kMixedScorers));
+    *group.add_metrics() = *std::move(metric);
+  }
+}
+
 }  // namespace
+
+void add_group_grades(pb::JobResult& result, const roles::ScoredTasks& earlier) {
+  GroupTree tree;
+  for (const pb::TaskResult& task : result.tasks()) tree.tasks.emplace(task.task(), &task);
+  for (const auto& task : earlier) tree.tasks.emplace(task->task(), task.get());
+  for (const pb::GroupResult& group : result.groups()) tree.groups.emplace(group.group(), &group);
+  for (pb::GroupResult& group : *result.mutable_groups()) {
+    auto& metrics = *group.mutable_metrics();
+    while (!metrics.empty() && metrics.rbegin()->traits().is_of_scorer()) metrics.RemoveLast();
+    GroupMembers members;
+    tree.add_members(group, members);
+    if (!metrics.empty() && !members.empty()) add_scorer_metrics(members, group);
+  }
+}
 
 std::set<std::string> with_their_groups(std::set<std::string> names,
                                         const std::vector<GroupScores>& groups) {

@@ -22,4 +22,8 @@ void add_group_results(const std::vector<GroupScores>& groups, uint32_t repeats,
 std::set<std::string> with_their_groups(std::set<std::string> names,
                                         const std::vector<GroupScores>& groups);
 
+// Gives each group with metrics the muster_acc of all its tasks' documents, in place of an earlier
+// one. Every task of the group must have it.
+void add_group_grades(pb::JobResult& result, const roles::ScoredTasks& earlier = {});
+
 }  // namespace muster::host

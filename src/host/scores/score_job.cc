@@ -7,45 +7,20 @@
 
 #include "eval/documents_digest.h"
 #include "eval/repeats.h"
-#include "eval/tasks/evaluate.h"
+#include "host/scores/final_answers.h"
 #include "host/scores/group_results.h"
 #include "host/scores/incomplete_scores.h"
 #include "host/scores/repeat_metrics.h"
 #include "host/scores/scorer_calls.h"
+#include "host/scores/task_grades.h"
 #include "wire/bounds.h"
-#include "wire/pages/item_requests.h"
+#include "wire/results/grades.h"
 #include "wire/results/merge_scores.h"
+#include "wire/results/metric_traits.h"
 #include "wire/score_limits.h"
-#include "wire/segments.h"
 
 namespace muster::host {
 namespace {
-
-Error answers_mismatch(const eval::TaskData& task) {
-  return {Code::kDataLoss, task.task + ": the answers do not match the requests"};
-}
-
-Result<AnsweredTask> final_answers(const AnsweredPart& part,
-                                   const std::vector<roles::Responses>& settled, uint32_t repeats) {
-  const eval::TaskData& task = part.data();
-  AnsweredTask answered{.data = &task, .rounds = eval::samples_per_document(task, repeats)};
-  if (task.items.size() % answered.rounds != 0)
-    return fail(Code::kDataLoss, task.task + ": the items do not match --repeats");
-  for (size_t i = 0; i < task.items.size(); ++i) {
-    const std::vector<eval::Request> requests = task.items.read(i, eval::Detail::kScoring).requests;
-    std::vector<pb::Response> whole = settled[part.indices()[i]].whole();
-    for (pb::Response& response : whole)
-      response = wire::without_voting_fields(std::move(response));
-    auto& answers = answered.answers.emplace_back(wire::to_responses(whole));
-    if (answers.size() != requests.size()) return fail(answers_mismatch(task));
-    for (size_t j = 0; j < answers.size(); ++j) {
-      answers[j].text = eval::answer_text(requests[j].generation, answers[j]);
-      answers[j].text.shrink_to_fit();
-      answers[j].answer_offset = 0;
-    }
-  }
-  return answered;
-}
 
 int64_t doc_id_at(const eval::TaskData& task, size_t index) {
   return task.items.read(index, eval::Detail::kScoring).doc_id;
@@ -75,18 +50,51 @@ pb::ItemScore item_score_of(const eval::Verdict& verdict) {
   return score;
 }
 
+bool generates_text(const eval::TaskData& task, const pb::TaskResult& scored) {
+  return task.scoring.external.value_or(task.scoring.output) == eval::Output::kGenerate ||
+         scored.output_type() == eval::to_string(eval::Output::kGenerate);
+}
+
+// The grade of each verdict under the main metric. Empty unless texts are right or wrong by it.
+std::vector<pb::Grade> main_grades(const TaskScores& scores) {
+  const pb::Metric* main = wire::main_metric(scores.result);
+  if (main == nullptr || !main->traits().is_proportion()) return {};
+  const auto& filters = scores.result.filters();
+  const auto filter = static_cast<size_t>(
+      std::find(filters.begin(), filters.end(), wire::split_metric_name(main->name()).filter) -
+      filters.begin());
+  std::vector<pb::Grade> grades;
+  for (const eval::Verdict& verdict : scores.verdicts) {
+    if (verdict.reason == eval::VerdictReason::kNoRightAnswer) return {};
+    pb::Grade& grade = grades.emplace_back();
+    if (filter < verdict.answers.size())
+      grade.set_answer(wire::fit_text(verdict.answers[filter], wire::kMaxAnswerBytes));
+    grade.set_program(wire::fit_text(verdict.program, wire::kMaxProgramBytes));
+    if (verdict.is_right()) continue;
+    grade.set_reason(wire::fit_text(verdict.compile_error, wire::kMaxTextBytes));
+    const bool has_answer = verdict.reason != eval::VerdictReason::kNoAnswerFound;
+    grade.set_miss(has_answer ? pb::MISS_WRONG_ANSWER : pb::MISS_NO_ANSWER);
+    if (!verdict.compile_error.empty()) grade.set_miss(pb::MISS_DOES_NOT_COMPILE);
+  }
+  return grades;
+}
+
 // Completes `scores.result`, and returns what to store with each item.
 Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
                                    TaskScores& scores) {
   MUSTER_TRY(const auto first, first_verdicts(task, scores.verdicts, rounds));
+  const bool generates = generates_text(task, scores.result);
+  const std::vector<pb::Grade> grades = generates ? main_grades(scores) : std::vector<pb::Grade>();
+  if (generates) scores.result.set_metrics_edition(wire::kMetricsEdition);
   if (rounds > 1) derive_repeat_metrics(rounds, scores);
   pb::ItemScores items;
   items.set_task(task.task);
   std::vector<Digest> documents;
   for (size_t i = 0; i < task.items.size(); ++i) {
     const int64_t doc_id = doc_id_at(task, i);
-    pb::ItemScore& score = *items.add_items() =
-        item_score_of(scores.verdicts[first.at(doc_id) + i % rounds]);
+    const size_t verdict = first.at(doc_id) + i % rounds;
+    pb::ItemScore& score = *items.add_items() = item_score_of(scores.verdicts[verdict]);
+    if (!grades.empty()) *score.mutable_grade() = grades[verdict];
     score.set_continues_document(i > 0 && doc_id_at(task, i - 1) == doc_id);
     if (!score.continues_document()) documents.push_back(eval::document_digest(task.items[i]));
   }
@@ -109,7 +117,7 @@ Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
 Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t rounds,
                        JobEvaluation& evaluation) {
   pb::TaskResult& result = scores.result;
-  if (scores.are_known_to_items && (rounds == 1 || task.scoring.metrics.empty())) {
+  if (scores.are_known_to_items && task.scoring.output != eval::Output::kGenerate) {
     // Nothing is added to the items, so they are not written a second time.
     result.clear_filters();
     result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
@@ -124,7 +132,7 @@ Status add_scored_task(const eval::TaskData& task, TaskScores scores, uint32_t r
 }
 
 // Adds nothing if it fails.
-Status add_scored_part(const AnsweredPart& part, const std::string& cause, uint32_t repeats,
+Status add_scored_part(const AnsweredPart& part, const std::string& cause, const Grading& grading,
                        ScorerOutcome& outcome, JobEvaluation& evaluation) {
   const auto found = outcome.tasks.find(part.data().task);
   if (found == outcome.tasks.end()) {
@@ -132,12 +140,17 @@ Status add_scored_part(const AnsweredPart& part, const std::string& cause, uint3
     return {};
   }
   MUSTER_TRY(TaskScores scores, std::move(found->second));
-  const uint32_t rounds = eval::samples_per_document(part.data(), repeats);
-  const std::set<std::string> accuracies = accuracy_names(scores.result, rounds);
+  AnsweredTask& answered = outcome.answers.at(found->first);
+  std::set<std::string> accuracies = accuracy_names(scores.result, answered.rounds);
   JobEvaluation own;
-  MUSTER_TRY_STATUS(add_scored_task(part.data(), std::move(scores), rounds, own));
+  MUSTER_TRY_STATUS(add_scored_task(part.data(), std::move(scores), answered.rounds, own));
+  pb::TaskResult& result = *own.result.mutable_tasks(0);
+  if (!own.items.empty())
+    MUSTER_TRY_STATUS(add_grades(std::move(answered), grading, result, own.items.front()));
   MUSTER_TRY_STATUS(wire::check_scores(own.result));
-  const pb::TaskResult& result = own.result.tasks(0);
+  for (const pb::Metric& metric : result.metrics()) {
+    if (metric.traits().is_of_scorer()) accuracies.insert(metric.name());
+  }
   *evaluation.result.add_tasks() =
       part.has_failures() ? part.incomplete(result, cause, accuracies) : result;
   for (pb::ItemScores& items : own.items)
@@ -163,12 +176,14 @@ Status add_finished_groups(const roles::Evaluate& command, std::vector<GroupScor
   open = with_their_groups(std::move(open), groups);
   std::erase_if(groups, [&](const GroupScores& one) { return open.contains(one.result.group()); });
   add_group_results(groups, command.row.request().repeats(), result, command.earlier);
+  add_group_grades(result, command.earlier);
   return wire::check_scores(result);
 }
 
 }  // namespace
 
-Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& scorer) {
+Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& scorer,
+                                const LmEvalSettings& math) {
   const roles::FrozenTasks& tasks = *command.tasks;
   if (command.responses->size() != tasks.size()) {
     return fail(Code::kDataLoss, "the answers do not match the job's tasks");
@@ -179,18 +194,23 @@ Result<JobEvaluation> score_job(const roles::Evaluate& command, const Scorer& sc
   for (size_t i = 0; i < tasks.size(); ++i) {
     const auto& responses = (*command.responses)[i];
     if (responses.empty() && (command.is_early || !tasks[i].items.empty())) continue;
-    if (responses.size() != tasks[i].items.size()) return fail(answers_mismatch(tasks[i]));
+    if (responses.size() != tasks[i].items.size())
+      return fail(Code::kDataLoss, tasks[i].task + ": the answers do not match the requests");
     const AnsweredPart& part = parts.try_emplace(i, tasks[i], responses).first->second;
     if (part.has_failures() && part.indices().empty()) continue;
     MUSTER_TRY(answered.emplace_back(), final_answers(part, responses, repeats));
   }
   MUSTER_TRY(ScorerOutcome outcome, call_scorer(scorer, std::move(answered), tasks));
   JobEvaluation evaluation;
+  const Grading grading{.scorer = eval::answers::to_scorer(command.row.request().scorer()),
+                        .math = math};
   size_t unscored = 0;
   for (const auto& [i, part] : parts) {
     std::string cause = i < command.causes.size() ? command.causes[i] : "";
-    const Status added = add_scored_part(part, cause, repeats, outcome, evaluation);
+    const Status added = add_scored_part(part, cause, grading, outcome, evaluation);
     if (added) continue;
+    if (added.error().code == Code::kTryLater || added.error().code == Code::kInterrupted)
+      return fail(added.error());
     if (!part.has_failures() && ++unscored == parts.size()) return fail(added.error());
     cause += (cause.empty() ? "" : "; ") + added.error().message;
     *evaluation.result.add_tasks() = part.incomplete({}, cause, {});

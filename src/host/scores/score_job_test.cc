@@ -108,7 +108,7 @@ TEST(JobEvaluation, AnUnweightedGroupHasTheErrorOfAPlainMean) {
 }
 
 TEST(JobEvaluation, AnyScorerGetsFinalAnswersAndItsVerdictsGetRepeatsAndGroups) {
-  auto tasks = sampled_tasks();
+  auto tasks = sampled_tasks("", "q <think>\n");
   for (eval::Item& item : tasks[0].items.edit()) item.requests[0].generation.until = {"."};
   const auto responses = std::make_shared<roles::SettledResponses>(1);
   for (const std::string text :

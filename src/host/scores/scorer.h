@@ -18,6 +18,12 @@ struct AnsweredTask {
   // Each document has this many consecutive items. Round r consists of every document's r-th one.
   uint32_t rounds = 1;
   std::vector<std::vector<eval::Response>> answers;  // By item, and then by request.
+  // For each item that is one generated text: MISS_CUT_AT_LIMIT, MISS_UNFINISHED_THINKING or none.
+  std::vector<pb::Miss> obstacles;
+
+  [[nodiscard]] bool has_only_texts() const {
+    return !answers.empty() && obstacles.size() == answers.size();
+  }
 };
 
 struct TaskScores {

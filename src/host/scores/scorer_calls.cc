@@ -77,6 +77,10 @@ Result<ScorerOutcome> call_scorer(const Scorer& scorer, std::vector<AnsweredTask
       return fail(scores.error());
     if (scores || batch.size() == 1 || splits == kMaxScorerSplits) {
       add_call(batch, std::move(scores), job, outcome);
+      for (AnsweredTask& task : batch) {
+        AnsweredTask& kept = outcome.answers[task.data->task];
+        kept = std::move(task);
+      }
       continue;
     }
     ++splits;

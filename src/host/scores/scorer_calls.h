@@ -11,6 +11,7 @@ namespace muster::host {
 
 struct ScorerOutcome {
   std::map<std::string, Result<TaskScores>> tasks;  // Every task that was passed, by name.
+  std::map<std::string, AnsweredTask> answers;      // The same.
   std::vector<GroupScores> groups;
 };
 

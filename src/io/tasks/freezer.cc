@@ -45,8 +45,10 @@ void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
       return *is_superseded || (lm_eval_.is_stopped && lm_eval_.is_stopped());
     };
     auto scores = wire::in_words(guarded([&] {
-      return host::score_job(evaluate, by_lm_eval ? host::lm_eval_scorer(settings, evaluate.row)
-                                                  : host::built_in_scorer(evaluate.groups));
+      return host::score_job(evaluate,
+                             by_lm_eval ? host::lm_eval_scorer(settings, evaluate.row)
+                                        : host::built_in_scorer(evaluate.groups),
+                             settings);
     }));
     if (!scores && scores.error().code == Code::kInterrupted) scores.error().code = Code::kTryLater;
     inbox_.post(owner, host::to_event(evaluate, std::move(scores)));

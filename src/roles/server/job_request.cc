@@ -10,6 +10,7 @@
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "eval/thinking.h"
 #include "roles/server/lm_eval_request.h"
 #include "wire/failure.h"
 #include "wire/job_limits.h"
@@ -167,7 +168,9 @@ Status check_generation(const pb::JobRequest& request, const pb::ModelPin& pin) 
   // The coordinator finds uploaded requests that sample.
   const auto kwargs = eval::parse_gen_kwargs(request.gen_kwargs());
   const bool samples = kwargs && get_or_null(*kwargs, "do_sample") == true;
-  return generates ? wire::check_can_generate(pin, samples) : Status();
+  if (!generates) return {};
+  MUSTER_TRY_STATUS(wire::check_can_generate(pin, samples));
+  return wire::check_think_end_id(pin, eval::think_end_id_of(request.think_end_token()));
 }
 
 Status check_options_kept(const pb::JobRequest& request, const pb::ModelPin& pin) {

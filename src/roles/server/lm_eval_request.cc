@@ -1,6 +1,7 @@
 #include "roles/server/lm_eval_request.h"
 
 #include "base/printable.h"
+#include "eval/answers/reading.h"
 #include "eval/generation_kwargs.h"
 #include "wire/job_options.h"
 #include "wire/route.h"
@@ -31,6 +32,8 @@ Status check_chat_options(const pb::JobRequest& request) {
       return fail(Code::kInvalidArgument,
                   option.flag() + " must be at most " + std::to_string(option.bound));
   }
+  if (!request.scorer().empty() && !eval::answers::to_scorer(request.scorer()))
+    return fail(Code::kInvalidArgument, "the scorer must be number, letter, math or contains");
   const pb::LmEvalOptions& options = request.lm_eval();
   if (const auto args = eval::parse_gen_kwargs(options.template_args()); !args) {
     return fail(args.error().in("chat_template_args"));
@@ -65,6 +68,7 @@ Result<pb::JobRequest> with_resolved_tasks(pb::JobRequest request, const pb::Pin
   } else {
     request.clear_gen_kwargs();
     request.clear_repeats();
+    request.clear_scorer();
   }
   return request;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "eval/scoring.h"
+
 namespace muster::wire {
 namespace {
 
@@ -24,6 +26,11 @@ constexpr std::array<MissWords, pb::Miss_ARRAYSIZE> kMissWords{{
 constexpr int64_t kMaxGradedTexts = int64_t{1} << 40;
 
 }  // namespace
+
+bool has_outdated_metrics(const pb::TaskResult& task) {
+  return task.output_type() == eval::to_string(eval::Output::kGenerate) &&
+         !task.metrics().empty() && task.metrics_edition() < kMetricsEdition;
+}
 
 const pb::Metric* scorer_metric(const Metrics& metrics) {
   const auto found = std::find_if(metrics.begin(), metrics.end(), [](const pb::Metric& metric) {
@@ -60,6 +67,18 @@ std::string misses_in_words(const pb::TaskResult& task) {
   if (missed == 0) return "";
   return std::to_string(missed) + " of " + std::to_string(missed + count_of(pb::MISS_NONE, task)) +
          " texts " + (missed == 1 ? "is" : "are") + " not right" + causes;
+}
+
+Json misses_json(const pb::TaskResult& task) {
+  Json counts = Json::object();
+  for (const pb::Miss miss : kMisses) counts[std::string(miss_name(miss))] = count_of(miss, task);
+  return counts;
+}
+
+void count_grade(const pb::Grade& grade, pb::TaskResult& task) {
+  const pb::Miss miss = pb::Miss_IsValid(grade.miss()) ? grade.miss() : pb::MISS_WRONG_ANSWER;
+  task.mutable_misses()->Resize(pb::Miss_ARRAYSIZE, 0);
+  task.set_misses(miss, task.misses(miss) + 1);
 }
 
 void add_misses(const pb::TaskResult& task, pb::TaskResult& group) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/json.h"
 #include "wire/pb.h"
 #include "wire/results/metric_traits.h"
 
@@ -18,8 +19,13 @@ inline constexpr char kScorerMetric[] = "muster_acc", kMixedScorers[] = "mixed";
 // scores the stored answers again, and results/run_settings.cc keeps the older scores apart.
 inline constexpr uint32_t kMetricsEdition = 1;
 
+// Whether the task or group has scores of generated text from an earlier edition.
+bool has_outdated_metrics(const pb::TaskResult& task);
+
 // muster_acc, or muster_acc_avg@K with several samples. Null if there is none.
 const pb::Metric* scorer_metric(const Metrics& metrics);
+
+inline bool is_right(const pb::Grade& grade) { return grade.miss() == pb::MISS_NONE; }
 
 // All but MISS_NONE, in the order in which they are listed.
 inline constexpr pb::Miss kMisses[] = {pb::MISS_WRONG_ANSWER, pb::MISS_NO_ANSWER,
@@ -37,6 +43,12 @@ int64_t count_of(pb::Miss miss, const pb::TaskResult& task);
 // "7 of 50 texts are not right: 4 wrong answer, 3 cut at the limit". Empty if all are right, or
 // if the task has no grades.
 std::string misses_in_words(const pb::TaskResult& task);
+
+// The count of each cause, by its name.
+Json misses_json(const pb::TaskResult& task);
+
+// Adds one text to the task's counts.
+void count_grade(const pb::Grade& grade, pb::TaskResult& task);
 
 // Adds the counts of a member of a group.
 void add_misses(const pb::TaskResult& task, pb::TaskResult& group);

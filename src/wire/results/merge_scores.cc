@@ -85,12 +85,15 @@ void merge_scores(const pb::TaskResult& scores, pb::TaskResult& task) {
   task.set_documents_digest(scores.documents_digest());
   task.set_definition_digest(scores.definition_digest());
   task.set_repeats(scores.repeats());
+  task.set_metrics_edition(scores.metrics_edition());
+  *task.mutable_misses() = scores.misses();
   task.set_evaluated_documents(std::min(scores.evaluated_documents(), task.items()));
   if (!scores.output_type().empty()) task.set_output_type(scores.output_type());
   if (!scores.alias().empty()) task.set_alias(scores.alias());
   if (!scores.version().empty()) task.set_version(scores.version());
   if (scores.num_fewshot() > 0) task.set_num_fewshot(scores.num_fewshot());
   if (scores.documents() > 0) task.set_documents(scores.documents());
+  if (!task.notes().empty()) set_notes(without_kind(notes_of(task), pb::Note::SCORER), task);
   Notes added = notes_of(scores);
   for (const pb::Note& known : task.notes()) {
     std::erase_if(added, [&](const pb::Note& note) { return note.text() == known.text(); });
@@ -103,6 +106,8 @@ void merge_scores(const pb::ItemScore& score, pb::ItemResult& item) {
   if (score.values().empty() && score.answers().empty()) return;  // Its document has no score.
   *item.mutable_values() = score.values();
   *item.mutable_answers() = score.answers();
+  item.clear_grade();
+  if (score.has_grade()) *item.mutable_grade() = score.grade();
   item.set_marks((item.marks() & ~item_mark::kRight) | (score.is_right() ? item_mark::kRight : 0));
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/printable.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
@@ -52,7 +53,8 @@ Notes actionable_notes(const pb::TaskResult& task) {
 
 // Without what has a line of its own. A task's copy of the job's note may be cut short.
 std::string own_note(const pb::TaskResult& task, const std::string& job_note) {
-  Notes notes = without_kind(actionable_notes(task), pb::Note::CUTS);
+  Notes notes =
+      without_kind(without_kind(actionable_notes(task), pb::Note::CUTS), pb::Note::SCORER);
   std::erase_if(
       notes, [&](const pb::Note& note) { return job_note.find(note.text()) != std::string::npos; });
   return join_notes(notes);
@@ -77,6 +79,34 @@ void add_task_notes(const pb::JobResult& result, std::vector<std::string>& lines
     }
     lines.push_back(line.append(": ").append(note));
   }
+}
+
+// In a large group, nearly every task has such notes, each with counts of its own.
+void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
+  size_t tasks = 0;
+  bool has_metric = false;
+  for (const pb::TaskResult& task : result.tasks()) {
+    has_metric |= scorer_metric(task.metrics()) != nullptr;
+    Notes notes = notes_of(task);
+    std::erase_if(notes, [](const pb::Note& note) { return note.kind() != pb::Note::SCORER; });
+    if (!notes.empty() && ++tasks <= kMaxNamedTasks)
+      lines.push_back(task.task() + ": " + join_notes(notes));
+  }
+  if (tasks > kMaxNamedTasks) {
+    lines.push_back(std::to_string(tasks) +
+                    " tasks have notes on their answers; the results file has them all.");
+  }
+  if (!has_metric) return;
+  lines.push_back(std::string(kScorerMetric) +
+                  " is muster's own metric, not lm-eval's. The scorer in the column Filter finds "
+                  "the answer in a text of any form.");
+}
+
+std::string misses_line(const pb::TaskResult& task) {
+  const std::string misses = misses_in_words(task);
+  if (misses.empty()) return "";
+  const bool by_scorer = scorer_metric(task.metrics()) != nullptr;
+  return task.task() + ": " + (by_scorer ? std::string("by ") + kScorerMetric + ", " : "") + misses;
 }
 
 // Empty unless the job asked for a 16-bit type and a machine gave values in float32.
@@ -190,6 +220,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
     if (const std::string cuts = note_on_cuts(task); !cuts.empty()) {
       lines.push_back(task.task() + ": " + cuts);
     }
+    lines.push_back(misses_line(task));
     if (task.reused() == 0) continue;
     lines.push_back(task.task() + ": " + share_of_items(task.reused(), task) +
                     " items were reused from earlier jobs; --force computes them again");
@@ -205,6 +236,7 @@ std::vector<std::string> result_notes(const pb::JobResult& result) {
   }
   lines.push_back(reported_line(result));
   lines.push_back(float32_line(result));
+  add_scorer_notes(result, lines);
   return printable_lines(std::move(lines));
 }
 

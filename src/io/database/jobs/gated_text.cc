@@ -69,6 +69,11 @@ void GatedText::withhold(soci::session& sql, const wire::JobViewer& viewer, cons
   if (wire::may_read_restricted(viewer, run, read_pool_row(sql))) return;
   for (pb::ItemResult& result : *chunk.mutable_results()) {
     result.clear_answers();
+    if (result.has_grade()) {
+      const pb::Miss miss = result.grade().miss();
+      result.clear_grade();
+      result.mutable_grade()->set_miss(miss);
+    }
     for (pb::Response& response : *result.mutable_responses()) {
       response.clear_text();
       response.clear_token_ids();

@@ -1,0 +1,72 @@
+#include "cli/jobs/miss_advice.h"
+
+#include <algorithm>
+
+#include "base/printable.h"
+#include "cli/output/marked_text.h"
+#include "client/ended_run.h"
+#include "eval/tasks/evaluate.h"
+#include "wire/pages/item_requests.h"
+#include "wire/results/grades.h"
+#include "wire/results/item_marks.h"
+
+namespace muster::cli {
+namespace {
+
+// A note needs one disagreement in 20 texts, so the first ones nearly always have an example.
+constexpr int64_t kMaxSearchedTexts = 1000;
+constexpr int kMaxSearchedTasks = 3;
+constexpr size_t kQuotedBytes = 100;
+
+std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& task) {
+  for (int64_t i = 0; i < std::min(task.items(), kMaxSearchedTexts); ++i) {
+    const auto found = answers.at(static_cast<size_t>(i), 1);
+    if (!found) return "";
+    const pb::ItemResult& item = **found;
+    const bool is_right = wire::is_right(item.grade());
+    if (!item.has_grade() || item.responses().empty() || item.responses(0).text().empty() ||
+        is_right == ((item.marks() & wire::item_mark::kRight) != 0))
+      continue;
+    const eval::Response response = wire::to_responses(item.responses()).front();
+    const std::string text =
+        eval::split_thinking(response).answer;
+    return printable(task.task()) + ": for example, only " + wire::kScorerMetric +
+           " counts this as " + (is_right ? "right" : "wrong") + ": " +
+           marked_excerpt(text, item.grade(), kQuotedBytes);
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
+                                const std::vector<pb::ItemScores>& scores) {
+  int searched = 0;
+  for (const pb::TaskResult& task : run.result().tasks()) {
+    if (wire::scorer_metric(task.metrics()) == nullptr ||
+        std::ranges::count(task.notes(), pb::Note::SCORER, &pb::Note::kind) == 0)
+      continue;
+    const auto ended = client::EndedRun::open(pool, run);
+    if (!ended || searched++ == kMaxSearchedTasks) break;
+    const auto own = std::ranges::find(scores, task.task(), &pb::ItemScores::task);
+    std::string line = first_disagreement(
+        ended->answers(task.task(), own == scores.end() ? nullptr : &*own), task);
+    if (!line.empty()) return line;
+  }
+  return "";
+}
+
+std::string how_to_list_misses(const pb::JobRow& run, bool is_kept) {
+  pb::TaskResult all;
+  for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
+  const pb::Miss most = *std::ranges::max_element(
+      wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
+  if (wire::count_of(most, all) == 0) return "";
+  const std::string flag = " --show " + std::string(wire::miss_name(most));
+  if (is_kept) return "to read the misses: muster score " + printable(run.job()) + flag;
+  return "to read the misses, write a samples file with -o DIR --log_samples, and run: muster "
+         "score SAMPLES_FILE" +
+         flag;
+}
+
+}  // namespace muster::cli

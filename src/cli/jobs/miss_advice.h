@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/pool_client.h"
+#include "wire/pb.h"
+
+// What the terminal adds to a table about its generated answers.
+namespace muster::cli {
+
+// A line that quotes a text on which muster_acc and the main metric disagree, if a note reports
+// that. Stored notes quote no text, because they have more readers than the texts. `scores` are
+// those that this machine computed. Empty if there is no such text, or if it cannot be read.
+std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
+                                const std::vector<pb::ItemScores>& scores);
+
+// The command that lists the run's misses. Empty if it has none. A pool that ends with this
+// command is not `is_kept`.
+std::string how_to_list_misses(const pb::JobRow& run, bool is_kept);
+
+}  // namespace muster::cli

@@ -1,0 +1,33 @@
+#include "cli/output/marked_text.h"
+
+#include <algorithm>
+
+#include "base/printable.h"
+
+namespace muster::cli {
+namespace {
+
+size_t character_start(std::string_view text, size_t at) {
+  constexpr int kLongestContinuation = 3;
+  const auto continues = [&] { return (static_cast<unsigned char>(text[at]) & 0xC0U) == 0x80U; };
+  for (int i = 0; i < kLongestContinuation && at > 0 && at < text.size() && continues(); ++i) --at;
+  return at;
+}
+
+}  // namespace
+
+std::string marked_excerpt(std::string_view text, const pb::Grade& grade, size_t bytes) {
+  const bool is_marked = grade.begin() < grade.end() && grade.end() <= text.size();
+  const size_t begin = character_start(text, is_marked ? grade.begin() : text.size());
+  const size_t end = character_start(text, is_marked ? grade.end() : text.size());
+  const size_t last = character_start(text, std::min(text.size(), end + bytes / 4));
+  const size_t first = character_start(text, begin - std::min(begin, bytes - bytes / 4));
+  const auto part = [&](size_t from, size_t to) {
+    return printable(text.substr(from, to - from), 2 * bytes);
+  };
+  return (first > 0 ? "…" : "") + part(first, begin) +
+         (is_marked ? "»" + part(begin, end) + "«" : "") + part(end, last) +
+         (last < text.size() ? "…" : "");
+}
+
+}  // namespace muster::cli

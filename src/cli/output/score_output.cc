@@ -1,0 +1,112 @@
+#include "cli/output/score_output.h"
+
+#include <array>
+#include <cstdio>
+#include <sstream>
+
+#include "base/printable.h"
+#include "cli/output/marked_text.h"
+#include "cli/output/table.h"
+#include "wire/results/grades.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr size_t kListedTextBytes = 600, kListedFieldBytes = 200;
+
+std::string score_cell(double value) {
+  std::array<char, 32> text{};
+  (void)std::snprintf(text.data(), text.size(), "%.4f", value);
+  return text.data();
+}
+
+std::string listed_field(const char* label, const std::string& value) {
+  return value.empty() ? "" : std::string("  ") + label + value + "\n";
+}
+
+// A worked solution has its answer at the end, and a prompt its question.
+std::string text_end(const std::string& text) {
+  return marked_excerpt(text, {}, kListedFieldBytes);
+}
+
+std::string listed_targets(const std::vector<std::string>& targets) {
+  if (targets.size() == 1) return text_end(targets.front());
+  std::string text;
+  for (const std::string& target : targets) text.append(text.empty() ? "" : " | ").append(target);
+  return printable(text, kListedFieldBytes);
+}
+
+std::string listed_program(const std::string& program) {
+  std::istringstream lines(program);
+  std::string text = "  program:\n";
+  for (std::string line; std::getline(lines, line);)
+    text += "    " + printable(line, kListedTextBytes) + "\n";
+  return text;
+}
+
+}  // namespace
+
+Json scored_text_json(const client::ScoredResponses& scored, size_t text) {
+  const host::ResponseSet& set = scored.set;
+  const pb::Grade& grade = scored.grades[text];
+  const bool has_documents = set.unit == "document";
+  Json line{{"correct", wire::is_right(grade)},
+            {"answer", grade.answer().empty() ? Json() : Json(grade.answer())},
+            {"reason", grade.reason().empty() ? wire::miss_name(grade.miss()) : grade.reason()},
+            {"cause", wire::miss_name(grade.miss())},
+            {"score", scored.scores[text]},
+            {"scorer", scored.scorer.empty() ? Json() : Json(scored.scorer)},
+            {"task", set.name},
+            {has_documents ? "doc_id" : "row", set.numbers[set.texts[text].problem]}};
+  if (has_documents) line["sample"] = set.sample(text);
+  return line;
+}
+
+std::string scored_text_paragraph(const client::ScoredResponses& scored, size_t text) {
+  const host::ResponseSet& set = scored.set;
+  const eval::answers::Problem& problem = set.problems[set.texts[text].problem];
+  const pb::Grade& grade = scored.grades[text];
+  const std::string head = printable(set.name) + ", " + set.place(text) + ": " +
+                           std::string(wire::miss_name(grade.miss())) +
+                           (grade.reason().empty() ? "" : " (" + printable(grade.reason()) + ")");
+  if (!grade.program().empty()) return head + "\n" + listed_program(grade.program());
+  const bool is_marked = grade.begin() < grade.end();
+  return head + "\n" + listed_field("question: ", text_end(problem.question)) +
+         listed_field("target:   ", scored.scorer.empty() ? "" : listed_targets(problem.targets)) +
+         listed_field("answer:   ", is_marked ? "" : printable(grade.answer())) +
+         listed_field("response: ", marked_excerpt(set.texts[text].text, grade, kListedTextBytes));
+}
+
+void ScoreSummary::add(const client::ScoredResponses& scored) {
+  for (bool is_first = true; const pb::Metric& metric : scored.metrics) {
+    const std::string name =
+        scored.scorer.empty() ? metric.name() : wire::split_metric_name(metric.name()).metric;
+    rows_.push_back({is_first ? scored.set.name : "", scored.scorer, name,
+                     score_cell(metric.value()), "±",
+                     metric.has_stderr() ? score_cell(metric.stderr()) : "N/A",
+                     is_first ? std::to_string(scored.grades.size()) : ""});
+    is_first = false;
+  }
+  pb::TaskResult counts;
+  for (const pb::Grade& grade : scored.grades) wire::count_grade(grade, counts);
+  if (const std::string misses = wire::misses_in_words(counts); !misses.empty())
+    notes_.push_back(scored.set.name + ": " + misses);
+  for (const std::string& note : scored.notes) notes_.push_back(scored.set.name + ": " + note);
+}
+
+std::string ScoreSummary::text() const {
+  constexpr auto kRight = Table::Align::kRight;
+  Table table({{"Task"},
+               {"Scorer"},
+               {"Metric"},
+               {"Value", kRight},
+               {""},
+               {"Stderr", kRight},
+               {"Texts", kRight}});
+  for (const std::vector<std::string>& row : rows_) table.add_row(row);
+  std::string text = table.text() + (notes_.empty() ? "" : "\n");
+  for (const std::string& note : notes_) text += printable(note, 1000) + "\n";
+  return text;
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,196 @@
+#include "client/response_file.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "base/printable.h"
+#include "client/benchmark_file.h"
+#include "eval/files/list_literal.h"
+#include "eval/files/table.h"
+#include "host/scores/problems.h"
+#include "wire/results/grades.h"
+
+namespace muster::client {
+namespace {
+
+using eval::files::Row;
+using eval::files::Table;
+
+// Reads the cells of one column, which the table may lack.
+class NamedColumn {
+ public:
+  NamedColumn(const Table& table, const char* name)
+      : table_(table), index_(table.find_column(name)) {}
+
+  explicit operator bool() const { return index_.has_value(); }
+
+  const Json& operator[](const Row& row) const {
+    static const Json kEmpty;
+    return index_ ? row.at(*index_) : kEmpty;
+  }
+
+  [[nodiscard]] Error error(const Row& row, const std::string& what) const {
+    return {Code::kDataLoss, table_.place(row, index_.value_or(0)) + ": " + what};
+  }
+
+  [[nodiscard]] Result<std::string> text(const Row& row) const {
+    auto text = eval::files::cell_text((*this)[row]);
+    return text ? text : fail(error(row, text.error().message));
+  }
+
+  // `in_text` reads a cell that is no list.
+  template <typename InText>
+  Result<std::vector<std::string>> list(const Row& row, const InText& in_text) const {
+    const Json& cell = (*this)[row];
+    auto texts = cell.is_array() ? eval::files::texts_of(cell)
+                                 : eval::files::cell_text(cell).and_then(in_text);
+    return texts ? texts : fail(error(row, texts.error().message));
+  }
+
+ private:
+  const Table& table_;
+  std::optional<size_t> index_;
+};
+
+Result<std::vector<std::string>> targets_in_cell(const std::string& text) {
+  return host::targets_in(text);
+}
+
+Result<std::vector<std::string>> choices_in_cell(const std::string& text) {
+  if (eval::files::is_blank(text)) return std::vector<std::string>();
+  const auto list = eval::files::parse_list_literal(text);
+  if (list && list->is_array()) return eval::files::texts_of(*list);
+  return fail(Code::kDataLoss, R"(write the choices as a list, such as ["red", "green"])");
+}
+
+Status read_response_rows(const Table& table, ResponseFile& file) {
+  const NamedColumn response(table, "response"), target(table, "target");
+  const NamedColumn question(table, "question"), choices(table, "choices");
+  host::ResponseSet& set = file.set;
+  set.unit = table.unit();
+  for (const Row& row : table.rows()) {
+    eval::answers::Problem& problem = set.problems.emplace_back();
+    MUSTER_TRY(problem.question, question.text(row));
+    MUSTER_TRY(problem.choices, choices.list(row, choices_in_cell));
+    MUSTER_TRY(problem.targets, target.list(row, targets_in_cell));
+    std::erase_if(problem.targets, eval::files::is_blank);
+    if (problem.targets.empty()) return fail(target.error(row, "the target is empty"));
+    MUSTER_TRY(std::string text, response.text(row));
+    set.texts.push_back({.problem = set.numbers.size(), .text = std::move(text)});
+    set.numbers.push_back(static_cast<int64_t>(row.number));
+  }
+  return {};
+}
+
+// `stored` is an entry of the list that results/samples_file.cc writes.
+void read_stored_grade(const Json& stored, host::ResponseSet::Text& text, ResponseFile& file) {
+  const auto miss = wire::to_miss(get_string(stored, "cause").value_or(""));
+  if (!miss) return;
+  if (get_or_null(stored, "reached_limit") == true) text.obstacle = pb::MISS_CUT_AT_LIMIT;
+  if (*miss == pb::MISS_UNFINISHED_THINKING) text.obstacle = *miss;
+  pb::Grade& grade = file.grades.emplace_back();
+  grade.set_miss(*miss);
+  grade.set_answer(get_string(stored, "answer").value_or(""));
+  grade.set_reason(get_string(stored, "reason").value_or(""));
+  grade.set_program(get_string(stored, "program").value_or(""));
+}
+
+// lm-eval has written the arguments as a list of pairs and as an object.
+std::string prompt_in(const Json& arguments) {
+  const Json* value = &arguments;
+  while (value->is_structured() && !value->empty()) value = &value->front();
+  return value->is_string() ? value->get<std::string>() : "";
+}
+
+class SampleReader {
+ public:
+  SampleReader(const Table& table, ResponseFile& file) : table_(table), file_(file) {}
+
+  Status read() {
+    const NamedColumn filter(table_, "filter");
+    const Row& first = table_.rows().front();
+    for (const Row& row : table_.rows()) {
+      if (filter[row] == filter[first]) MUSTER_TRY_STATUS(add_document(row));
+    }
+    for (const Json& name : NamedColumn(table_, "metrics")[first]) {
+      // lm-eval lists "bypass" after --predict_only.
+      if (name.is_string() && name != "bypass") file_.metrics.push_back(name.get<std::string>());
+    }
+    file_.scorer = eval::answers::to_scorer(get_string(muster_[first], "scorer").value_or(""));
+    if (file_.grades.size() != file_.set.texts.size()) file_.grades.clear();
+    table_.report(unanswered_, "the document has no answer, so it is left out", file_.notes);
+    return {};
+  }
+
+ private:
+  Status add_document(const Row& row) {
+    const Json& requests = responses_[row];
+    const bool is_one_request = requests.is_array() && requests.size() == 1 &&
+                                requests.front().is_array() && !requests.front().empty();
+    if (is_one_request && std::ranges::any_of(requests.front(), &Json::is_null)) {
+      unanswered_.add(row.number);
+      return {};
+    }
+    // A perplexity is a string too, but its request has only one argument.
+    const Json& arguments = arguments_[row];
+    const bool is_rolling = arguments.size() == 1 && arguments.front().size() == 1;
+    if (!is_one_request || is_rolling || !std::ranges::all_of(requests.front(), &Json::is_string))
+      return fail(responses_.error(row, "expected generated text; a scorer cannot read scores"));
+    const Json& target = target_[row];
+    host::ResponseSet& set = file_.set;
+    set.problems.push_back(host::problem_of(doc_[row], eval::files::cell_text(target).value_or(""),
+                                            prompt_in(arguments)));
+    if (target.is_array()) {
+      MUSTER_TRY(set.problems.back().targets, target_.list(row, targets_in_cell));
+    }
+    const Json& grades = get_or_null(muster_[row], "grades");
+    for (size_t i = 0; const Json& text : requests.front()) {
+      set.texts.push_back({.problem = set.numbers.size(), .text = text.get<std::string>()});
+      if (grades.is_array() && i < grades.size())
+        read_stored_grade(grades[i++], set.texts.back(), file_);
+    }
+    const Json& id = id_[row];
+    set.numbers.push_back(id.is_number_integer() ? id.get<int64_t>() : std::ssize(set.numbers));
+    return {};
+  }
+
+  const Table& table_;
+  ResponseFile& file_;
+  NamedColumn id_{table_, "doc_id"}, doc_{table_, "doc"}, target_{table_, "target"};
+  NamedColumn arguments_{table_, "arguments"}, responses_{table_, "resps"};
+  NamedColumn muster_{table_, "muster"};
+  eval::files::RowCount unanswered_;
+};
+
+Error missing_columns(const Table& table) {
+  std::string found;
+  for (const std::string& name : table.columns())
+    found.append(found.empty() ? "" : ", ").append(name);
+  return {Code::kDataLoss,
+          "expected the columns response and target, or a samples file of muster or lm-eval; its "
+          "columns are: " +
+              printable(found, 200)};
+}
+
+Status read_responses(const Table& table, ResponseFile& file) {
+  if (table.rows().empty()) return fail(Code::kDataLoss, "it has no rows");
+  const bool is_samples_file = table.find_column("resps") && !table.find_column("response");
+  if (!is_samples_file && !(table.find_column("response") && table.find_column("target")))
+    return fail(missing_columns(table));
+  MUSTER_TRY_STATUS(is_samples_file ? SampleReader(table, file).read()
+                                    : read_response_rows(table, file));
+  return file.set.texts.empty() ? fail(Code::kDataLoss, "it has no answers") : Status();
+}
+
+}  // namespace
+
+Result<ResponseFile> read_response_file(const std::string& path) {
+  MUSTER_TRY(const Table table, read_file_table(path, {"response", "target"}));
+  ResponseFile file{.set = {.name = std::filesystem::path(path).filename().string()},
+                    .notes = table.notes};
+  if (const Status read = read_responses(table, file); !read) return fail(read.error().in(path));
+  return file;
+}
+
+}  // namespace muster::client

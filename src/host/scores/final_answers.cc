@@ -1,0 +1,49 @@
+#include "host/scores/final_answers.h"
+
+#include <utility>
+
+#include "eval/repeats.h"
+#include "eval/tasks/evaluate.h"
+#include "wire/pages/item_requests.h"
+#include "wire/segments.h"
+
+namespace muster::host {
+namespace {
+
+pb::Miss obstacle_of(const eval::Request& request, const eval::Response& answer,
+                     pb::Ending ending) {
+  if (eval::has_unfinished_thinking(request.generation, answer))
+    return pb::MISS_UNFINISHED_THINKING;
+  return ending == pb::ENDING_LIMIT ? pb::MISS_CUT_AT_LIMIT : pb::MISS_NONE;
+}
+
+}  // namespace
+
+Result<AnsweredTask> final_answers(const AnsweredPart& part,
+                                   const std::vector<roles::Responses>& settled, uint32_t repeats) {
+  const eval::TaskData& task = part.data();
+  AnsweredTask answered{.data = &task, .rounds = eval::samples_per_document(task, repeats)};
+  if (task.items.size() % answered.rounds != 0)
+    return fail(Code::kDataLoss, task.task + ": the items do not match --repeats");
+  for (size_t i = 0; i < task.items.size(); ++i) {
+    const std::vector<eval::Request> requests = task.items.read(i, eval::Detail::kScoring).requests;
+    std::vector<pb::Response> whole = settled[part.indices()[i]].whole();
+    for (pb::Response& response : whole)
+      response = wire::without_voting_fields(std::move(response));
+    auto& answers = answered.answers.emplace_back(wire::to_responses(whole));
+    if (answers.size() != requests.size())
+      return fail(Code::kDataLoss, task.task + ": the answers do not match the requests");
+    if (requests.size() == 1 && requests.front().kind == eval::Kind::kGenerate) {
+      answered.obstacles.push_back(
+          obstacle_of(requests.front(), answers.front(), whole.front().ending()));
+    }
+    for (size_t j = 0; j < answers.size(); ++j) {
+      answers[j].text = eval::answer_text(requests[j].generation, answers[j]);
+      answers[j].text.shrink_to_fit();
+      answers[j].answer_offset = 0;
+    }
+  }
+  return answered;
+}
+
+}  // namespace muster::host

@@ -1,0 +1,64 @@
+#include "host/scores/problems.h"
+
+#include <algorithm>
+
+#include "eval/files/list_literal.h"
+#include "eval/files/table.h"
+
+namespace muster::host {
+namespace {
+
+// A long prompt has its question at the end.
+constexpr size_t kMaxQuestionBytes = size_t{8} << 10;
+
+std::string question_in(const Json& doc, std::string_view prompt) {
+  for (const char* key : {"question", "Question", "problem", "Problem", "input", "context"}) {
+    if (const auto* text = get_or_null(doc, key).get_ptr<const std::string*>()) {
+      prompt = *text;
+      break;
+    }
+  }
+  return std::string(prompt.substr(prompt.size() - std::min(prompt.size(), kMaxQuestionBytes)));
+}
+
+std::vector<std::string> choices_in(const Json& doc) {
+  for (const char* key : {"choices", "options"}) {
+    const Json& value = get_or_null(doc, key);
+    const Json& list = value.is_object() ? get_or_null(value, "text") : value;
+    if (list.is_array()) return eval::files::texts_of(list).value_or(std::vector<std::string>());
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<std::string> targets_in(const std::string& text) {
+  std::vector<std::string> targets{text};
+  if (text.starts_with("['") || text.starts_with("[\"")) {
+    const auto list = eval::files::parse_list_literal(text);
+    if (list) targets = eval::files::texts_of(*list).value_or(targets);
+  }
+  std::erase_if(targets, eval::files::is_blank);
+  return targets;
+}
+
+eval::answers::Problem problem_of(const Json& doc, const std::string& target,
+                                  std::string_view prompt) {
+  // The document has the target with its type, so a text that only looks like a list stays a text.
+  const bool is_text = get_or_null(doc, "target") == target && !eval::files::is_blank(target);
+  return {.question = question_in(doc, prompt),
+          .choices = choices_in(doc),
+          .targets = is_text ? std::vector{target} : targets_in(target)};
+}
+
+eval::answers::Problem problem_of(const eval::Item& item) {
+  std::string prompt = item.requests.front().context;
+  prompt.erase(0, static_cast<size_t>(std::max<int64_t>(item.examples_bytes, 0)));
+  for (const Json& message : item.messages) {
+    if (get_or_null(message, "role") == "user")
+      prompt = get_string(message, "content").value_or("");
+  }
+  return problem_of(item.doc, item.target, prompt);
+}
+
+}  // namespace muster::host

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json.h"
+#include "eval/answers/reading.h"
+#include "eval/item.h"
+
+// Finds the question, the choices and the targets in the documents of any task.
+namespace muster::host {
+
+// The strings of a list that lm-eval or pandas wrote as text, or else the text itself. "[1, 2]" is
+// more often an interval than two answers, so only a list with quotes counts. Blank ones are
+// dropped.
+std::vector<std::string> targets_in(const std::string& text);
+
+// `target` is as in a samples file. `prompt` stands for the question if the document names none.
+eval::answers::Problem problem_of(const Json& doc, const std::string& target,
+                                  std::string_view prompt);
+
+// The item generates text, and was read with eval::Detail::kAll.
+eval::answers::Problem problem_of(const eval::Item& item);
+
+}  // namespace muster::host

@@ -1,0 +1,177 @@
+#include "host/scores/response_set.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+#include <utility>
+
+#include "base/printable.h"
+#include "eval/metric.h"
+#include "host/lm_eval/lm_eval.h"
+#include "host/scores/repeat_metrics.h"
+#include "wire/bounds.h"
+#include "wire/results/grades.h"
+#include "wire/score_limits.h"
+
+namespace muster::host {
+namespace {
+
+// A run without think_end_token, or another program's file, still has the thinking in its texts.
+struct AfterThinking {
+  size_t offset = 0;
+  bool is_unfinished = false;
+};
+
+AfterThinking after_thinking(std::string_view text) {
+  constexpr std::string_view kOpening = "<think>", kClosing = "</think>";
+  if (const size_t end = text.rfind(kClosing); end != std::string_view::npos)
+    return {.offset = end + kClosing.size()};
+  const size_t first = std::min(text.find_first_not_of(" \t\r\n"), text.size());
+  if (!text.substr(first).starts_with(kOpening)) return {};
+  return {.offset = text.size(), .is_unfinished = true};
+}
+
+// "grade.py:check". A comma would end the name of a metric.
+std::string function_label(const std::string& function) {
+  constexpr size_t kMaxLabelBytes = 64;
+  std::string label =
+      printable(std::filesystem::path(function).filename().string(), kMaxLabelBytes);
+  std::ranges::replace(label, ',', '_');
+  return label;
+}
+
+pb::Grade grade_of_reading(const eval::answers::Reading& reading, pb::Miss obstacle,
+                           size_t offset) {
+  pb::Grade grade;
+  grade.set_answer(wire::fit_text(reading.answer, wire::kMaxAnswerBytes));
+  grade.set_reason(wire::fit_text(reading.reason, wire::kMaxTextBytes));
+  if (reading.begin < reading.end) {
+    grade.set_begin(static_cast<uint32_t>(offset + reading.begin));
+    grade.set_end(static_cast<uint32_t>(offset + reading.end));
+  }
+  if (reading.score < 1)
+    grade.set_miss(cause_of_miss(obstacle, !reading.answer.empty(), reading.is_marked));
+  if (grade.miss() == pb::MISS_UNFINISHED_THINKING) grade.set_reason("the thinking never ended");
+  return grade;
+}
+
+// The search starts Python, which the other scorers do not need.
+LmEvalSettings math_settings(eval::answers::Scorer scorer, const Grading& grading) {
+  if (grading.math) return *grading.math;
+  return {.program = scorer == eval::answers::Scorer::kMath ? find_lm_eval() : Path()};
+}
+
+// 1 unless all problems have the same number of texts.
+uint32_t texts_per_problem(const ResponseSet& set) {
+  const size_t count = set.texts.size() / set.problems.size();
+  if (count * set.problems.size() != set.texts.size() || count > wire::kMaxRepeats) return 1;
+  for (size_t i = 0; i < set.texts.size(); ++i) {
+    if (set.texts[i].problem != i / count) return 1;
+  }
+  return static_cast<uint32_t>(count);
+}
+
+}  // namespace
+
+size_t ResponseSet::sample(size_t text) const {
+  const auto first = std::ranges::lower_bound(texts, texts[text].problem, {}, &Text::problem);
+  return text - static_cast<size_t>(first - texts.begin());
+}
+
+std::string ResponseSet::place(size_t text) const {
+  const size_t problem = texts[text].problem;
+  std::string place = unit + " " + std::to_string(numbers[problem]);
+  const bool has_next = text + 1 < texts.size() && texts[text + 1].problem == problem;
+  if (has_next || sample(text) > 0) place += ", sample " + std::to_string(sample(text));
+  return place;
+}
+
+pb::Miss cause_of_miss(pb::Miss obstacle, bool has_answer, bool is_clearly_given) {
+  const bool is_excused = obstacle == pb::MISS_UNFINISHED_THINKING ||
+                          (obstacle == pb::MISS_CUT_AT_LIMIT && !(has_answer && is_clearly_given));
+  if (is_excused) return obstacle;
+  return has_answer ? pb::MISS_WRONG_ANSWER : pb::MISS_NO_ANSWER;
+}
+
+Status check_can_grade(const Grading& grading) {
+  if (!grading.function.empty()) return check_function(grading.function);
+  if (!grading.scorer) return {};
+  return check_has_scorer(*grading.scorer, math_settings(*grading.scorer, grading));
+}
+
+Status check_targets(eval::answers::Scorer scorer, const ResponseSet& set) {
+  const auto is_unusable = [&](const eval::answers::Problem& problem) {
+    return !eval::answers::can_judge(scorer, problem);
+  };
+  const auto count = static_cast<size_t>(std::ranges::count_if(set.problems, is_unusable));
+  if (2 * count <= set.problems.size()) return {};
+  const auto first = std::ranges::find_if(set.problems, is_unusable) - set.problems.begin();
+  return fail(Code::kUnsupported, "the scorer " + std::string(to_string(scorer)) + " cannot use " +
+                                      std::to_string(count) + " of " +
+                                      std::to_string(set.problems.size()) +
+                                      " targets, such as that of " + set.unit + " " +
+                                      std::to_string(set.numbers[static_cast<size_t>(first)]) +
+                                      "; choose another --scorer");
+}
+
+Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading) {
+  std::vector<AfterThinking> starts;
+  std::vector<Sample> samples;
+  for (const ResponseSet::Text& one : set.texts) {
+    const size_t offset = starts.emplace_back(after_thinking(one.text)).offset;
+    samples.push_back({&set.problems[one.problem], std::string_view(one.text).substr(offset)});
+  }
+  GradedSet graded;
+  if (grading.function.empty()) {
+    const auto scorer = grading.scorer ? *grading.scorer : fitting_scorer(set.problems);
+    graded.scorer = to_string(scorer);
+    MUSTER_TRY_STATUS(check_targets(scorer, set));
+    MUSTER_TRY(graded.readings, grade_with_scorer(scorer, samples, math_settings(scorer, grading)));
+  } else {
+    graded.scorer = function_label(grading.function);
+    const auto name_of = [&](size_t text) { return set.name + ", " + set.place(text); };
+    MUSTER_TRY(graded.readings, grade_with_function(grading.function, samples, name_of));
+  }
+  for (size_t i = 0; i < samples.size(); ++i) {
+    const pb::Miss obstacle =
+        starts[i].is_unfinished ? pb::MISS_UNFINISHED_THINKING : set.texts[i].obstacle;
+    pb::Grade& grade = graded.grades.emplace_back(
+        grade_of_reading(graded.readings[i], obstacle, starts[i].offset));
+    // A function need not say what it found.
+    if (!grading.function.empty() && grade.miss() == pb::MISS_NO_ANSWER &&
+        !samples[i].response.empty())
+      grade.set_miss(pb::MISS_WRONG_ANSWER);
+  }
+  return graded;
+}
+
+ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
+  const bool has_votes = std::ranges::any_of(
+      graded.readings, [](const eval::answers::Reading& one) { return !one.vote.empty(); });
+  TaskScores scores;
+  std::vector<double> values;
+  for (const eval::answers::Reading& reading : graded.readings) {
+    values.push_back(reading.score);
+    eval::Verdict& verdict = scores.verdicts.emplace_back(eval::Verdict{.values = {reading.score}});
+    if (has_votes) verdict.metric_answers[0] = reading.vote;
+  }
+  pb::Metric& mean = *scores.result.add_metrics();
+  mean.set_name(wire::kScorerMetric + ("," + graded.scorer));
+  mean.set_value(eval::mean(values));
+  if (const auto error = eval::mean_stderr(values)) mean.set_stderr(*error);
+  mean.mutable_traits()->set_is_mean(true);
+  mean.mutable_traits()->set_value_index(0);
+  mean.mutable_traits()->set_is_proportion(
+      std::ranges::all_of(values, [](double value) { return value == 0 || value == 1; }));
+  if (const uint32_t count = texts_per_problem(set); count > 1)
+    derive_repeat_metrics(count, scores);
+  ScorerMetrics result;
+  for (pb::Metric& metric : *scores.result.mutable_metrics()) {
+    metric.mutable_traits()->set_is_of_scorer(true);
+    result.metrics.push_back(std::move(metric));
+  }
+  for (eval::Verdict& verdict : scores.verdicts) result.values.push_back(std::move(verdict.values));
+  return result;
+}
+
+}  // namespace muster::host

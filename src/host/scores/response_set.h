@@ -1,0 +1,72 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "eval/answers/reading.h"
+#include "host/grading/grader.h"
+#include "host/lm_eval/task_process.h"
+#include "wire/pb.h"
+
+// Grades the responses of one task or file, and derives muster_acc from them (docs/answers.md).
+namespace muster::host {
+
+struct ResponseSet {
+  struct Text {
+    size_t problem = 0;  // An index into `problems`. It never decreases.
+    std::string text;
+    pb::Miss obstacle = pb::MISS_NONE;  // Or MISS_CUT_AT_LIMIT, or MISS_UNFINISHED_THINKING.
+  };
+
+  std::string name;
+  std::string unit = "document";  // What `numbers` count, such as "line".
+  std::vector<eval::answers::Problem> problems;
+  std::vector<int64_t> numbers;  // One per problem.
+  std::vector<Text> texts;
+
+  // "document 3", or "document 3, sample 2".
+  [[nodiscard]] std::string place(size_t text) const;
+  // The position of a text among those of its problem, from 0.
+  [[nodiscard]] size_t sample(size_t text) const;
+};
+
+// How to grade. With neither a scorer nor a function, the targets decide.
+struct Grading {
+  std::optional<eval::answers::Scorer> scorer;
+  std::string function;                // FILE.py:NAME. Only the user's own command may set it.
+  std::optional<LmEvalSettings> math;  // Where math-verify runs. Absent: search for it.
+
+  [[nodiscard]] bool is_automatic() const { return !scorer && function.empty(); }
+};
+
+// Fails unless this machine can apply the grading. It imports the user's function.
+Status check_can_grade(const Grading& grading);
+
+struct GradedSet {
+  std::string scorer;  // The filter in the metric's key.
+  Readings readings;   // One per text, like `grades`.
+  std::vector<pb::Grade> grades;
+};
+
+// kUnsupported, with the first example, if the scorer cannot use most of the targets.
+Status check_targets(eval::answers::Scorer scorer, const ResponseSet& set);
+
+// Only what follows a text's "</think>" is read. Errors are those of check_targets() and grader.h.
+Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading);
+
+// The cause of a miss. An answer that the text has clearly given is wrong wherever the text ends.
+pb::Miss cause_of_miss(pb::Miss obstacle, bool has_answer, bool is_clearly_given);
+
+struct ScorerMetrics {
+  // muster_acc. If every problem has K > 1 texts, its avg@K, pass@k and maj@K instead.
+  std::vector<pb::Metric> metrics;
+  std::vector<std::vector<double>> values;  // By text. MetricTraits.value_index indexes into each.
+};
+// The set has at least one text.
+ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded);
+
+}  // namespace muster::host

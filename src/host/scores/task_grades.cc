@@ -1,0 +1,190 @@
+#include "host/scores/task_grades.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "host/scores/problems.h"
+#include "wire/results/grades.h"
+#include "wire/results/notes.h"
+#include "wire/score_limits.h"
+
+namespace muster::host {
+namespace {
+
+// The two metrics differ much if they disagree on one text in this many.
+constexpr int kTextsPerDisagreement = 20;
+
+bool has_short_target(const eval::answers::Problem& problem) {
+  return std::ranges::any_of(problem.targets, [](const std::string& target) {
+    return target.size() <= wire::kMaxAnswerBytes && target.find('\n') == std::string::npos;
+  });
+}
+
+// A task of lm-eval may also compare code or paragraphs, or name its target by an index.
+bool suits_targets(eval::answers::Scorer scorer, const eval::TaskData& task,
+                   const ResponseSet& set) {
+  if (!task.scoring.metrics.empty()) return true;
+  if (scorer == eval::answers::Scorer::kNumber)
+    return get_or_null(task.config, "doc_to_choice").empty();
+  return scorer != eval::answers::Scorer::kContains ||
+         2 * std::ranges::count_if(set.problems, has_short_target) > std::ssize(set.problems);
+}
+
+void add_scorer_note(const std::string& text, pb::TaskResult& result) {
+  wire::add_notes({wire::make_note(pb::Note::SCORER, text)}, result);
+}
+
+// The values of muster_acc follow all others.
+void remove_scorer_metrics(pb::TaskResult& result, pb::ItemScores& items) {
+  wire::set_notes(wire::without_kind(wire::notes_of(result), pb::Note::SCORER), result);
+  const pb::Metric* first = wire::scorer_metric(result.metrics());
+  if (first == nullptr) return;
+  const auto kept = static_cast<int>(first->traits().value_index());
+  for (pb::ItemScore& item : *items.mutable_items())
+    item.mutable_values()->Truncate(std::clamp(kept, 0, item.values_size()));
+  auto& metrics = *result.mutable_metrics();
+  while (!metrics.empty() && metrics.rbegin()->traits().is_of_scorer()) metrics.RemoveLast();
+}
+
+void note_empty_filters(const pb::ItemScores& items, pb::TaskResult& result) {
+  for (int i = 0; i < result.filters_size(); ++i) {
+    const auto count = std::ranges::count_if(items.items(), [&](const pb::ItemScore& item) {
+      return i < item.answers_size() && item.answers(i).empty();
+    });
+    if (2 * count <= items.items_size()) continue;
+    const std::string& name = result.filters(i);
+    add_scorer_note((name == "none" ? "the task's filter" : "the filter " + name) +
+                        " finds no answer in " + std::to_string(count) + " of " +
+                        std::to_string(items.items_size()) + " texts, so they count as wrong",
+                    result);
+  }
+}
+
+// It quotes no text, because anybody who may see the job reads its notes.
+void note_disagreements(const ResponseSet& set, const pb::ItemScores& items,
+                        const std::string& scorer, pb::TaskResult& result) {
+  const pb::Metric* main = wire::main_metric(result);
+  if (main == nullptr) return;
+  for (const bool is_right : {true, false}) {
+    const auto differs = [&](const pb::ItemScore& item) {
+      return wire::is_right(item.grade()) == is_right && item.is_right() != is_right;
+    };
+    const auto count = std::ranges::count_if(items.items(), differs);
+    if (count * kTextsPerDisagreement < items.items_size()) continue;
+    const auto first = std::ranges::find_if(items.items(), differs) - items.items().begin();
+    add_scorer_note("the scorer " + scorer + " counts " + std::to_string(count) + " of " +
+                        std::to_string(items.items_size()) + " texts as " +
+                        (is_right ? "right" : "wrong") + " that " + main->name() + " counts as " +
+                        (is_right ? "wrong" : "right") + ", such as " +
+                        set.place(static_cast<size_t>(first)),
+                    result);
+  }
+}
+
+Status add_scorer_metrics(const ResponseSet& set, const Grading& grading, pb::TaskResult& result,
+                          pb::ItemScores& items) {
+  MUSTER_TRY(GradedSet graded, grade_responses(set, grading));
+  ScorerMetrics own = scorer_metrics(set, graded);
+  const int first = items.items(0).values_size();
+  if (std::max(first, result.metrics_size()) + own.metrics.size() > wire::kMaxMetrics)
+    return fail(Code::kUnsupported, "the task has too many other metrics");
+  const bool can_disagree = items.items(0).has_grade();
+  for (size_t i = 0; i < set.texts.size(); ++i) {
+    pb::ItemScore& item = *items.mutable_items(static_cast<int>(i));
+    item.mutable_values()->Add(own.values[i].begin(), own.values[i].end());
+    graded.grades[i].set_program(item.grade().program());
+    *item.mutable_grade() = std::move(graded.grades[i]);
+  }
+  if (can_disagree) note_disagreements(set, items, graded.scorer, result);
+  for (pb::Metric& metric : own.metrics) {
+    metric.mutable_traits()->set_value_index(metric.traits().value_index() + first);
+    *result.add_metrics() = std::move(metric);
+  }
+  if (grading.function.empty()) return {};
+  add_scorer_note(graded.scorer + " ran on this machine, so its scores are not stored or ranked",
+                  result);
+  return {};
+}
+
+// The task's own scorer does not know how a text ended, nor where it has the answer.
+void complete_grade(const ResponseSet::Text& text, pb::Grade& grade) {
+  const size_t found = grade.answer().empty() ? std::string::npos : text.text.rfind(grade.answer());
+  if (found != std::string::npos) {
+    grade.set_begin(static_cast<uint32_t>(found));
+    grade.set_end(static_cast<uint32_t>(found + grade.answer().size()));
+  }
+  if (wire::is_right(grade)) return;
+  const bool has_answer = !grade.answer().empty();
+  if (const pb::Miss cause = cause_of_miss(text.obstacle, has_answer, has_answer);
+      cause == text.obstacle)
+    grade.set_miss(cause);
+}
+
+}  // namespace
+
+bool compares_with_target(std::string_view metric) { return metric.starts_with("exact_match"); }
+
+ResponseSet response_set_of(AnsweredTask answered) {
+  const eval::TaskData& task = *answered.data;
+  ResponseSet set{.name = task.task};
+  for (size_t i = 0; i < answered.answers.size(); ++i) {
+    const int64_t doc_id = task.items.read(i, eval::Detail::kScoring).doc_id;
+    if (set.numbers.empty() || set.numbers.back() != doc_id) {
+      set.numbers.push_back(doc_id);
+      set.problems.push_back(problem_of(task.items[i]));
+    }
+    set.texts.push_back({.problem = set.problems.size() - 1,
+                         .text = std::move(answered.answers[i].front().text),
+                         .obstacle = answered.obstacles[i]});
+  }
+  return set;
+}
+
+std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskResult& scored,
+                                   const ResponseSet& set, Grading grading) {
+  if (grading.is_automatic())
+    grading.scorer =
+        eval::answers::to_scorer(get_string(task.config, eval::kScorerKey).value_or(""));
+  if (!grading.is_automatic()) return grading;
+  const auto compares = [](const pb::Metric& metric) {
+    return compares_with_target(metric.name());
+  };
+  const auto lacks_target = [](const auto& problem) { return problem.targets.empty(); };
+  if (!scored.metrics().empty() && std::ranges::none_of(scored.metrics(), compares))
+    return std::nullopt;
+  if (2 * std::ranges::count_if(set.problems, lacks_target) >= std::ssize(set.problems))
+    return std::nullopt;
+  grading.scorer = fitting_scorer(set.problems);
+  if (!suits_targets(*grading.scorer, task, set)) return std::nullopt;
+  return grading;
+}
+
+Status add_grades(AnsweredTask answered, const Grading& grading, pb::TaskResult& result,
+                  pb::ItemScores& items) {
+  if (!answered.has_only_texts() || std::cmp_not_equal(items.items_size(), answered.answers.size()))
+    return {};
+  const eval::TaskData& task = *answered.data;
+  const ResponseSet set = response_set_of(std::move(answered));
+  remove_scorer_metrics(result, items);
+  for (int i = 0; i < items.items_size(); ++i) {
+    if (!items.items(i).has_grade()) continue;
+    complete_grade(set.texts[static_cast<size_t>(i)], *items.mutable_items(i)->mutable_grade());
+  }
+  if (const auto chosen = grading_for(task, result, set, grading)) {
+    if (const Status added = add_scorer_metrics(set, *chosen, result, items); !added) {
+      const Code code = added.error().code;
+      if (code == Code::kTryLater || code == Code::kInterrupted || !grading.function.empty())
+        return added;
+      add_scorer_note(wire::kScorerMetric + (" is left out: " + added.error().message), result);
+    }
+  }
+  note_empty_filters(items, result);
+  result.clear_misses();
+  for (const pb::ItemScore& item : items.items()) {
+    if (item.has_grade()) wire::count_grade(item.grade(), result);
+  }
+  return {};
+}
+
+}  // namespace muster::host

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/result.h"
+#include "host/scores/response_set.h"
+#include "host/scores/scorer.h"
+#include "wire/pb.h"
+
+// The step after a task's own scorer: muster_acc, and the cause of each miss (docs/answers.md).
+namespace muster::host {
+
+// Whether a metric of this name shows that a task compares its answers with targets.
+bool compares_with_target(std::string_view metric);
+
+// The task's texts with their problems. Requires AnsweredTask::has_only_texts().
+ResponseSet response_set_of(AnsweredTask answered);
+
+// Whether muster_acc applies to the task, and with which scorer. `scored` is the task's result; it
+// may lack metrics. A task file's scorer applies unless `grading` names one.
+std::optional<Grading> grading_for(const eval::TaskData& task, const pb::TaskResult& scored,
+                                   const ResponseSet& set, Grading grading);
+
+// Adds muster_acc, the grades and their notes to a scored task, in place of earlier ones. `items`
+// has one entry per item, with the grade under the main metric if that is right or wrong. A task
+// that does not only generate texts is left alone.
+//
+// If a scorer fails, a note replaces the metric. Only kTryLater, kInterrupted and the errors of a
+// function are returned.
+Status add_grades(AnsweredTask answered, const Grading& grading, pb::TaskResult& result,
+                  pb::ItemScores& items);
+
+}  // namespace muster::host
