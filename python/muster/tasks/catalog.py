@@ -11,9 +11,9 @@ from typing import Any
 from lm_eval.api.task import ConfigurableTask
 
 from muster import lm_eval_adapter
+from muster.own_task_index import OwnIndex
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.index_cache import stock_index
-from muster.tasks.index_own import OwnIndex
 from muster.tasks.request import Request
 
 _MAX_TASKS, _MAX_GROUPS = 4096, 1024  # As in src/wire/job_limits.h.
@@ -60,9 +60,7 @@ class Catalog:
             raise TaskError(Code.UNSUPPORTED, "a coordinator does not read --metadata", needs_client=True)
         # lm-eval passes the model's arguments to tasks that build their documents with its tokenizer.
         metadata = {} if request.stock_only else {"pretrained": request.tokenizer.name} | request.metadata
-        self._loader = lm_eval_adapter.TaskLoader(
-            self._index, metadata, self._own.check if self._own else lambda _: None
-        )
+        self._loader = lm_eval_adapter.TaskLoader(self._index, metadata, self._check_file)
 
     def names(self) -> dict[str, list[str]]:
         kinds = {"tasks": ("TASK", "PY_TASK"), "groups": ("GROUP",), "tags": ("TAG",)}
@@ -122,6 +120,10 @@ class Catalog:
             around=lambda name: failures_of(f"task {name}"),
             skipped={task.task_name: task for task in skipped},
         )
+
+    def _check_file(self, file: str) -> None:
+        if self._own and (error := self._own.error_of(file)):
+            raise TaskError(Code.NOT_FOUND, error)
 
     def _tasks_of(self, word: str, plan: Any) -> set[str]:
         if word in plan["tasks"]:

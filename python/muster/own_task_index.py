@@ -12,7 +12,6 @@ import yaml
 
 from muster import lm_eval_adapter
 from muster.lm_eval_adapter import Settings
-from muster.tasks.errors import Code, TaskError
 
 # These read a key and its value from text that is not valid YAML, in which even the colon may be missing.
 _KEY = r"""(?:^{0}[ \t=]|^([ \t]*)["']?{0}["']? *:|([{{,])\s*["']?{0}["']? *:)([ \t:]*\[[^]:]*|[^\n,]*(?:\n\s*-.*)*)"""
@@ -32,11 +31,11 @@ class OwnIndex:
         self._names = {file: _name_of(settings) for file, settings in files.items()}
         self._names |= {str(path): _name_of(_declared(path)) for path in sorted(folder.rglob("*.yml"))}
 
-    def check(self, file: str) -> None:
-        """Fails if the file of one of the entries is broken."""
-        if file in self._errors:
-            message = f"{self._names[file]} is unavailable, because {file} was skipped"
-            raise TaskError(Code.NOT_FOUND, message, quote=self._errors[file])
+    def error_of(self, file: str) -> str:
+        """Why the file of one of the entries cannot be used, or ""."""
+        if file not in self._errors:
+            return ""
+        return f"{self._names[file]} is unavailable, because {file} was skipped: {self._errors[file]}"
 
     def first_error(self) -> str:
         return next((f"{file} was skipped: {error}" for file, error in self._errors.items()), "")
