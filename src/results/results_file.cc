@@ -1,12 +1,14 @@
 #include "results/results_file.h"
 
 #include "base/digest.h"
+#include "eval/generation_settings.h"
 #include "eval/model_name.h"
 #include "results/partial_json.h"
 #include "results/run_settings.h"
 #include "results/score_sections.h"
 #include "wire/job_options.h"
 #include "wire/model/option_values.h"
+#include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
@@ -85,6 +87,20 @@ Json by_task(const pb::JobRow& row, Value (pb::TaskResult::*field)() const) {
   return values;
 }
 
+// By task, under the names of --gen_kwargs.
+Json applied_generation(const pb::JobRow& row) {
+  Json tasks = Json::object();
+  for (const pb::TaskResult& task : wire::scores_of(row).tasks()) {
+    if (!task.has_generation()) continue;
+    const eval::Generation applied = wire::from_message(task.generation());
+    Json& settings = tasks[task.task()] = {{"max_gen_toks", applied.max_tokens},
+                                           {"do_sample", task.generation().do_sample()}};
+    for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
+      setting.write(applied, settings);
+  }
+  return tasks;
+}
+
 Json about_muster(const pb::JobRow& row) {
   Json votes = Json::object(), references = Json::object();
   Json tolerance = Json::object(), ties = Json::object(), task_notes = Json::object();
@@ -122,6 +138,7 @@ Json about_muster(const pb::JobRow& row) {
       {"unfinished_thinking", by_task(row, &pb::TaskResult::unfinished_thinking)},
       {"misses", std::move(misses)},
       {"reported", by_task(row, &pb::TaskResult::reported)},
+      {"generation", applied_generation(row)},
       {"settings", run_settings(row.request())},
       {"uploaded", wire::route_of(row).is_upload()}};
 }
