@@ -27,7 +27,7 @@ def main() -> int:
         order = wait_for_step()
         return run(*order) if order else 0
     parser = argparse.ArgumentParser("muster-lm-eval", description="Builds and scores lm-eval's tasks for muster.")
-    parser.add_argument("step", choices=("list", "resolve", "build", "score", "render"))
+    parser.add_argument("step", choices=("list", "resolve", "build", "score", "render", "math"))
     parser.add_argument("folder", type=Path, help="holds request.json and receives reply.json")
     arguments = parser.parse_args()
     if not arguments.folder.is_dir():
@@ -65,9 +65,15 @@ def run(step: str, folder: Path) -> int:
             failures_of("lm-eval"),
             process.memory_limit(process.within_container(request.memory_bytes)),
         ):
-            from muster.tasks.steps import STEPS
+            if step == "math":  # It does without the imports of the other steps.
+                from muster.tasks.equivalence import compare_all
 
-            reply = STEPS[step](request, folder, Path(scratch))
+                with failures_of("the scorer math"):
+                    reply = compare_all(folder)
+            else:
+                from muster.tasks.steps import STEPS
+
+                reply = STEPS[step](request, folder, Path(scratch))
     except TaskError as error:
         traceback.print_exc()
         needs_client = error.needs_client and stock_only

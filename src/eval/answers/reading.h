@@ -42,7 +42,10 @@ Scorer fitting_scorer(std::span<const Problem> problems);
 // Whether the scorer can use the problem's targets. `number` cannot use "Paris".
 bool can_judge(Scorer scorer, const Problem& problem);
 
-// Takes time in proportion to the length of its arguments. For kMath the score is 1 only if the
+// The scorer that read_answer() uses: `scorer`, or one that suits a problem that it cannot judge.
+Scorer scorer_for(Scorer scorer, const Problem& problem);
+
+// Takes time in proportion to the length of the response. For kMath the score is 1 only if the
 // answer is written like a target; host/grading/grader.h also finds equivalent ones.
 Reading read_answer(Scorer scorer, const Problem& problem, std::string_view response);
 

@@ -1,0 +1,248 @@
+#include "eval/answers/letter.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "eval/answers/text.h"
+
+namespace muster::eval::answers {
+namespace {
+
+constexpr size_t kSentencesWithLetter = 3;
+constexpr size_t kMaxSentenceBytes = 1000;
+
+const Phrases kRejections = {"incorrect", "wrong",     "not",        "isn't",     "doesn't",
+                             "false",     "eliminate", "eliminated", "ruled out", "rule out",
+                             "cannot",    "unlikely",  "❌"};
+
+// The letters that a sentence names as options. "A" may be an article, "I" a pronoun, and any
+// letter a variable, so one counts only if it is set off, announced, or all that is said.
+std::vector<Finding> letters_in(const Options& options, std::string_view text, bool follows_mark) {
+  std::vector<Finding> letters;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char previous = char_at(text, at - 1);
+    const char letter = static_cast<char>(text[at] & ~0x20);
+    if (!is_alpha(text[at]) || is_alnum(previous) || previous == '\\' ||
+        is_alnum(char_at(text, at + 1)) || !options.has_letter(letter)) {
+      continue;
+    }
+    const std::string_view where = text.substr(at, 1), tail = after(text, where);
+    std::string_view lead = before(text, where);
+    const bool is_in_word = (is_any(char_at(tail, 0), "'-._") && is_alnum(char_at(tail, 1))) ||
+                            (tail.starts_with("’") && is_alpha(char_at(tail, 3))) ||
+                            (is_any(previous, "'.-_^") && is_alnum(char_at(text, at - 2))) ||
+                            (previous == '(' && is_alnum(char_at(text, at - 2))) ||
+                            (is_lower(text[at]) && static_cast<unsigned char>(previous) >= 0x80);
+    if (is_in_word || ends_with_denial(lead)) continue;
+    const std::string_view next = skip_markup(tail);
+    const bool is_set_off = (is_any(previous, "([") && is_any(char_at(tail, 0), ")]")) ||
+                            (lead.ends_with("**") && opens_with(tail, {"**", ".", ")", ":"}));
+    const bool ends_clause =
+        next.empty() || is_any(next[0], ".,;:)]!/") || opens_with(next, {"。", "）"});
+    const bool is_word = (letter == 'A' || letter == 'I' || is_lower(text[at])) && !ends_clause &&
+                         tail.starts_with(' ') && is_alnum(char_at(tail, 1)) &&
+                         !opens_with(next, {"is", "or", "and", "because", "since", "as"});
+    const bool is_first = count_words(lead) == 0;
+    const bool is_announced =
+        closes_with(lead, {"option", "choice", "letter", "answer", "选项", "选"});
+    const std::string_view gap = letters.empty() ? text : between(letters.back().where, where);
+    const bool is_listed =
+        !letters.empty() && !is_word &&
+        (offers_alternative(gap) || count_words(gap) == (mentions(gap, {"and"}) ? 1 : 0));
+    const bool is_chosen =
+        is_upper(text[at]) && !is_word &&
+        (opens_with(next,
+                    {"is correct", "is right", "is the correct", "is the best", "is the answer",
+                     "is the right", "is also", "could also", "might also"}) ||
+         closes_with(lead, {"choose", "pick", "select", "go with", "going with", "either"}) ||
+         (ends_clause &&
+          closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,"})));
+    const bool opens =
+        is_first && !is_word && char_at(next, 0) != '=' &&
+        (ends_clause || opens_with(next, {"or", "and"}) || (follows_mark && is_upper(text[at])) ||
+         (is_upper(text[at]) &&
+          count_words(tail) == static_cast<size_t>(std::ranges::count_if(tail, is_upper))));
+    if (is_listed || is_chosen || opens || (is_announced && (is_upper(text[at]) || !is_word)) ||
+        (is_set_off && (is_upper(text[at]) || is_first || follows_mark ||
+                        closes_with(lead, {"option (", "is ("})))) {
+      letters.push_back({Outcome::kAnswer, std::string(1, letter), where});
+    }
+  }
+  return letters;
+}
+
+// The first letter, unless the sentence offers another beside it.
+Finding letter_in(const Options& options, std::string_view text, bool follows_mark) {
+  const std::vector<Finding> letters = letters_in(options, text, follows_mark);
+  if (letters.size() > 1 &&
+      closes_with(before(text, letters.back().where), {", so", ", so (", "leaving", "leaving ("})) {
+    return letters.back();
+  }
+  for (size_t i = 1; i < letters.size(); ++i) {
+    if (letters[i].answer == letters[0].answer) continue;
+    const std::string_view gap = between(letters[i - 1].where, letters[i].where);
+    const std::string_view tail = after(text, letters[i].where);
+    const bool is_offered = closes_with(gap, {"or", "or (", "or option"}) ||
+                            offers_alternative(gap) ||
+                            (mentions(tail, {"also"}) && !mentions(tail, kRejections));
+    const bool is_discussed =
+        mentions(gap, {"because", "since", "as", "while", "whereas", "not", "unlike", "than"}) ||
+        (!is_offered &&
+         (mentions(tail, kRejections) || (follows_mark && count_words(gap) > 1 &&
+                                          letters.size() == 2 && !mentions(gap, {"and", "\n"}))));
+    if (is_discussed) break;
+    return hedge_between(letters[0], letters[i]);
+  }
+  return letters.empty() ? Finding() : letters[0];
+}
+
+Finding whole_option(const Options& options, std::string_view text) {
+  const char letter = options.letter_of(text);
+  return letter == 0 ? Finding() : Finding{Outcome::kAnswer, std::string(1, letter), text};
+}
+
+// A line such as "B. Paris".
+struct LabelledLine {
+  Finding label;
+  std::string_view text;
+};
+using LabelledLines = std::vector<LabelledLine>;
+
+LabelledLines labelled_lines(const Options& options, std::string_view text) {
+  LabelledLines lines;
+  for (; !text.empty() && lines.size() < 100; text = trimmed(after(text, first_line(text)))) {
+    std::string_view line = first_line(text);
+    take(line, {"option ", "**option "});
+    const std::string_view start = line;
+    char letter = take_option_label(line);
+    if (trimmed(start).size() == 1) {
+      letter = line[0];
+      line.remove_prefix(1);
+    }
+    if (options.has_letter(letter)) {
+      lines.push_back({{Outcome::kAnswer, std::string(1, letter), before(start, line)}, line});
+    }
+  }
+  return lines;
+}
+
+Finding letter_under_mark(const Options& options, const Mark& mark, std::string_view reply) {
+  // An option's text may itself start like a letter, as "E. coli" and "I and II" do.
+  const bool is_long = count_words(mark.content) > 1;
+  if (Finding option = is_long ? whole_option(options, mark.content) : Finding()) return option;
+  if (Finding letter = letter_in(options, mark.content, true)) {
+    // "Answer:" may also introduce a list of all options.
+    std::string_view next = trimmed(after(reply, mark.whole));
+    const char label = take_option_label(next);
+    const bool is_list = !mark.is_enclosed() && letter.answer == "A" && label == 'B' &&
+                         !has(between(mark.whole, next), "\n\n") &&
+                         !mentions(first_line(next), kRejections);
+    return is_list ? hedge_between(letter, {Outcome::kAnswer, "B", next.substr(0, 0)}) : letter;
+  }
+  if (mark.kind == MarkKind::kOpening || mentions(mark.content, {"not"})) return {};
+  if (Finding option = whole_option(options, mark.content)) return option;
+  return options.stated_in(mark.content);
+}
+
+bool is_rejected(std::string_view sentence, const Finding& letter) {
+  const std::string_view tail = after(sentence, letter.where);
+  const size_t clause_end = find_phrase(tail, {",", ";", "because", "since", "as", "and", "while"});
+  return mentions(tail.substr(0, clause_end), kRejections) ||
+         mentions(before(sentence, letter.where), {"eliminate", "rule out"});
+}
+
+bool is_in_list(const LabelledLines& lines, std::string_view sentence) {
+  // A last line that goes back to an earlier letter is the conclusion, and no part of the list.
+  size_t size = lines.size();
+  if (size > 1 && lines[size - 1].label.answer <= lines[size - 2].label.answer) --size;
+  return size > 1 && std::any_of(lines.begin(), lines.begin() + size, [&](const auto& line) {
+           return sentence.data() + sentence.size() > line.label.where.data() &&
+                  sentence.data() < line.text.data() + line.text.size();
+         });
+}
+
+// The letter of the first sentence. A reply may give it and then go through the options.
+Finding opening_letter(const Options& options, const LabelledLines& lines, std::string_view first) {
+  if (is_in_list(lines, first) && lines[1].label.answer != "A" &&
+      !mentions(between(lines[0].text, lines[1].label.where), {"explanation", "why", "other"})) {
+    return {};
+  }
+  const Finding letter = letter_in(options, first, false);
+  const bool is_label = !lines.empty() && lines[0].label.where.data() == first.data();
+  return !letter || (!is_label && is_rejected(first, letter)) ? Finding() : letter;
+}
+
+// The line of a list that is called correct.
+Finding approved_line(const LabelledLines& lines) {
+  Finding approved;
+  for (const auto& [label, text] : lines) {
+    if (!mentions(text, {"correct", "✅", "✓"}) || mentions(text, kRejections)) continue;
+    approved = approved && approved.answer != label.answer ? hedge_between(approved, label) : label;
+  }
+  return approved;
+}
+
+Finding option_by_text(const Options& options, std::string_view first, std::string_view last) {
+  if (Finding option = whole_option(options, first)) {
+    const Finding other = whole_option(options, last);
+    return other && other.answer != option.answer ? hedge_between(option, other) : option;
+  }
+  if (Finding option = last.ends_with('?') ? Finding() : options.stated_in(last)) return option;
+  if (!opens_with(first, {"yes,", "no,"})) return {};
+  return whole_option(options, first.substr(0, first.find(',')));
+}
+
+Finding unmarked_letter(const Options& options, std::string_view reply) {
+  if (reply.size() < kMaxSentenceBytes && count_words(reply) > 1) {
+    if (Finding option = whole_option(options, reply)) return option;
+  }
+  const LabelledLines lines = labelled_lines(options, reply);
+  const std::string_view first = first_sentence(reply.substr(0, kMaxSentenceBytes));
+  Finding opening = opening_letter(options, lines, first);
+  if (opening && count_words(before(first, opening.where)) == 0 &&
+      !mentions(after(reply, first), {"wait", "actually", "mistake"})) {
+    return opening;
+  }
+  const auto sentences = last_sentences(reply, kSentencesWithLetter);
+  for (const std::string_view sentence : sentences) {
+    if (is_in_list(lines, sentence) || sentence.ends_with('?')) continue;
+    Finding letter = letter_in(options, sentence, false);
+    const bool is_label = letter && count_words(before(sentence, letter.where)) == 0 &&
+                          options.letter_of(after(sentence, letter.where)) != 0;
+    if (letter && (is_label || !is_rejected(sentence, letter))) return letter;
+  }
+  if (Finding approved = approved_line(lines)) return approved;
+  if (opening) return opening;
+  if (sentences.empty()) return {};
+  if (is_in_list(lines, sentences[0])) return hedge_between(lines[0].label, lines[1].label);
+  return option_by_text(options, first, sentences[0]);
+}
+
+}  // namespace
+
+char target_letter(const Options& options, std::string_view target) {
+  target = final_answer_of(target);
+  std::string_view rest = skip_markup(target);
+  take(rest, {"(", "["});
+  char letter = static_cast<char>(char_at(rest, 0) & ~0x20);
+  if (is_alpha(char_at(rest, 0)) &&
+      rest.find_first_not_of(")].}$* ", 1) == std::string_view::npos &&
+      options.has_letter(letter)) {
+    return letter;
+  }
+  if (const char named = options.letter_of(target)) return named;
+  rest = target;
+  letter = take_option_label(rest);
+  // "J. Smith" is a name, unless the option J is "Smith".
+  const bool is_label =
+      target.starts_with('(') || char_at(target, 1) == ')' || options.letter_of(rest) == letter;
+  return is_label && options.has_letter(letter) ? letter : '\0';
+}
+
+Finding find_letter(const Options& options, std::string_view reply) {
+  return find_conclusion(reply,
+                         {[&](const Mark& mark) { return letter_under_mark(options, mark, reply); },
+                          [&](std::string_view text) { return unmarked_letter(options, text); }});
+}
+
+}  // namespace muster::eval::answers

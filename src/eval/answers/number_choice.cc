@@ -1,0 +1,223 @@
+#include "eval/answers/number_choice.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/lower_case.h"
+#include "eval/answers/numerals.h"
+#include "eval/answers/text.h"
+
+namespace muster::eval::answers {
+namespace {
+
+constexpr size_t kContextBytes = 60;
+
+struct Candidate {
+  Numeral numeral;
+  std::string_view lead, tail;  // The text just before and after it.
+  std::string unit;
+  bool is_result = false;  // It follows "=".
+  int weight = 0;
+};
+
+std::string leading_word(std::string_view text) {
+  return lower(text.substr(0, std::ranges::find_if_not(text, is_alpha) - text.begin()));
+}
+
+// Drops what may stand between a word or an operator and its number.
+std::string_view without_number_prefix(std::string_view lead) {
+  while (take_last(lead, {"\\$", "$", "€", "£", "\\(", "\\[", "\\mathbf{", "\\textbf{", "\\text{",
+                          "\\boxed{", "\n", "about", "approximately", "exactly"})) {
+  }
+  return lead;
+}
+
+std::string unit_of(const Candidate& candidate) {
+  if (!candidate.numeral.hundredth.empty()) return "percent";
+  std::string_view tail = skip_markup(candidate.tail);
+  take(tail, {"more ", "fewer "});
+  const bool is_grammar = opens_with(tail, {"or", "and", "to", "but", "if", "depending", "maybe",
+                                            "is", "in", "as", "because", "since", "i", "for"});
+  if (!is_grammar && is_alpha(char_at(tail, 0))) return leading_word(tail);
+  return candidate.lead.ends_with('$') && !candidate.tail.starts_with('$') ? "dollars" : "";
+}
+
+bool starts_operand(std::string_view text) {
+  text = skip_markup(text);
+  return is_digit(char_at(text, 0)) || is_any(char_at(text, 0), "(\\") ||
+         (is_alpha(char_at(text, 0)) && !is_alpha(char_at(text, 1)) && text[0] != 'a');
+}
+
+// Whether the number belongs to a formula or a name, as in "2\sqrt{3}", "x^2", "5 + 3" or "H2O".
+bool is_operand(const Candidate& candidate) {
+  if (candidate.numeral.is_spelled) return false;
+  std::string_view lead = candidate.lead, tail = candidate.tail;
+  const char previous = char_at(lead, lead.size() - 1);
+  if (is_alpha(previous) || previous == '^' ||
+      (previous == '_' && is_alnum(char_at(lead, lead.size() - 2))) ||
+      (is_any(char_at(tail, 0), "xyzni") && !is_alpha(char_at(tail, 1))) ||
+      (tail.starts_with('_') && is_any(char_at(tail, 1), "{0123456789")) ||
+      (tail.starts_with('^') && !opens_with(tail, {"^\\circ", "^{\\circ"})) ||
+      opens_with(tail, {"²", "³", "}{", "(", "\\overline", ".\\overline"}) ||
+      lead.ends_with("}{")) {
+    return true;
+  }
+  while (take(tail, {" ", ")", "\\,"})) {
+  }
+  if (opens_with(tail, {"\\sqrt", "√", "sqrt", "\\pi", "π", "pi", "\\frac", "\\ln", "\\log",
+                        "\\sin", "\\cos", "\\pm", "\\choose"}) ||
+      (!tail.starts_with("**") &&
+       take(tail, {"+", "-", "−", "*", "/", "×", "÷", "·", "x ", "\\times", "\\cdot", "\\div"}) &&
+       starts_operand(tail))) {
+    return true;
+  }
+  if (lead.ends_with('$')) lead.remove_suffix(1);
+  if (lead.ends_with(" * ") || (lead.ends_with('*') && is_digit(char_at(lead, lead.size() - 2)))) {
+    return count_words(lead) > 0;  // Otherwise the star is a bullet.
+  }
+  lead = without_number_prefix(lead);
+  take_last(lead, {"{", "("});
+  if (take_last(lead, {"-", "−", " x"})) {  // A dash after a word is punctuation.
+    take_last(lead, {"$"});
+    lead = trimmed(lead);
+    return is_any(char_at(lead, lead.size() - 1), "0123456789)}%") ||
+           (is_lower(char_at(lead, lead.size() - 1)) && !is_alpha(char_at(lead, lead.size() - 2)));
+  }
+  return closes_with(lead, {"+", "/", "×", "÷", "·", "^", "\\times", "\\cdot", "\\div", "\\sqrt",
+                            "√", "sqrt", "frac", "\\pm", "ln", "log", "sin", "cos", "tan"}) ||
+         candidate.lead.ends_with("_{");
+}
+
+// A position, an ordinal or something denied, as in "Step 2", "the 19th" or "not 70".
+bool is_no_quantity(const Candidate& candidate) {
+  return opens_with(candidate.tail, {"st", "nd", "rd", "th"}) ||
+         closes_with(candidate.lead, {"step", "figure", "equation", "#"}) ||
+         ends_with_denial(candidate.lead);
+}
+
+// Whether the words around the number make it a circumstance, as in "for the 3 boys".
+bool is_circumstance(const Candidate& candidate) {
+  std::string_view lead = without_number_prefix(candidate.lead);
+  return (candidate.tail.starts_with('-') && is_alpha(char_at(candidate.tail, 1))) ||
+         closes_with(lead, {"after", "in",    "per",    "over",  "during", "within", "than",
+                            "every", "each",  "all",    "first", "last",   "next",   "the",
+                            "those", "these", "out of", "on",    "from",   "if",     "since",
+                            "given", "day",   "week",   "his",   "her",    "their"});
+}
+
+// Whether two neighbours are offered as alternatives, a range or a list. "90 minutes, or 1.5
+// hours" is one answer.
+bool are_alternatives(const Candidate& a, const Candidate& b, bool allows_list) {
+  if (is_restated_value(a.numeral.value, b.numeral.value)) return false;
+  if (!a.unit.empty() && !b.unit.empty() && a.unit != b.unit) return false;
+  const std::string_view gap = between(a.numeral.text, b.numeral.text);
+  if (offers_alternative(gap)) return true;
+  std::string_view link = skip_markup(gap);
+  const bool is_range =
+      take(link, {"–", "—"}) ||
+      (!closes_with(without_number_prefix(a.lead), {"from"}) && take(link, {"to"}));
+  const bool has_comma = take(link, {",", ";"});
+  link = skip_markup(link);
+  const bool has_and = take(link, {"and"});
+  if (has_comma && a.unit.empty() && opens_with(b.unit, {"are", "were"})) return false;
+  return skip_markup(link).empty() &&
+         (is_range || has_and || allows_list || (has_comma && a.lead.empty()));
+}
+
+}  // namespace
+
+NumberChooser::NumberChooser(std::string_view question) {
+  may_ask_for_percent_ = question.empty() || has(question, "%") ||
+                         mentions(question, {"percent", "percentage", "probability", "chance"});
+  for (Numeral& numeral : numerals_in(question)) given_.insert(std::move(numeral.value));
+  for (size_t at; (at = find_phrase(question, {"how many "})) != std::string_view::npos;) {
+    question.remove_prefix(at + 9);
+    take(question, {"more ", "fewer ", "total "});
+    asked_unit_ = leading_word(question);
+  }
+}
+
+NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool follows_mark) const {
+  Choice choice;
+  std::vector<Candidate> candidates;
+  int depth = 0;  // Of parentheses.
+  bool is_bold = false, is_aside = false, is_calculator = false;
+  size_t at = 0;
+  for (Numeral& numeral : numerals_in(sentence)) {
+    for (const size_t begin = before(sentence, numeral.text).size(); at < begin; ++at) {
+      const std::string_view rest = sentence.substr(at);
+      const bool is_escaped = char_at(sentence, at - 1) == '\\';
+      if (!is_escaped) depth = std::max(0, depth + (rest[0] == '(') - (rest[0] == ')'));
+      if (rest.starts_with("**")) is_bold = !is_bold;
+      if (rest.starts_with("<<") || rest.starts_with(">>")) is_calculator = rest[0] == '<';
+      if (!candidates.empty() &&
+          opens_with(rest, {" because", " since", " assuming", " given", " if", " when", " after",
+                            " including", " leaving"})) {
+        is_aside = true;
+      } else if (rest.starts_with(", ")) {
+        is_aside = false;
+      }
+    }
+    if (is_calculator || is_item_number(sentence, at)) continue;
+    const size_t size = std::min(at, kContextBytes);
+    Candidate next{.lead = sentence.substr(at - size, size),
+                   .tail = after(sentence, numeral.text).substr(0, kContextBytes)};
+    next.numeral = std::move(numeral);
+    if (is_no_quantity(next)) continue;
+    if (next.numeral.value.empty() || is_operand(next)) {
+      choice.has_formula = true;
+      continue;
+    }
+    next.unit = unit_of(next);
+    next.is_result =
+        closes_with(without_number_prefix(next.lead), {"=", "≈", "\\approx", ">>", "equals"});
+    const bool is_first = follows_mark && count_words(sentence.substr(0, at)) == 0 &&
+                          !has(first_line(next.tail).substr(
+                                   0, find_phrase(next.tail, {",", "(", "because", "since", "as"})),
+                               "=");
+    const bool is_given = !next.is_result && given_.contains(next.numeral.value);
+    next.weight = 20 * is_first +
+                  6 * (is_bold || closes_with(next.lead, {"\\mathbf{", "\\textbf{"})) +
+                  2 * (!next.unit.empty() && next.unit == asked_unit_) - 3 * is_given -
+                  3 * is_circumstance(next) - 2 * next.numeral.is_spelled - 4 * (depth > 0) -
+                  4 * is_aside - (next.unit == "percent" && !may_ask_for_percent_);
+    if (next.is_result && depth == 0 && !is_aside) {
+      // "at x = 2" names a place. Any other result outweighs the numbers that led to it.
+      const bool is_place =
+          mentions(next.lead.substr(size - std::min<size_t>(size, 12)), {"at", "when", "for"}) &&
+          is_alpha(char_at(trimmed(next.lead), trimmed(next.lead).size() - 3));
+      next.weight += is_place ? -4 : 1;
+      for (size_t i = candidates.size(); !is_place && i-- > 0 && i + 8 >= candidates.size();) {
+        if (candidates[i].weight < 10)
+          candidates[i].weight = std::min(candidates[i].weight, next.weight);
+      }
+    }
+    candidates.push_back(std::move(next));
+  }
+  if (candidates.empty()) return choice;
+
+  size_t best = 0;
+  for (size_t i = 1; i < candidates.size(); ++i) {
+    const bool converts =
+        i == best + 1 && candidates[i].weight == candidates[best].weight &&
+        mentions(between(candidates[best].numeral.text, candidates[i].numeral.text), {"or"});
+    if (candidates[i].weight >= candidates[best].weight && !converts) best = i;
+  }
+  const auto finding = [&](size_t i) {
+    return Finding{Outcome::kAnswer, candidates[i].numeral.value, candidates[i].numeral.text};
+  };
+  choice.finding = finding(best);
+  choice.is_given = given_.contains(choice.finding.answer);
+  choice.is_incidental = candidates[best].weight <= -5;
+  const bool allows_list = follows_mark || candidates.size() >= 3;
+  for (const size_t i : {best - 1, best}) {
+    if (i < candidates.size() - 1 &&
+        are_alternatives(candidates[i], candidates[i + 1], allows_list)) {
+      choice.finding = hedge_between(finding(i), finding(i + 1));
+      choice.is_incidental = false;
+    }
+  }
+  return choice;
+}
+
+}  // namespace muster::eval::answers

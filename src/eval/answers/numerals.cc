@@ -1,0 +1,361 @@
+#include "eval/answers/numerals.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstdint>
+#include <cstdlib>
+#include <numeric>
+
+#include "base/lower_case.h"
+#include "eval/answers/text.h"
+
+namespace muster::eval::answers {
+namespace {
+
+constexpr size_t kMaxDigits = 200;
+constexpr size_t kMaxFractionDigits = 9;  // A mixed number then fits 64 bits.
+
+// digits × 10^exponent
+struct Decimal {
+  std::string digits;
+  int64_t exponent = 0;
+};
+
+std::string decimal_text(Decimal number) {
+  auto& [digits, exponent] = number;
+  digits.erase(0, digits.find_first_not_of('0'));
+  if (digits.empty()) return "0";
+  for (; digits.back() == '0'; ++exponent) digits.pop_back();
+  if (digits.size() + std::abs(exponent) > kMaxDigits) return "";
+  if (exponent >= 0) return digits.append(exponent, '0');
+  const auto decimals = static_cast<size_t>(-exponent);
+  if (digits.size() <= decimals) digits = std::string(decimals + 1 - digits.size(), '0') + digits;
+  return digits.insert(digits.size() - decimals, 1, '.');
+}
+
+std::string fraction_text(uint64_t above, uint64_t below) {
+  if (below == 0) return "";
+  Decimal number{std::to_string(above / below)};
+  uint64_t rest = above % below;
+  for (; rest != 0 && number.exponent > -32; --number.exponent, rest = rest * 10 % below) {
+    number.digits += static_cast<char>('0' + rest * 10 / below);
+  }
+  if (rest == 0) return decimal_text(number);
+  const uint64_t common = std::gcd(above, below);
+  return std::to_string(above / common) + "/" + std::to_string(below / common);
+}
+
+std::string_view take_digits(std::string_view& text) {
+  size_t size = 0;
+  while (is_digit(char_at(text, size))) ++size;
+  const std::string_view digits = text.substr(0, size);
+  text.remove_prefix(size);
+  return digits;
+}
+
+std::optional<uint64_t> take_integer(std::string_view& text) {
+  const std::string_view digits = take_digits(text);
+  if (digits.empty() || digits.size() > kMaxFractionDigits) return std::nullopt;
+  return std::stoull(std::string(digits));
+}
+
+// "{12}", or the "1" of "\frac12".
+std::optional<uint64_t> take_latex_integer(std::string_view& text) {
+  take(text, {" "});
+  if (is_digit(char_at(text, 0))) {
+    const int digit = text[0] - '0';
+    text.remove_prefix(1);
+    return digit;
+  }
+  if (!take(text, {"{"})) return std::nullopt;
+  const auto value = take_integer(text);
+  return take(text, {"}"}) ? value : std::nullopt;
+}
+
+using Fraction = std::pair<uint64_t, uint64_t>;
+
+std::optional<Fraction> take_fraction(std::string_view& text) {
+  constexpr std::pair<std::string_view, Fraction> kSigns[] = {
+      {"½", {1, 2}}, {"⅓", {1, 3}}, {"⅔", {2, 3}}, {"¼", {1, 4}}, {"¾", {3, 4}}};
+  for (const auto& [sign, fraction] : kSigns) {
+    if (take(text, {sign})) return fraction;
+  }
+  std::string_view rest = text;
+  const bool is_latex = take(rest, {"\\frac", "\\dfrac", "\\tfrac"});
+  const auto above = is_latex ? take_latex_integer(rest) : take_integer(rest);
+  if (!above || (!is_latex && !take(rest, {"/"}))) return std::nullopt;
+  const auto below = is_latex ? take_latex_integer(rest) : take_integer(rest);
+  const bool continues = is_any(char_at(rest, 0), ".,") && is_digit(char_at(rest, 1));
+  if (!below || (continues && !is_latex)) return std::nullopt;
+  text = rest;
+  return Fraction(*above, *below);
+}
+
+Decimal take_decimal(std::string_view& text) {
+  Decimal number{std::string(take_digits(text))};
+  for (const bool may_group = number.digits.size() <= 3 && !number.digits.empty(); may_group;) {
+    std::string_view rest = text;
+    if (!take(rest, {",\\!", "{,}", ",", "\\,", " ", "\u00a0", "\u202f", "\u2009"})) break;
+    const std::string_view group = take_digits(rest);
+    if (group.size() != 3 || (text[0] == ' ' && is_any(char_at(rest, 0), "-/"))) break;
+    number.digits += group;
+    text = rest;
+  }
+  if (char_at(text, 0) == '.' && is_digit(char_at(text, 1))) {
+    text.remove_prefix(1);
+    const std::string_view decimals = take_digits(text);
+    number.digits += decimals;
+    number.exponent = -static_cast<int64_t>(decimals.size());
+  }
+  return number;
+}
+
+// "e-3" or " \times 10^{-3}".
+int64_t take_power_of_ten(std::string_view& text) {
+  std::string_view rest = text;
+  if (is_any(char_at(rest, 0), "eE")) {
+    rest.remove_prefix(1);
+  } else {
+    take(rest, {" "});
+    if (!take(rest, {"\\times", "\\cdot", "×", "x", "*"}) || !take(rest, {" 10^", "10^"})) return 0;
+  }
+  const bool is_enclosed = take(rest, {"{", "("});
+  const bool is_negative = !take(rest, {"+"}) && take(rest, {"-", "−"});
+  const auto power = take_integer(rest);
+  if (!power || (is_enclosed && !take(rest, {"}", ")"}))) return 0;
+  text = rest;
+  return static_cast<int64_t>(*power) * (is_negative ? -1 : 1);
+}
+
+int take_scale(std::string_view& text) {
+  if (take(text, {" thousand"})) return 3;
+  if (take(text, {" million"})) return 6;
+  if (take(text, {" billion"})) return 9;
+  return take(text, {" trillion"}) ? 12 : 0;
+}
+
+std::optional<uint64_t> take_number_word(std::string_view& text) {
+  constexpr std::array<std::string_view, 28> kWords = {
+      "zero",     "one",     "two",     "three",     "four",     "five",     "six",
+      "seven",    "eight",   "nine",    "ten",       "eleven",   "twelve",   "thirteen",
+      "fourteen", "fifteen", "sixteen", "seventeen", "eighteen", "nineteen", "twenty",
+      "thirty",   "forty",   "fifty",   "sixty",     "seventy",  "eighty",   "ninety"};
+  // Nearly all words fail these two tests, which cost less than the search.
+  if (!is_any(lower(char_at(text, 0)), "zotfsen") ||
+      !is_any(lower(char_at(text, 2)), "reouvxgnif")) {
+    return std::nullopt;
+  }
+  for (size_t i = 0; i < kWords.size(); ++i) {
+    if (kWords[i][1] == lower(text[1]) && take(text, {kWords[i]}))
+      return i <= 20 ? i : (i - 18) * 10;
+  }
+  return std::nullopt;
+}
+
+// A number from "zero" to "ninety-nine hundred and ninety-nine".
+std::optional<uint64_t> take_spelled_group(std::string_view& text, bool allows_hundreds = true) {
+  auto value = take_number_word(text);
+  if (!value) return std::nullopt;
+  if (std::string_view rest = text; *value >= 20 && take(rest, {"-", " "})) {
+    if (const auto ones = take_number_word(rest); ones && *ones < 10) {
+      *value += *ones;
+      text = rest;
+    }
+  }
+  if (!allows_hundreds || !take(text, {" hundred"})) return value;
+  *value *= 100;
+  if (std::string_view rest = text; take(rest, {" and ", " "})) {
+    if (const auto tens = take_spelled_group(rest, false)) {
+      *value += *tens;
+      text = rest;
+    }
+  }
+  return value;
+}
+
+bool take_percent(std::string_view& text) {
+  return take(text, {"%", " %", "\\%", " \\%", "\\,\\%", " percent", " per cent"});
+}
+
+// Reads an unsigned number in digits. Its value stays empty if it is malformed.
+Numeral take_unsigned(std::string_view& text) {
+  if (const auto fraction = take_fraction(text)) {
+    return {.value = fraction_text(fraction->first, fraction->second)};
+  }
+  Decimal number = take_decimal(text);
+  if (number.digits.empty()) return {};
+  if (is_any(char_at(text, 0), ".:") && is_digit(char_at(text, 1))) {
+    while (is_any(char_at(text, 0), ".:") && is_digit(char_at(text, 1))) {
+      text.remove_prefix(1);
+      take_digits(text);
+    }
+    return {};
+  }
+  if (std::string_view rest = text; number.exponent == 0 && number.digits.size() <= 9) {
+    take(rest, {" "});
+    if (const auto part = take_fraction(rest); part && part->first < part->second) {
+      text = rest;
+      return {.value = fraction_text(std::stoull(number.digits) * part->second + part->first,
+                                     part->second)};
+    }
+  }
+  number.exponent += take_power_of_ten(text);
+  Numeral numeral;
+  if (const int scale = take_scale(text)) {
+    numeral.unscaled = decimal_text(number);
+    number.exponent += scale;
+  }
+  numeral.value = decimal_text(number);
+  if (take_percent(text)) numeral.hundredth = decimal_text({number.digits, number.exponent - 2});
+  return numeral;
+}
+
+// After an operand, "-" subtracts or joins.
+bool may_be_sign(std::string_view text, size_t at) {
+  const char previous = char_at(text, at - 1);
+  if (previous == ' ') return !is_digit(char_at(text, at - 2)) && char_at(text, at - 2) != ')';
+  return !is_alnum(previous) && !is_any(previous, ")]}%-");
+}
+
+std::optional<double> approximate_value(std::string_view value) {
+  if (value.empty() || value.find_first_not_of("-0123456789./") != std::string_view::npos) {
+    return std::nullopt;
+  }
+  const std::string text(value);
+  char* end = nullptr;
+  const double above = std::strtod(text.c_str(), &end);
+  return *end == '/' ? above / std::strtod(end + 1, nullptr) : above;
+}
+
+size_t count_decimals(std::string_view value) {
+  return has(value, ".") ? value.size() - value.find('.') - 1 : 0;
+}
+
+bool agrees_to_decimals(double a, double b, size_t decimals) {
+  return std::abs(a - b) <
+         std::max(std::pow(10.0, -static_cast<double>(decimals)), 1e-15 * std::abs(a));
+}
+
+}  // namespace
+
+std::optional<Numeral> spelled_numeral_at(std::string_view text, size_t at) {
+  std::string_view rest = text.substr(at);
+  auto group = take_spelled_group(rest);
+  if (!group) return std::nullopt;
+  uint64_t total = 0;
+  for (int last_scale = 15; group;) {
+    std::string_view next = rest;
+    const int scale = take_scale(next);
+    const bool is_scaled = scale > 0 && scale < last_scale;
+    for (int i = 0; is_scaled && i < scale; ++i) *group *= 10;
+    total += *group;
+    if (!is_scaled) break;
+    last_scale = scale;
+    rest = next;
+    group = take(next, {" and ", ", ", " "}) ? take_spelled_group(next) : std::nullopt;
+    if (group) rest = next;
+  }
+  if (total == 1 && (opens_with(rest, {" of", " another", " can", " could", " might", " must",
+                                       " that", " who", " would", "'s"}) ||
+                     closes_with(text.substr(0, at), {"the", "this", "that", "no", "each", "which",
+                                                      "any", "every", "tricky", "good"}))) {
+    return std::nullopt;
+  }
+  Numeral numeral{.value = std::to_string(total), .is_spelled = true};
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kParts = {
+      {{"half", "halves"},
+       {"third", "thirds"},
+       {"quarter", "fourth"},
+       {"fifth", "fifths"},
+       {"sixth", "sixths"}}};
+  if (take(rest, {" and a half"})) {
+    numeral.value += ".5";
+  } else if (std::string_view part = rest; total < 6 && take(part, {"-", " "})) {
+    const bool is_joined = rest[0] == '-';  // "Three quarters" may be coins.
+    for (size_t i = total - 1; i < kParts.size(); ++i) {
+      if (take(part, {kParts[i].first, kParts[i].second}) ||
+          (i == 2 && is_joined && take(part, {"quarters", "fourths"}))) {
+        numeral.value = fraction_text(total, i + 2);
+        rest = part;
+        break;
+      }
+    }
+  }
+  if (take_percent(rest)) numeral.hundredth = decimal_text({std::to_string(total), -2});
+  numeral.text = before(text, rest).substr(at);
+  return numeral;
+}
+
+std::optional<Numeral> numeral_at(std::string_view text, size_t at) {
+  std::string_view rest = text.substr(at);
+  const bool is_word_start = !is_alnum(char_at(text, at - 1));
+  const bool is_negative =
+      (is_word_start && take(rest, {"negative ", "minus "}) && !is_digit(char_at(text, at - 2))) ||
+      (may_be_sign(text, at) && take(rest, {"-", "−", "–"}));
+  if (is_negative) take(rest, {"$", "\\$", "€", "£"});
+  if (!is_negative) rest = text.substr(at);
+  std::optional<Numeral> numeral;
+  if (is_alpha(char_at(rest, 0))) {
+    if (is_word_start) numeral = spelled_numeral_at(text, text.size() - rest.size());
+    if (numeral) rest = after(text, numeral->text);
+  } else if (char_at(rest, 0) != '.' || (is_word_start && char_at(text, at - 1) != '.')) {
+    const size_t size = rest.size();
+    numeral = take_unsigned(rest);
+    if (rest.size() == size) return std::nullopt;
+  }
+  if (!numeral) return std::nullopt;
+  numeral->text = before(text, rest).substr(at);
+  for (std::string* value : {&numeral->value, &numeral->hundredth, &numeral->unscaled}) {
+    if (is_negative && !value->empty() && *value != "0") value->insert(0, 1, '-');
+  }
+  return numeral;
+}
+
+std::vector<Numeral> numerals_in(std::string_view text) {
+  std::vector<Numeral> numerals;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == ' ' || (is_alpha(text[at]) && is_alpha(char_at(text, at - 1)))) continue;
+    if (auto numeral = numeral_at(text, at)) {
+      at += numeral->text.size() - 1;
+      numerals.push_back(*std::move(numeral));
+    }
+  }
+  return numerals;
+}
+
+std::optional<Numeral> sole_numeral(std::string_view text) {
+  text = skip_markup(text);
+  take(text, {"+"});
+  auto numeral = numeral_at(text, 0);
+  if (!numeral || numeral->value.empty()) return std::nullopt;
+  std::string_view rest = skip_markup(after(text, numeral->text));
+  take(rest, {"^\\circ", "^{\\circ", "°"});
+  rest = skip_markup(rest);
+  take(rest, {".", "。"});
+  return skip_markup(rest).empty() ? numeral : std::nullopt;
+}
+
+bool is_same_value(std::string_view a, std::string_view b) {
+  if (a == b) return !a.empty();
+  if (has(b, "/")) std::swap(a, b);
+  const auto x = approximate_value(a), y = approximate_value(b);
+  return x && y && has(a, "/") && count_decimals(b) >= 6 &&
+         agrees_to_decimals(*x, *y, count_decimals(b));
+}
+
+bool is_restated_value(std::string_view a, std::string_view b) {
+  if (a == b) return true;
+  const auto x = approximate_value(a), y = approximate_value(b);
+  if (!x || !y) return false;
+  const auto rounds = [](double exact, std::string_view exact_text, double rounded,
+                         std::string_view text) {
+    const size_t decimals = count_decimals(text);
+    if (std::abs(exact) < 1 && agrees_to_decimals(exact * 100, rounded, decimals + 1)) return true;
+    return decimals > 0 && (has(exact_text, "/") || count_decimals(exact_text) > decimals) &&
+           agrees_to_decimals(exact, rounded, decimals);
+  };
+  return rounds(*x, a, *y, b) || rounds(*y, b, *x, a);
+}
+
+}  // namespace muster::eval::answers

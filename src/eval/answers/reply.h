@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string_view>
+
+// Separates the reply to a question from whatever else a response has.
+namespace muster::eval::answers {
+
+// The response without its thinking, and without the question if it starts by repeating that.
+// Empty if nothing else is there.
+std::string_view without_echo(std::string_view question, std::string_view response);
+
+// The text up to the end of the model's turn, or to a further question that the model invents.
+std::string_view without_run_on(std::string_view question, std::string_view text);
+
+}  // namespace muster::eval::answers

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <initializer_list>
+#include <string_view>
+#include <vector>
+
+// Small tools for reading a response. Results are views into the argument, so a scorer can tell
+// where it found something. Phrases are given in lower case and match in any case.
+namespace muster::eval::answers {
+
+using Phrases = std::initializer_list<std::string_view>;
+
+inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
+inline bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
+inline bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
+inline bool is_alpha(char c) { return is_upper(c) || is_lower(c); }
+inline bool is_alnum(char c) { return is_alpha(c) || is_digit(c); }
+inline bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+
+// A zero byte outside the text. `at` may have wrapped around below 0.
+inline char char_at(std::string_view text, size_t at) { return at < text.size() ? text[at] : '\0'; }
+inline bool is_any(char c, std::string_view set) {
+  return std::ranges::any_of(set, [c](char member) { return member == c; });
+}
+inline bool has(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+// `part`, `first` and `second` are views into the same text.
+inline std::string_view before(std::string_view text, std::string_view part) {
+  return text.substr(0, part.data() - text.data());
+}
+inline std::string_view after(std::string_view text, std::string_view part) {
+  return text.substr(part.data() + part.size() - text.data());
+}
+// Empty if they overlap.
+std::string_view between(std::string_view first, std::string_view second);
+
+std::string_view trimmed(std::string_view text);
+std::string_view first_line(std::string_view text);
+
+// Removes the first phrase with which the text starts. One that ends in a letter must end a word.
+bool take(std::string_view& text, Phrases phrases);
+inline bool opens_with(std::string_view text, Phrases phrases) { return take(text, phrases); }
+// The same at the end, ignoring spaces and emphasis there.
+bool take_last(std::string_view& text, Phrases phrases);
+inline bool closes_with(std::string_view text, Phrases phrases) { return take_last(text, phrases); }
+// The offset of the first of these phrases as whole words, or npos.
+size_t find_phrase(std::string_view text, Phrases phrases);
+inline bool mentions(std::string_view text, Phrases phrases) {
+  return find_phrase(text, phrases) != std::string_view::npos;
+}
+
+// Skips spaces, quotes, Markdown's emphasis, and LaTeX's delimiters, spacing and font commands.
+std::string_view skip_markup(std::string_view text);
+// Runs of letters or digits, without the names of LaTeX's commands.
+size_t count_words(std::string_view text);
+// The length of the "1." or "2)" with which a line of text starts, or 0.
+size_t item_number_size(std::string_view line);
+// Whether the number at `at` numbers an item of a list. That of "70. It is even." does not.
+bool is_item_number(std::string_view text, size_t at);
+// What lies between the bracket at the start of the text and its partner, or the text's end.
+std::string_view bracketed(std::string_view text);
+
+// Ends at a line break outside a displayed formula, or after ".", "!" or "?". A following
+// "Or ..." belongs to it.
+std::string_view first_sentence(std::string_view text);
+// The last `count` sentences, the last one first.
+std::vector<std::string_view> last_sentences(std::string_view text, size_t count);
+
+// Whether the words before a candidate deny it, as "not" and "rather than" do.
+bool ends_with_denial(std::string_view text);
+// Whether the few words between two candidates offer them as alternatives.
+bool offers_alternative(std::string_view gap);
+
+}  // namespace muster::eval::answers
