@@ -33,6 +33,7 @@ class Metadata(MetadataHookInterface):  # type: ignore[misc]
             "lm-eval": project["dependencies"],
             "transformers": project["optional-dependencies"]["transformers"],
             "vllm": project["optional-dependencies"]["vllm"],
+            "xlsx": project["optional-dependencies"]["xlsx"],
         }
 
 

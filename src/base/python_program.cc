@@ -24,18 +24,8 @@ bool is_executable_file(const std::filesystem::path& path) {
 }
 
 FoundProgram search_installations(const PythonProgram& wanted) {
-  std::error_code error;
-  const auto bin = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
-  std::vector<std::filesystem::path> folders = {
-      bin, bin.parent_path() / "lib/muster" / wanted.environment / "bin",
-      bin.parent_path().parent_path() / "deps" / wanted.environment / "bin"};
-  const char* search_path = std::getenv("PATH");
-  std::istringstream entries(search_path == nullptr ? "" : search_path);
-  for (std::string entry; std::getline(entries, entry, ':');) {
-    if (entry.starts_with('/')) folders.emplace_back(entry);
-  }
   FoundProgram search;
-  for (const auto& folder : folders) {
+  for (const auto& folder : python_program_folders(wanted.environment)) {
     const auto program = folder / wanted.program;
     if (!is_executable_file(program)) continue;
     // pip creates the program whatever packages its environment has. One that cannot answer, such
@@ -51,6 +41,20 @@ FoundProgram search_installations(const PythonProgram& wanted) {
 }
 
 }  // namespace
+
+std::vector<std::filesystem::path> python_program_folders(const char* environment) {
+  std::error_code error;
+  const auto bin = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  std::vector<std::filesystem::path> folders = {
+      bin, bin.parent_path() / "lib/muster" / environment / "bin",
+      bin.parent_path().parent_path() / "deps" / environment / "bin"};
+  const char* search_path = std::getenv("PATH");
+  std::istringstream entries(search_path == nullptr ? "" : search_path);
+  for (std::string entry; std::getline(entries, entry, ':');) {
+    if (entry.starts_with('/')) folders.emplace_back(entry);
+  }
+  return folders;
+}
 
 FoundProgram find_python_program(const PythonProgram& wanted) {
   if (const char* named = std::getenv(wanted.variable)) {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 namespace muster {
 
@@ -22,5 +23,8 @@ struct FoundProgram {
 // whose `check` command exits with 78 is skipped. The search starts Python and runs once per
 // process.
 FoundProgram find_python_program(const PythonProgram& wanted);
+
+// The folders of that search, in its order.
+std::vector<std::filesystem::path> python_program_folders(const char* environment);
 
 }  // namespace muster

@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/lower_case.h"
+#include "client/workbook_sheets.h"
 #include "eval/files/benchmark.h"
 #include "eval/files/limits.h"
 #include "eval/tasks/item_flaws.h"
@@ -23,11 +24,17 @@ namespace files = eval::files;
 constexpr std::string_view kTaskFileSuffix = ".task.json";
 constexpr std::string_view kJsonExtensions[] = {".jsonl", ".json", ".ndjson"};
 // Some of these are only recognized in order to be refused with advice.
-constexpr std::string_view kOtherExtensions[] = {".csv", ".tsv",  ".tab", ".txt", ".parquet",
-                                                 ".pq",  ".xlsx", ".xls", ".ods", ".numbers",
-                                                 ".gz",  ".zst",  ".xz",  ".zip"};
+constexpr std::string_view kOtherExtensions[] = {".csv",     ".tsv",  ".tab",  ".txt", ".parquet",
+                                                 ".pq",      ".xlsx", ".xlsm", ".xls", ".ods",
+                                                 ".numbers", ".gz",   ".zst",  ".xz",  ".zip"};
 
 std::string extension_of(const Path& path) { return lower(path.extension().string()); }
+
+// "a.jsonl" for "a.jsonl.gz". pandas' "a.parquet.gz" is compressed inside, and keeps its name.
+Path unpacked_name(const Path& path) {
+  const Path shorter = Path(path).replace_extension();
+  return extension_of(path) == ".gz" && extension_of(shorter) != ".parquet" ? shorter : path;
+}
 
 bool has_json_extension(const Path& path) {
   return std::ranges::count(kJsonExtensions, extension_of(path)) > 0;
@@ -45,7 +52,7 @@ Result<T> naming_file(const Path& path, Result<T> result) {
   return fail(result.error().in(path.string()));
 }
 
-Status check_is_data_file(const Path& path) {
+Status check_is_data_file(const Path& path, size_t max_bytes) {
   std::error_code error;
   const auto refuse = [&](const std::string& why) {
     return fail(Error{Code::kUnsupported, why}.in(path.string()));
@@ -60,23 +67,27 @@ Status check_is_data_file(const Path& path) {
         "--tasks");
   }
   const uintmax_t size = std::filesystem::file_size(path, error);
-  if (error || size <= files::kMaxFileBytes) return {};
+  if (error || size <= max_bytes) return {};
   return refuse("it has " + std::to_string(size) + " bytes, but at most " +
-                std::to_string(files::kMaxFileBytes) + " are allowed; split the file");
+                std::to_string(max_bytes) + " are allowed; split the file");
 }
 
-// "a.csv.task.json" or "a.task.json"; empty if there is neither.
+// "a.csv.gz.task.json", "a.csv.task.json" or "a.task.json"; empty if there is none.
 Result<Path> find_task_file(const Path& path) {
-  Path full = Path(path).concat(kTaskFileSuffix);
-  const Path shortened = Path(path).replace_extension().concat(kTaskFileSuffix);
-  std::error_code error;
-  const auto is_there = [&](const Path& file) {
-    return std::filesystem::exists(std::filesystem::symlink_status(file, error));
-  };
-  if (!is_there(full)) return is_there(shortened) ? shortened : Path();
-  if (full == shortened || !is_there(shortened)) return full;
-  return fail(Code::kUnsupported,
-              "both " + full.string() + " and " + shortened.string() + " exist; remove one");
+  Path found;
+  for (Path file : {path, unpacked_name(path), unpacked_name(path).replace_extension()}) {
+    file.concat(kTaskFileSuffix);
+    std::error_code error;
+    if (file == found || !std::filesystem::exists(std::filesystem::symlink_status(file, error))) {
+      continue;
+    }
+    if (!found.empty()) {
+      return fail(Code::kUnsupported,
+                  "both " + found.string() + " and " + file.string() + " exist; remove one");
+    }
+    found = file;
+  }
+  return found;
 }
 
 Result<files::Settings> read_benchmark_settings(const Path& task_file, const Json& overrides) {
@@ -90,13 +101,22 @@ Result<files::Settings> read_benchmark_settings(const Path& task_file, const Jso
   return files::to_settings(object);
 }
 
+Result<files::Table> table_of_file(const Path& path, const std::string& bytes,
+                                   const files::Settings& settings) {
+  if (files::is_workbook(bytes)) {
+    MUSTER_TRY(const auto sheets, read_workbook_sheets(bytes));
+    return files::table_of_sheets(sheets, settings);
+  }
+  if (bytes.starts_with("PAR1") || extension_of(path) == ".parquet") {
+    return host::read_parquet(path).and_then(files::table_of_objects);
+  }
+  return files::read_table(bytes, kind_of_extension(unpacked_name(path)), settings);
+}
+
 Result<files::Table> read_any_table(const Path& path, const files::Settings& settings) {
-  MUSTER_TRY_STATUS(check_is_data_file(path));
-  MUSTER_TRY(const std::string bytes, read_input(path, files::kMaxFileBytes));
-  const bool is_parquet = bytes.starts_with("PAR1") || extension_of(path) == ".parquet";
-  auto table = is_parquet ? host::read_parquet(path).and_then(files::table_of_objects)
-                          : files::read_table(bytes, kind_of_extension(path), settings);
-  return naming_file(path, std::move(table));
+  MUSTER_TRY_STATUS(check_is_data_file(path, settings.max_file_bytes()));
+  MUSTER_TRY(const std::string bytes, read_input(path, settings.max_file_bytes()));
+  return naming_file(path, table_of_file(path, bytes, settings));
 }
 
 Result<files::FileDocuments> read_document_file(const Path& path, const files::Settings& settings,
@@ -146,9 +166,10 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
                      Benchmarks& all) {
   const Path path = expanded(typed);
   MUSTER_TRY(const Path task_file, find_task_file(path));
-  MUSTER_TRY(const files::Settings settings, read_benchmark_settings(task_file, overrides));
-  const std::string name =
-      files::benchmark_name(settings.name.empty() ? path.stem().string() : settings.name);
+  MUSTER_TRY(files::Settings settings, read_benchmark_settings(task_file, overrides));
+  settings.has_chat_template = options.chat.apply_chat_template;
+  const std::string name = files::benchmark_name(
+      settings.name.empty() ? unpacked_name(path).stem().string() : settings.name);
   if (std::ranges::count(all.tasks, name, &eval::TaskData::task) > 0) {
     return fail(Code::kUnsupported, path.string() + ": an earlier file has the task name " + name +
                                         " too; rename one, or set 'name' in its task file");
@@ -161,6 +182,7 @@ Status add_benchmark(const std::string& typed, const Json& overrides, eval::Task
   auto task =
       files::build_benchmark(name, file, examples ? &*examples : nullptr, settings, options);
   if (!task) return fail(task.error().in(path.string()));
+  if (!file.dropped.empty()) add_file_notes(path, {"warning: " + file.dropped}, all);
   add_file_notes(path, unused_option_notes(*task, settings, options), all);
   for (const eval::ItemFlaw& flaw : eval::find_item_flaws(*task)) {
     add_file_notes(path, {file.places[flaw.first_item] + ": warning: " + flaw.text}, all);

@@ -165,6 +165,7 @@ std::string add_turns(const Document& document, const std::string& prefix, Json&
   const Json& own = document.messages;
   const bool has_system = own.front()["role"] == "system";
   turns.insert(turns.end(), own.begin() + (has_system ? 1 : 0), own.end());
+  turns.back()["content"].get_ref<std::string&>().insert(0, prefix);
   return has_system ? own.front()["content"].get<std::string>() : "";
 }
 

@@ -1,9 +1,11 @@
 // A user's benchmark file (eval/files/). An input that begins with 0x01 has a task file first, up
 // to a zero byte. Whatever is accepted gives items that the pool can judge, in valid UTF-8, and the
 // same documents when it is saved again as JSON Lines. Whatever is refused exits with code 78.
+// With the key `sheet`, the bytes are a workbook's sheet. Inputs of even length have a template.
 #include "base/check.h"
 #include "base/printable.h"
 #include "eval/files/benchmark.h"
+#include "eval/files/workbook.h"
 #include "eval/tasks/evaluate.h"
 #include "eval/tasks/item_flaws.h"
 #include "input.h"
@@ -16,7 +18,9 @@ namespace files = eval::files;
 
 Result<files::FileDocuments> documents_of(std::string_view bytes, const files::Settings& settings) {
   MUSTER_TRY(const files::Table table,
-             files::read_table(bytes, files::Extension::kOther, settings));
+             settings.sheet.empty() || !is_utf8(bytes)
+                 ? files::read_table(bytes, files::Extension::kOther, settings)
+                 : files::table_of_sheets({{.name = "s", .csv = std::string(bytes)}}, settings));
   return files::read_documents(table, settings);
 }
 
@@ -35,16 +39,18 @@ void check_round_trip(const files::FileDocuments& file) {
 }
 
 Status read_and_check(std::string_view task_file, std::string_view bytes) {
-  MUSTER_TRY(const auto settings, files::parse_task_file(task_file).and_then(files::to_settings));
+  MUSTER_TRY(auto settings, files::parse_task_file(task_file).and_then(files::to_settings));
+  settings.has_chat_template = bytes.size() % 2 == 0;
   MUSTER_TRY(const auto file, documents_of(bytes, settings));
   // An empty prompt gives empty contexts, which a file cannot have.
   if (settings.prompt != "") check_round_trip(file);
   const std::string name = files::benchmark_name(settings.name);
   MUSTER_CHECK(!name.empty() && name.size() <= 64 && !eval::find_task(name));
-  const bool is_chat = !file.documents.front().messages.is_null();
+  const bool is_chat = settings.has_chat_template || file.has_conversations;
   MUSTER_TRY(const auto task,
              files::build_benchmark(name, file, nullptr, settings, {.chat = {is_chat, is_chat}}));
   MUSTER_CHECK(!task.items.empty() && eval::scoring_from_json(eval::to_json(task.scoring)));
+  MUSTER_CHECK(task.note.size() <= 500 && is_utf8(task.note));
   for (const eval::Item& item : task.items) {
     MUSTER_CHECK(eval::check_item(task.scoring, item));
     for (const eval::Request& request : item.requests) {
@@ -72,26 +78,38 @@ std::vector<std::string> seeds() {
   };
   std::string utf16 = "\xFF\xFE";
   for (const char c : std::string_view("text\r\nsome words\r\n")) utf16.append({c, '\0'});
-  return {"context,choices,gold\n\"a,\n\"\"b\"\"\",\"['x', \"\"\\u00e9\"\"]\",0\nc,['y' 'z'],1.0\n",
-          "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
-          "question\tanswer\n\"a\" b\t12\n",
-          utf16,
-          (R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
-           R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})"),
-          "messages,target\n\"[{'role': 'User', 'content': 'q'}]\",a\n",
-          "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
-          R"({"context": "a", "target": [1.10, "b"]})",
-          with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",
-                         "a,['b' 'c']\n"),
-          R"({"context": "a", "choices": {"text": ["x", "y"], "label": ["A", "B"]}, "gold": "B"})",
-          R"([{"text": "a"}, {"text": 1.5, "id": [null]}])",
-          R"({"context": {"0": "a", "1": "b"}, "target": {"0": true, "1": "d"}})",
-          with_task_file(R"({"prompt": "{{Q}} {q}:", "choice_columns": ["x", "y"], "name": "mmlu",
+  return {
+      "context,choices,gold\n\"a,\n\"\"b\"\"\",\"['x', \"\"\\u00e9\"\"]\",0\nc,['y' 'z'],1.0\n",
+      "sep=;\r\nTitle\r\n;Question;A;B;C;Answer\r\n0;caf\xE9;x;y;;B\r\n1;r;x;y;z;z\r\n",
+      "question\tanswer\n\"a\" b\t12\n",
+      utf16,
+      std::string("\x1F\x8B\x08\x00\x00\x00\x00\x00\x02\x03\x2B\x49\xAD\x28\xE1\x4A\xE4\x02\x00\x44"
+                  "\x1F\x29\x61\x07\x00\x00\x00",
+                  27),
+      with_task_file(R"({"sheet": "s"})",
+                     "\n\"question\",\"target\",\"x\"\n\"q\",\"a\",\"\x01z\"\n"),
+      with_task_file(R"({"gold_column": "x.y.z", "system_column": "s", "scorer": "math"})",
+                     "s;prompt;x\nt;q;{'y': {'z': '<think>t</think>a'}}\n"),
+      R"({"system": "Be brief.", "prompt": "q", "tools": [1], "conversations": [{"from": "human", "value": "a q"}, {"from": "gpt", "value": "a"}]})",
+      R"({"prompt": [{"role": "developer", "content": ["s"]}, {"role": "user", "content": "q"}], "completion": [{"role": "assistant", "content": "a"}]})",
+      "prompt;reward_model\n[{'content': array([{'text': 'q'}], dtype=object), 'role': "
+      "'user'}];{'ground_truth': 4}\n",
+      (R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
+       R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})"),
+      "messages,target\n\"[{'role': 'User', 'content': 'q'}]\",a\n",
+      "question;choices;answer\nq;{'text': array(['x', 'y'], dtype=object), 'label': None};A\n",
+      R"({"context": "a", "target": [1.10, "b"]})",
+      with_task_file(R"({"columns": ["context", "target"], "target_format": "list"})",
+                     "a,['b' 'c']\n"),
+      R"({"context": "a", "choices": {"text": ["x", "y"], "label": ["A", "B"]}, "gold": "B"})",
+      R"([{"text": "a"}, {"text": 1.5, "id": [null]}])",
+      R"({"context": {"0": "a", "1": "b"}, "target": {"0": true, "1": "d"}})",
+      with_task_file(R"({"prompt": "{{Q}} {q}:", "choice_columns": ["x", "y"], "name": "mmlu",
                              "gold_format": "index1", "num_fewshot": 1})",
-                         "q,x,y,gold\na,b,c,1\nd,e,f,2\n"),
-          with_task_file(R"-({"pattern": "(\\d+)", "match": "last", "until": ["\n"],
+                     "q,x,y,gold\na,b,c,1\nd,e,f,2\n"),
+      with_task_file(R"-({"pattern": "(\\d+)", "match": "last", "until": ["\n"],
                               "regexes_to_ignore": [","], "encoding": "latin1"})-",
-                         "context,target\na,1\n")};
+                     "context,target\na,1\n")};
 }
 
 std::vector<std::string> words() {
@@ -116,6 +134,11 @@ std::vector<std::string> words() {
           "1e308",
           "\"prompt\":\"\"",
           "\xEF\xBB\xBF",
+          "</think>",
+          "example_user",
+          "messages",
+          "system",
+          "ideal",
           "\"tool_calls\":"};
 }
 

@@ -63,6 +63,8 @@ class SubmitOptions(ConnectionOptions, total=False):
 
     task_type: Literal["multiple_choice", "exact_match", "perplexity"] | None
     prompt: str | None
+    system_column: str | None
+    sheet: str | None
     columns: Sequence[str] | None
     choice_columns: Sequence[str] | None
     choice_separator: str | None

@@ -52,6 +52,9 @@ void add_benchmark_flags(CLI::App& command, BenchmarkFlags& flags) {
   add_text_setting(command, flags, "prompt", "TEXT",
                    "The prompt, with {column} placeholders and \\n for a line break")
       ->transform(with_line_breaks);
+  add_text_setting(command, flags, "system_column", "COLUMN",
+                   "The column with each row's system message, or '' for none");
+  add_text_setting(command, flags, "sheet", "NAME", "The sheet of a workbook");
   add_columns_setting(
       command, flags, "columns",
       "The column names of a CSV file without a header, such as question,A,B,C,D,answer");

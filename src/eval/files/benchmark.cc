@@ -6,6 +6,7 @@
 
 #include "eval/files/csv.h"
 #include "eval/files/encoding.h"
+#include "eval/files/gzip.h"
 #include "eval/files/json_rows.h"
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
@@ -63,7 +64,7 @@ Result<Table> table_of_text(const DecodedText& file, Extension extension,
   const bool is_json_lines = extension == Extension::kJsonLines;
   if (is_json_lines || extension == Extension::kJson ||
       (settings.columns.empty() && looks_like_json(file.text))) {
-    return read_json_rows(file.text, score, is_json_lines);
+    return read_json_rows(file.text, score, is_json_lines, settings.max_values());
   }
   MUSTER_TRY(const Header header, find_header(file.text, score, settings));
   if (header.names.empty() && is_blank(file.text)) return Table("line");
@@ -108,14 +109,26 @@ Result<Scoring> scoring_for(Output type, const Settings& settings) {
   return scoring;
 }
 
+// A chat model ends its own turn, and often works through several paragraphs before its answer.
+Json default_generation_kwargs(const TaskOptions& options) {
+  constexpr int kChatTokens = 1024;
+  Json kwargs = {{"until", Json::array({"\n\n"})}, {"do_sample", false}, {"temperature", 0.0}};
+  if (!options.chat.apply_chat_template) return kwargs;
+  kwargs["until"] = Json::array();
+  // This key would take precedence over the other names of the limit.
+  const Json given = parse_gen_kwargs(options.gen_kwargs).value_or(Json::object());
+  if (token_limit_keys(given).empty()) kwargs["max_gen_toks"] = kChatTokens;
+  return kwargs;
+}
+
 // The part of lm-eval's task configuration that applies to Document::doc.
-Result<Json> lm_eval_keys(Output type, const Settings& settings) {
+Result<Json> lm_eval_keys(Output type, const Settings& settings, const TaskOptions& options) {
   if (type == Output::kRolling) return Json{{"doc_to_text", ""}, {"doc_to_target", "text"}};
   if (type == Output::kMultipleChoice) {
     return Json{
         {"doc_to_text", "context"}, {"doc_to_target", "gold"}, {"doc_to_choice", "choices"}};
   }
-  Json kwargs = {{"until", Json::array({"\n\n"})}, {"do_sample", false}, {"temperature", 0.0}};
+  Json kwargs = default_generation_kwargs(options);
   kwargs.update(settings.generation_kwargs);
   MUSTER_TRY_STATUS(to_generation(kwargs));
   return Json{
@@ -124,10 +137,10 @@ Result<Json> lm_eval_keys(Output type, const Settings& settings) {
 
 // The file as if it were a built-in task, so that both get their settings in the same way.
 Result<Task> as_task(const std::string& name, Output type, size_t examples, bool has_example_file,
-                     const Settings& settings) {
+                     const Settings& settings, const TaskOptions& options) {
   Task task{.name = name, .version = "1.0", .description = settings.description};
   MUSTER_TRY(task.scoring, scoring_for(type, settings));
-  MUSTER_TRY(task.config, lm_eval_keys(type, settings));
+  MUSTER_TRY(task.config, lm_eval_keys(type, settings, options));
   if (type == Output::kRolling) return task;
   if (settings.first_examples && !has_example_file) {
     return bad_file("the sampler first_n needs a fewshot_file, or it would reveal the answers");
@@ -153,7 +166,7 @@ Result<Prompting> prompting_for(const Task& task, const TaskOptions& options) {
 }
 
 Status check_conversations(const FileDocuments& file, const Prompting& prompting) {
-  if (file.documents.front().messages.is_null()) return {};
+  if (!file.has_conversations) return {};
   if (!prompting.chat.apply_chat_template) {
     return bad_file("its prompts are conversations; pass --apply_chat_template");
   }
@@ -195,6 +208,11 @@ Status check_request_bytes(std::span<const Document> documents, std::span<const 
 }  // namespace
 
 Result<Table> read_table(std::string_view bytes, Extension extension, const Settings& settings) {
+  std::string unpacked;
+  if (is_gzip(bytes)) {
+    MUSTER_TRY(unpacked, gunzip(bytes, settings.max_file_bytes()));
+    bytes = unpacked;
+  }
   MUSTER_TRY(DecodedText decoded, decode_text(bytes, settings.encoding));
   const bool had_fence = erase_code_fence(decoded.text);
   MUSTER_TRY(Table table, table_of_text(decoded, extension, settings));
@@ -230,7 +248,8 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
   options.num_fewshot = given.num_fewshot.value_or(settings.num_fewshot);
   const std::vector<Document>& pool = (examples != nullptr ? *examples : file).documents;
   const size_t available = pool.size() - (examples != nullptr ? 0 : 1);
-  MUSTER_TRY(const Task task, as_task(name, file.type, available, examples != nullptr, settings));
+  MUSTER_TRY(const Task task,
+             as_task(name, file.type, available, examples != nullptr, settings, options));
   MUSTER_TRY(const Prompting prompting, prompting_for(task, options));
   MUSTER_TRY_STATUS(check_conversations(file, prompting));
   if (examples != nullptr) MUSTER_TRY_STATUS(check_conversations(*examples, prompting));
@@ -242,10 +261,12 @@ Result<TaskData> build_benchmark(const std::string& name, const FileDocuments& f
                 .version = task.version,
                 .num_fewshot = static_cast<int32_t>(prompting.num_fewshot),
                 .documents = std::ssize(file.documents),
+                .note = file.dropped,
                 .scoring = task.scoring};
   MUSTER_TRY(data.items, assemble_items(documents, view_of(pool), prompting));
   if (file.type == Output::kGenerate) set_accepted_answers(data);
   MUSTER_TRY(data.config, task_config(task, options));
+  if (!settings.scorer.empty()) data.config[kScorerKey] = settings.scorer;
   return data;
 }
 

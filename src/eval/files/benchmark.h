@@ -18,7 +18,8 @@ namespace muster::eval::files {
 enum class Extension : uint8_t { kOther, kJson, kJsonLines, kText };
 
 // Reads CSV, TSV or JSON rows in any supported encoding. The content decides which, except that
-// JSON's extensions rule out CSV. A kText file without a header has one `text` per line.
+// JSON's extensions rule out CSV. A kText file without a header has one `text` per line. The bytes
+// may be compressed with gzip.
 Result<Table> read_table(std::string_view bytes, Extension extension, const Settings& settings);
 
 // The task's name for a file called `stem` without its extension. It has at most 64 letters,

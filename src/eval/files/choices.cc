@@ -106,8 +106,9 @@ Result<Question> choices_in_text(const std::string& text, const std::string& sep
 Result<Question> choices_in_cell(const Json& cell, const std::string& separator) {
   if (cell.is_null()) return bad_file("the cell is empty");
   if (cell.is_object()) return choices_in_object(cell);
-  if (!cell.is_array()) return choices_in_text(cell_text(cell).value_or(""), separator);
-  return choices_in_list(cell);
+  if (cell.is_array()) return choices_in_list(cell);
+  MUSTER_TRY(const std::string text, cell_text(cell));
+  return choices_in_text(text, separator);
 }
 
 Status check_choices(const std::vector<std::string>& choices) {

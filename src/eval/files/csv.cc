@@ -60,7 +60,7 @@ class CsvRows {
         continue;
       }
       if (reader.had_quotation()) quotations_.add(start.line);
-      count_line_breaks(record, start, reader.cursor().offset);
+      if (!start.is_sheet) count_line_breaks(record, start, reader.cursor().offset);
       MUSTER_TRY_STATUS(check_width(record, start.line));
       MUSTER_TRY_STATUS(table_.add_row(row_of(record, start.line)));
     }
@@ -73,6 +73,7 @@ class CsvRows {
 
  private:
   [[nodiscard]] std::string quoting_advice() const {
+    if (header_.rows.is_sheet) return "";
     const char delimiter = header_.rows.delimiter;
     return "; put a value in double quotes if it contains " +
            (delimiter == '\t' ? "a tab" : quote({&delimiter, 1}));
@@ -117,6 +118,10 @@ class CsvRows {
     for (size_t column = 0; column < std::min(columns_, record.size()); ++column) {
       const std::string_view whole = record[column];
       if (is_blank(whole)) continue;
+      if (header_.rows.is_sheet && whole.starts_with(kUnreadableMark)) {
+        row.cells.emplace_back(column, unreadable_cell(whole.substr(1)));
+        continue;
+      }
       const std::string_view cell = keep_spaces_ ? whole : without_outer_spaces(whole);
       is_trimmed |= cell.size() < whole.size();
       row.cells.emplace_back(column, std::string(cell));
@@ -158,7 +163,7 @@ class CsvRows {
 
 Result<Table> read_csv(const DecodedText& file, const Header& header, const HeaderScore& score,
                        bool keep_spaces) {
-  Table table("line");
+  Table table(header.rows.is_sheet ? "row" : "line");
   size_t columns = header.names.size();
   while (columns > 0 && header.names[columns - 1].empty()) --columns;
   for (size_t i = 0; i < columns; ++i) MUSTER_TRY_STATUS(table.add_column(header.names[i]));

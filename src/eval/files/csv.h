@@ -7,6 +7,9 @@
 
 namespace muster::eval::files {
 
+// In a workbook's sheet, this begins the reason why a cell has no value. XML cannot contain it.
+constexpr char kUnreadableMark = '\x01';
+
 // Reads the rows of CSV or TSV below their header. Empty rows and repeats of the header are
 // skipped, and spaces around a cell are removed unless `keep_spaces` is set. Table::notes reports
 // each repair, and the rows whose cells may have shifted or merged.

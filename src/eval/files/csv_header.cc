@@ -86,17 +86,17 @@ Result<Header> given_header(std::string_view text, std::string_view delimiters, 
   });
   if (!fitting.empty())
     return header_of(names, 0, regular == fitting.rend() ? fitting.front() : *regular, score);
-  return bad_file("line " + std::to_string(start.line) + ": the row has " +
-                  std::to_string(most_cells) + " cells, but --columns names " +
+  return bad_file((start.is_sheet ? "row " : "line ") + std::to_string(start.line) +
+                  ": the row has " + std::to_string(most_cells) + " cells, but --columns names " +
                   std::to_string(names.size()));
 }
 
 }  // namespace
 
 Result<Header> find_header(std::string_view text, const HeaderScore& score,
-                           const Settings& settings) {
-  std::string_view delimiters = ",;\t|";
-  CsvCursor at{.keep_quotes = settings.keep_quotes};
+                           const Settings& settings, bool is_sheet) {
+  std::string_view delimiters = is_sheet ? "," : ",;\t|";
+  CsvCursor at{.keep_quotes = settings.keep_quotes && !is_sheet, .is_sheet = is_sheet};
   // Excel reads the delimiter from a first line such as "sep=;".
   if (text.size() > 5 && lower(text.substr(0, 4)) == "sep=" && text[5] == '\n') {
     delimiters = text.substr(4, 1);

@@ -24,9 +24,10 @@ struct Header {
 //
 // The first row is the header if its names are complete and the rows below it have its width.
 // Otherwise the header is the first row with the highest score. It is never inside a quoted cell.
+// `is_sheet` is as in CsvCursor.
 //
 // kDataLoss: Settings::columns does not fit the first row.
 Result<Header> find_header(std::string_view text, const HeaderScore& score,
-                           const Settings& settings);
+                           const Settings& settings, bool is_sheet = false);
 
 }  // namespace muster::eval::files

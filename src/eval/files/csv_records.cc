@@ -19,8 +19,8 @@ Result<Record> RecordReader::next() {
     MUSTER_TRY(std::string cell, next_cell());
     record.push_back(std::move(cell));
   } while (!done() && text_[at_.offset++] != '\n');
-  at_.line +=
-      static_cast<size_t>(std::ranges::count(text_.substr(start, at_.offset - start), '\n'));
+  const auto breaks = std::ranges::count(text_.substr(start, at_.offset - start), '\n');
+  at_.line += at_.is_sheet ? 1 : static_cast<size_t>(breaks);
   return record;
 }
 

@@ -17,6 +17,7 @@ struct CsvCursor {
   size_t offset = 0, line = 1;
   char delimiter = ',';      // With '\n', each record has one cell.
   bool keep_quotes = false;  // A quote is an ordinary character.
+  bool is_sheet = false;     // The text is a workbook's sheet, and `line` counts its rows.
 };
 
 // Splits text into records as in RFC 4180. It also accepts spaces around a quoted cell, and a cell

@@ -7,6 +7,7 @@
 #include "eval/files/layout.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
+#include "eval/files/side_columns.h"
 #include "eval/files/targets.h"
 #include "eval/text.h"
 
@@ -47,47 +48,103 @@ Result<std::string> render_prompt(const Table& table, const Layout& layout, cons
   return prompt;
 }
 
-Result<std::string> answer_of(const Table& table, const Layout& layout, const Row& row) {
-  MUSTER_TRY(std::string answer, text_at(table, row, layout.answer));
-  if (is_blank(answer)) return bad_file(table.place(row, layout.answer) + ": the answer is empty");
-  return answer;
+// The answer's cell, or the part of it that is the answer.
+Result<Json> answer_in(const Layout& layout, const Settings& settings, const Row& row) {
+  Json cell = row.at(layout.answer);
+  for (const std::string& key : layout.answer_keys) {
+    const Json object = structure_in(cell);
+    if (!object.contains(key)) return bad_file("expected an object with the key " + quote(key));
+    cell = get_or_null(object, key);
+  }
+  const bool is_literal = cell.is_string() && settings.target_format == TargetFormat::kText;
+  if (is_literal || !holds_messages(cell)) return cell;
+  MUSTER_TRY(std::string reply, read_reply(cell));
+  return Json(std::move(reply));
 }
 
-// Empty if the file has no conversations.
-Result<Conversation> conversation_at(const Table& table, const Layout& layout, const Row& row) {
+// Text with no trace of a list of messages.
+bool is_plain_prompt(const Json& cell) {
+  const std::string text = cell.is_string() ? strip(cell.get_ref<const std::string&>()) : "";
+  constexpr std::string_view kKeys[] = {"'role':", "\"role\":", "'from':", "\"from\":"};
+  return !text.empty() && !text.starts_with('[') &&
+         std::ranges::none_of(kKeys,
+                              [&](std::string_view key) { return text.find(key) != text.npos; });
+}
+
+// Empty if the file has no conversations. Among them, a prompt may also be plain text.
+Result<Conversation> conversation_at(const Table& table, const Layout& layout,
+                                     const Settings& settings, const Row& row) {
   if (!layout.messages) return Conversation();
   const std::string place = table.place(row, *layout.messages);
-  auto conversation = read_conversation(row.at(*layout.messages));
+  const Json& cell = row.at(*layout.messages);
+  const bool is_plain =
+      is_plain_prompt(cell) &&
+      std::ranges::count(kMessagesNames, column_key(table.columns()[*layout.messages])) == 0;
+  auto conversation = is_plain
+                          ? Result<Conversation>(Conversation::of_prompt(cell.get<std::string>()))
+                          : read_conversation(cell);
   if (!conversation) return fail(conversation.error().in(place));
-  const bool has_reply = !conversation->reply.is_null();
-  if (has_reply == (layout.answer == layout.messages)) return conversation;
-  if (!has_reply) {
+  const bool needs_reply = layout.answer == layout.messages;
+  const bool is_column_chosen = !settings.gold_column.empty() || layout.replaced_prompt;
+  if (!needs_reply && is_column_chosen) conversation->reply = nullptr;
+  if (conversation->reply.is_null() != needs_reply) return conversation;
+  if (needs_reply) {
     return bad_file(
         place + ": there is no answer; end with the assistant's message, or add a column 'target'");
   }
   return bad_file(place + ": both the assistant's last message and the column " +
-                  quote(table.columns()[layout.answer]) + " could be the answer; remove one");
+                  quote(table.columns()[layout.answer]) +
+                  " could be the answer; name the answer's column with --gold_column");
 }
 
-// For multiple choice, the answer goes to `questions`, because its format depends on all rows.
+// Sets the document's context and messages. Returns the assistant's last message, or null.
+Result<Json> read_prompt(const Table& table, const Layout& layout, const Settings& settings,
+                         const Row& row, Document& document) {
+  MUSTER_TRY(Conversation chat, conversation_at(table, layout, settings, row));
+  if (!layout.messages) {
+    MUSTER_TRY(document.context, render_prompt(table, layout, row));
+  }
+  if (layout.system) {
+    MUSTER_TRY(const std::string system, text_at(table, row, *layout.system));
+    if (!layout.messages) chat = Conversation::of_prompt(document.context);
+    chat.add_system(system);
+  }
+  if (layout.messages) document.context = chat.transcript();
+  document.messages = std::move(chat.messages);
+  return std::move(chat.reply);
+}
+
+// What the rows leave for the checks and notes on the whole file.
+struct RowFindings {
+  std::vector<Question> questions;
+  RowCount with_thinking, with_empty_turn;
+};
+
+// For multiple choice, the answer goes to `findings`, because its format depends on all rows.
 Result<Document> read_row(const Table& table, const Layout& layout, const Settings& settings,
-                          const Row& row, std::vector<Question>& questions) {
+                          const Row& row, RowFindings& findings) {
   Document document;
-  MUSTER_TRY(const Conversation chat, conversation_at(table, layout, row));
-  document.messages = chat.messages;
-  MUSTER_TRY(std::string prompt,
-             layout.messages ? chat.transcript() : render_prompt(table, layout, row));
   if (layout.type == Output::kRolling) {
-    document.words = count_words(prompt);
-    document.bytes = std::ssize(prompt);
-    document.doc["text"] = prompt;
-    document.target = std::move(prompt);
+    MUSTER_TRY(document.target, render_prompt(table, layout, row));
+    document.words = count_words(document.target);
+    document.bytes = std::ssize(document.target);
+    document.doc["text"] = document.target;
     return document;
   }
-  document.context = std::move(prompt);
+  MUSTER_TRY(const Json reply, read_prompt(table, layout, settings, row, document));
+  if (layout.messages && is_blank(get_string(document.messages.back(), "content").value_or(""))) {
+    findings.with_empty_turn.add(row.number);
+  }
+  const auto in_answer = [&](const Error& error) {
+    return fail(error.in(table.place(row, layout.answer)));
+  };
+  const Result<Json> cell =
+      reply.is_null() ? answer_in(layout, settings, row) : Result<Json>(reply);
+  if (!cell) return in_answer(cell.error());
   if (layout.type == Output::kGenerate) {
-    auto target = read_target(chat.reply.is_null() ? row.at(layout.answer) : chat.reply, settings);
-    if (!target) return fail(target.error().in(table.place(row, layout.answer)));
+    auto target = read_target(*cell, settings);
+    if (!target) return in_answer(target.error());
+    if (target->had_thinking) findings.with_thinking.add(row.number);
     document.target = std::move(target->example);
     const std::vector<std::string>& accepted = target->accepted;
     document.doc["context"] = document.context;
@@ -95,10 +152,12 @@ Result<Document> read_row(const Table& table, const Layout& layout, const Settin
     return document;
   }
   MUSTER_TRY(Question question, read_choices(table, row, layout.choices, settings));
-  MUSTER_TRY(const std::string answer, answer_of(table, layout, row));
-  question.answer = strip(answer);
+  const auto answer = cell_text(*cell);
+  if (!answer) return in_answer(answer.error());
+  question.answer = strip(*answer);
+  if (question.answer.empty()) return in_answer({Code::kDataLoss, "the answer is empty"});
   document.choices = question.choices;
-  questions.push_back(std::move(question));
+  findings.questions.push_back(std::move(question));
   return document;
 }
 
@@ -119,12 +178,12 @@ Status check_prompt_bytes(const Table& table, const std::vector<const Row*>& row
 
 Status read_rows(const Table& table, const std::vector<const Row*>& rows, const Layout& layout,
                  const Settings& settings, std::vector<Document>& documents,
-                 std::vector<Question>& questions) {
+                 RowFindings& findings) {
   MUSTER_TRY_STATUS(check_prompt_bytes(table, rows, layout));
   documents.reserve(rows.size());
   size_t total_bytes = 0, total_choices = 0;
   for (const Row* row : rows) {
-    MUSTER_TRY(Document document, read_row(table, layout, settings, *row, questions));
+    MUSTER_TRY(Document document, read_row(table, layout, settings, *row, findings));
     const size_t bytes = document_bytes(document);
     if (bytes > kMaxItemBytes) return oversized_item(table.place(row->number), bytes);
     total_bytes += bytes;
@@ -178,16 +237,26 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
   RowCount skipped;
   const std::vector<const Row*> rows = item_rows(layout, table, skipped);
   if (rows.empty()) return bad_file("the file has a header but no rows with text");
-  FileDocuments file{layout.type, {}, std::nullopt, table.notes, {}};
+  FileDocuments file{.type = layout.type,
+                     .notes = table.notes,
+                     .has_conversations = layout.messages.has_value(),
+                     .dropped = note_on_dropped_columns(table, layout, settings)};
   table.report(skipped,
                layout.type == Output::kRolling ? "skipped a row without text"
                                                : "skipped a row that has only an index",
                file.notes);
-  std::vector<Question> questions;
-  MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, questions));
+  RowFindings findings;
+  MUSTER_TRY_STATUS(read_rows(table, rows, layout, settings, file.documents, findings));
+  const std::vector<Question>& questions = findings.questions;
+  table.report(findings.with_empty_turn, "warning: the user's last message is empty", file.notes);
+  table.report(findings.with_thinking,
+               "removed the thinking from the answer; --target_format text keeps it", file.notes);
   if (layout.type == Output::kGenerate && !settings.target_format &&
       layout.answer != layout.messages) {
-    MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, file.notes));
+    const auto answer = [&](const Row& row) {
+      return answer_in(layout, settings, row).value_or(Json());
+    };
+    MUSTER_TRY_STATUS(check_lists_in_text(table, rows, layout.answer, answer, file.notes));
   }
   report_lost_backslashes(table, rows, file);
   std::string summary = std::to_string(file.documents.size()) +
@@ -214,6 +283,11 @@ Result<FileDocuments> read_documents(const Table& table, const Settings& setting
 size_t document_bytes(const Document& document) {
   size_t bytes = document.context.size() + document.target.size();
   for (const std::string& choice : document.choices) bytes += choice.size() + 1;
+  // The context has the messages only if it is their transcript.
+  const Json& first = document.messages.is_null() ? document.messages : document.messages.front();
+  if (get_or_null(first, "role") == "system" && !document.context.starts_with("system: ")) {
+    bytes += first["content"].get_ref<const std::string&>().size();
+  }
   return bytes;
 }
 

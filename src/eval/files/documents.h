@@ -21,6 +21,8 @@ struct FileDocuments {
   std::optional<GoldFormat> gold_format;
   std::vector<std::string> notes;   // How the file was read, for the user.
   std::vector<std::string> places;  // Of each document, such as "line 7".
+  bool has_conversations = false;   // Otherwise Document::messages only adds a system message.
+  std::string dropped;              // A note for the result, on columns that the prompts lack.
 };
 
 // Checks and converts every row. `preferred` settles answers that fit several formats.
@@ -28,7 +30,7 @@ struct FileDocuments {
 Result<FileDocuments> read_documents(const Table& table, const Settings& settings,
                                      std::optional<GoldFormat> preferred = std::nullopt);
 
-// The bytes of the document's context, choices and target.
+// The bytes of the document's system message, context, choices and target.
 size_t document_bytes(const Document& document);
 
 }  // namespace muster::eval::files

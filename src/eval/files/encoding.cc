@@ -29,10 +29,15 @@ constexpr Signature kByteOrderMarks[] = {{"\xEF\xBB\xBF", "UTF-8"},
 
 constexpr Signature kBinaryFormats[] = {
     {"PK\x03\x04",
-     "it is a workbook (.xlsx, .ods) or a ZIP archive; save the sheet as 'CSV UTF-8', or unpack "
-     "the archive"},
-    {"\xD0\xCF\x11\xE0", "it is an Excel workbook (.xls); save the sheet as 'CSV UTF-8'"},
+     "it is a ZIP archive, or a workbook other than .xlsx; unpack the archive, or save the sheet "
+     "as "
+     "'CSV UTF-8' or .xlsx"},
+    {"\xD0\xCF\x11\xE0",
+     "it is an old Excel workbook (.xls) or has a password; save the sheet as 'CSV UTF-8', or as "
+     ".xlsx without a password"},
+    {"PAR1\x15", "it is a Parquet file inside gzip; unpack it with gunzip"},
     {"\x1F\x8B", "it is compressed; unpack it with gunzip"},
+    {"BZh91AY&SY", "it is compressed; unpack it with bunzip2"},
     {"\x28\xB5\x2F\xFD", "it is compressed; unpack it with unzstd"},
     {"\xFD\x37zXZ", "it is compressed; unpack it with unxz"},
     {"version https://git-lfs", "it is a Git LFS pointer; download the data with 'git lfs pull'"}};

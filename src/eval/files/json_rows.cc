@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "eval/files/conversation.h"
 #include "eval/files/limits.h"
 #include "eval/files/messages.h"
 
@@ -129,11 +130,11 @@ Json::iterator wrapped_rows(Json& object, const HeaderScore& score, bool is_json
   };
   if (std::count_if(object.begin(), object.end(), has_rows) != 1) return object.end();
   const auto rows = std::find_if(object.begin(), object.end(), has_rows);
-  const bool has_turns = rows->front().contains("role") && rows->front().contains("content");
-  if (has_turns && fit_of_keys(object, score).is_complete) return object.end();
-  const HeaderFit own = fit_of_keys(object, score, &*rows);
-  const bool is_row =
-      own.is_complete && (is_json_lines || own.score >= fit_of_keys(rows->front(), score).score);
+  const HeaderFit whole = fit_of_keys(object, score), own = fit_of_keys(object, score, &*rows);
+  if (holds_messages(*rows) && whole.is_complete) return object.end();
+  const int inner_score = fit_of_keys(rows->front(), score).score;
+  const bool is_row = is_json_lines ? own.is_complete || own.score > inner_score
+                                    : own.is_complete && own.score >= inner_score;
   return is_row ? object.end() : rows;
 }
 
@@ -206,7 +207,8 @@ Result<Json> parse_json_as_written(std::string_view text) {
   return parse_row(text, {0, text.size(), 1});
 }
 
-Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines) {
+Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bool is_json_lines,
+                             size_t max_values) {
   size_t at = skip_any(text, 0, kJsonSpace);
   const bool is_array = text.substr(at).starts_with('[');
   if (is_array) {
@@ -218,7 +220,7 @@ Result<Table> read_json_rows(std::string_view text, const HeaderScore& score, bo
     text = text.substr(0, last);
     ++at;
   }
-  Table table("line");
+  Table table("line", max_values);
   MUSTER_TRY(const std::vector<JsonSpan> spans, split_json_values(text, at));
   for (const JsonSpan& span : spans) {
     MUSTER_TRY(Json value, parse_row(text, span));

@@ -11,6 +11,7 @@
 #include "eval/files/conversation.h"
 #include "eval/files/messages.h"
 #include "eval/files/prompt.h"
+#include "eval/files/side_columns.h"
 #include "eval/text.h"
 
 namespace muster::eval::files {
@@ -23,7 +24,6 @@ using Columns = std::vector<size_t>;
 constexpr std::string_view kContextNames[] = {
     "context", "question", "questions", "questiontext", "questionstem", "prompt",
     "query",   "input",    "problem",   "passage",      "instruction"};
-constexpr std::string_view kMessagesNames[] = {"messages", "conversation"};
 constexpr std::string_view kTextNames[] = {"text", "sentence", "document", "content"};
 constexpr std::string_view kListNames[] = {"choices", "options", "endings", "answerchoices",
                                            "answeroptions"};
@@ -31,6 +31,9 @@ constexpr std::string_view kAnswerNames[] = {
     "gold",          "target",        "answer",    "label",       "correct",        "correctanswer",
     "correctoption", "correctchoice", "answerkey", "answerindex", "goldanswer",     "goldlabel",
     "solution",      "output",        "expected",  "reference",   "expectedanswer", "groundtruth"};
+// Those of TRL, OpenAI's evals and verl. They count only if nothing else is the answer.
+constexpr std::string_view kLastAnswerNames[] = {"completion", "ideal", "rewardmodel",
+                                                 "rewardmodelgroundtruth"};
 // Followed by a letter or a number, these name the column of one choice.
 constexpr std::string_view kChoicePrefixes[] = {"",    "choice", "choices", "option",
                                                 "opt", "answer", "ending",  "sol"};
@@ -88,15 +91,12 @@ Columns spare_columns(const Layout& layout, const Table& table, bool wants_index
   Columns used = prompt_columns(layout), spare;
   used.insert(used.end(), layout.choices.begin(), layout.choices.end());
   if (layout.type != Output::kRolling) used.push_back(layout.answer);
+  if (layout.system) used.push_back(*layout.system);
   for (size_t column = 0; column < table.columns().size(); ++column) {
     const bool is_index = is_among(kIndexNames, column_key(table.columns()[column]));
     if (is_index == wants_index && std::ranges::count(used, column) == 0) spare.push_back(column);
   }
   return spare;
-}
-
-Columns unused_columns(const Layout& layout, const Table& table) {
-  return spare_columns(layout, table, /*wants_index=*/false);
 }
 
 HeaderScore score_by_names(const std::vector<std::string>& wanted) {
@@ -126,10 +126,15 @@ class LayoutFinder {
     MUSTER_TRY(layout.prompt, prompt(layout.type));
     if (layout.type == Output::kRolling) return layout;
     layout.messages = messages_column(layout);
+    if (const auto messages = fuller_prompt(layout)) {
+      layout.replaced_prompt = layout.prompt.front().column;
+      layout.messages = layout.prompt.front().column = messages;
+    }
     if (layout.type == Output::kMultipleChoice && !has_choices) {
       return missing("choices", "--choice_columns");
     }
-    MUSTER_TRY(layout.answer, answer_column(layout));
+    MUSTER_TRY_STATUS(find_answer(layout));
+    MUSTER_TRY(layout.system, system_column(layout));
     if (layout.type == Output::kGenerate && !settings_.task_type) {
       MUSTER_TRY_STATUS(check_no_distractors(layout));
       MUSTER_TRY_STATUS(check_exact_match_is_meant(layout));
@@ -151,7 +156,16 @@ class LayoutFinder {
     return columns_among(Names(&key, 1));
   }
 
-  // The first row decides, because a column of any name may hold either text or conversations.
+  [[nodiscard]] bool has_messages(size_t column) const {
+    return std::ranges::any_of(table_.rows(),
+                               [&](const Row& row) { return holds_messages(row.at(column)); });
+  }
+
+  [[nodiscard]] bool has_answer_column() const {
+    return !settings_.gold_column.empty() || !columns_among(kAnswerNames).empty();
+  }
+
+  // A column of any name may hold either text or conversations.
   [[nodiscard]] std::optional<size_t> messages_column(const Layout& layout) const {
     const Columns columns = prompt_columns(layout);
     const auto is_bare = [](const Layout::Part& part) { return part.text.empty(); };
@@ -162,15 +176,50 @@ class LayoutFinder {
     const bool has_objects = cell.is_array() && !cell.empty() && cell.front().is_object();
     const bool is_named = is_among(kMessagesNames, keys_[columns.front()]) &&
                           (!settings_.prompt || read_conversation(cell));
-    return has_objects || is_named ? std::optional(columns.front()) : std::nullopt;
+    if (has_objects || is_named || has_messages(columns.front())) return columns.front();
+    return std::nullopt;
+  }
+
+  // Conversations beside the prompt replace it if they add to it, or if only they have an answer.
+  [[nodiscard]] std::optional<size_t> fuller_prompt(const Layout& layout) const {
+    const Columns columns = columns_among(kMessagesNames);
+    if (settings_.prompt || columns.size() != 1 || layout.messages == columns.front() ||
+        !has_messages(columns.front())) {
+      return std::nullopt;
+    }
+    const size_t prompt = layout.prompt.front().column.value_or(0);
+    const bool has_answer =
+        has_answer_column() || !columns_among(kLastAnswerNames).empty() || has_reply(layout);
+    if (!has_answer || (settings_.has_chat_template &&
+                        overlap_of(table_, prompt, columns.front()) == Overlap::kInLastTurn)) {
+      return columns.front();
+    }
+    return std::nullopt;
+  }
+
+  // Whether the first conversation ends with the assistant's message.
+  [[nodiscard]] bool has_reply(const Layout& layout) const {
+    if (!layout.messages) return false;
+    const auto first = read_conversation(table_.rows().front().at(*layout.messages));
+    return first && !first->reply.is_null();
+  }
+
+  Result<std::optional<size_t>> system_column(const Layout& layout) const {
+    std::optional<size_t> column;
+    if (!settings_.system_column) {
+      column = find_system_column(table_, unused_columns(layout, table_));
+    } else if (!settings_.system_column->empty()) {
+      MUSTER_TRY(column, named_column(*settings_.system_column, "system_column"));
+    }
+    if (!settings_.has_chat_template) column.reset();
+    return column;
   }
 
   [[nodiscard]] Output inferred_type(bool has_choices) const {
     if (has_choices) return Output::kMultipleChoice;
-    const bool has_answer = !settings_.gold_column.empty() || !columns_among(kAnswerNames).empty();
     const bool has_question = !columns_among(kContextNames).empty();
     const bool has_text = !columns_among(kTextNames).empty();
-    return has_text && !has_answer && !has_question ? Output::kRolling : Output::kGenerate;
+    return has_text && !has_answer_column() && !has_question ? Output::kRolling : Output::kGenerate;
   }
 
   [[nodiscard]] std::string found_columns() const {
@@ -279,11 +328,31 @@ class LayoutFinder {
     return std::vector<Layout::Part>{{"", column}};
   }
 
+  // "info.answer" is a column's name, or else the key "answer" in the column "info".
+  Status find_answer(Layout& layout) const {
+    std::string name = settings_.gold_column;
+    const size_t dot = name.find('.');
+    if (dot != name.npos && !table_.find_column(name) && table_.find_column(name.substr(0, dot))) {
+      for (size_t at = dot; at != name.npos;) {
+        const size_t start = at + 1;
+        at = name.find('.', start);
+        layout.answer_keys.push_back(name.substr(start, at - start));
+      }
+      name.resize(dot);
+    }
+    MUSTER_TRY(layout.answer,
+               name.empty() ? answer_column(layout) : named_column(name, "gold_column"));
+    if (settings_.gold_column.empty() && keys_[layout.answer] == "rewardmodel") {
+      layout.answer_keys = {"ground_truth"};
+    }
+    return {};
+  }
+
   Result<size_t> answer_column(const Layout& layout) const {
-    if (!settings_.gold_column.empty()) return named_column(settings_.gold_column, "gold_column");
     const std::string usual = layout.type == Output::kMultipleChoice ? "gold" : "target";
     Columns columns = columns_like(usual);
     if (columns.empty()) columns = columns_among(kAnswerNames);
+    if (columns.empty() && !has_reply(layout)) columns = columns_among(kLastAnswerNames);
     if (columns.empty() && layout.messages && layout.type == Output::kGenerate)
       return *layout.messages;
     if (columns.empty()) return missing(usual, "--gold_column");
@@ -310,13 +379,7 @@ class LayoutFinder {
   Status check_no_passage(const Layout& layout) const {
     for (const size_t column : unused_columns(layout, table_)) {
       // A number, an id or a link only refers to a passage.
-      const auto has_prose = [&](const Row& row) {
-        const auto text = cell_text(row.at(column));
-        return !text ||
-               std::ranges::any_of(*text, [](unsigned char c) { return c == ' ' || c >= 0x80; });
-      };
-      if (!is_among(kPassageNames, keys_[column]) || std::ranges::none_of(table_.rows(), has_prose))
-        continue;
+      if (!is_among(kPassageNames, keys_[column]) || !has_prose(table_, column)) continue;
       const std::string& name = table_.columns()[column];
       const std::string question = "{" + table_.columns()[*layout.prompt.front().column] + "}";
       return bad_file("the column " + quote(name) +
@@ -331,7 +394,8 @@ class LayoutFinder {
   // unknown name would silently turn multiple choice into exact match.
   Status check_exact_match_is_meant(const Layout& layout) const {
     const std::string& key = keys_[layout.answer];
-    const Columns unused = unused_columns(layout, table_);
+    Columns unused = unused_columns(layout, table_);
+    std::erase(unused, layout.replaced_prompt);
     const auto names_a_choice = [&](const Row& row) {
       const Json& answer = row.at(layout.answer);
       const auto repeats_answer = [&](const auto& cell) {
@@ -387,6 +451,10 @@ std::vector<const Row*> item_rows(const Layout& layout, const Table& table, RowC
   return rows;
 }
 
+std::vector<size_t> unused_columns(const Layout& layout, const Table& table) {
+  return spare_columns(layout, table, /*wants_index=*/false);
+}
+
 std::string describe(const Layout& layout, const Table& table) {
   std::string text;
   const auto add = [&](const char* role, const Columns& columns) {
@@ -394,8 +462,10 @@ std::string describe(const Layout& layout, const Table& table) {
     text.append(text.empty() ? "" : "; ").append(role).append(quote_all(names_of(table, columns)));
   };
   add(layout.type == Output::kRolling ? "text from " : "prompt from ", prompt_columns(layout));
+  if (layout.system) add("system message from ", {*layout.system});
   add("choices from ", layout.choices);
   if (layout.type != Output::kRolling) add("answer from ", {layout.answer});
+  for (const std::string& key : layout.answer_keys) text.append(", key ").append(quote(key));
   add("not used: ", unused_columns(layout, table));
   return text;
 }
@@ -408,8 +478,10 @@ HeaderScore header_score(const Settings& settings) {
   }
   for (const std::string& name : settings.choice_columns) choices.insert(column_key(name));
   const bool is_perplexity = settings.task_type == Output::kRolling;
-  return [prompts, choices, is_perplexity,
-          answer = column_key(settings.gold_column)](const auto& cells) {
+  const std::string& gold = settings.gold_column;
+  const std::set<std::string> answers = {column_key(gold),
+                                         column_key(gold.substr(0, gold.find('.')))};
+  return [prompts, choices, answers, is_perplexity](const auto& cells) {
     bool has_prompt = false, has_choices = false, has_answer = false, has_text = is_perplexity;
     for (const std::string& cell : cells) {
       const std::string key = column_key(cell);
@@ -419,7 +491,8 @@ HeaderScore header_score(const Settings& settings) {
       has_prompt |= is_among(kMessagesNames, key);
       has_text |= is_among(kTextNames, key) || is_among(kMessagesNames, key);
       has_choices |= choices.contains(key) || is_among(kListNames, key);
-      has_answer |= key == answer || is_among(kAnswerNames, key);
+      has_answer |=
+          answers.contains(key) || is_among(kAnswerNames, key) || is_among(kLastAnswerNames, key);
     }
     return HeaderFit{int{has_prompt} + int{has_choices} + int{has_answer},
                      has_prompt && (has_answer || has_text)};

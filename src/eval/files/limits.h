@@ -18,4 +18,8 @@ constexpr size_t kMaxTextBytes = size_t{256} << 20;   // Of all items.
 constexpr size_t kMaxRequestBytes = size_t{1} << 30;  // With the context once per choice.
 constexpr int64_t kMaxExamples = 100;
 
+// Stored responses repeat each prompt, and become no job, so their tables may be larger.
+constexpr size_t kMaxResponseFileBytes = size_t{1} << 30;
+constexpr size_t kMaxResponseValues = 40'000'000;
+
 }  // namespace muster::eval::files

@@ -20,7 +20,7 @@ bool has_digit_at(std::string_view text, size_t at) {
 
 class ListParser {
  public:
-  explicit ListParser(std::string_view text) : rest_(text) {}
+  ListParser(std::string_view text, LiteralLimits limits) : rest_(text), limits_(limits) {}
 
   std::optional<Json> parse() {
     auto value = next_value(0);
@@ -30,10 +30,10 @@ class ListParser {
   }
 
  private:
-  static constexpr int kMaxLevels = 4, kMaxLiteralValues = 4096;
-
   void skip_space() {
-    rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\n"), rest_.size()));
+    do {
+      rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\n"), rest_.size()));
+    } while (take("\xC2\xA0"));  // A no-break space, from a web page.
   }
   bool is_next(std::string_view token) {
     skip_space();
@@ -47,7 +47,7 @@ class ListParser {
 
   std::optional<Json> next_value(int level) {
     skip_space();
-    if (level > kMaxLevels || ++values_ > kMaxLiteralValues) return std::nullopt;
+    if (level > limits_.levels || ++values_ > limits_.values) return std::nullopt;
     if (take("[")) return list_until("]", level + 1);
     if (take("(")) return list_until(")", level + 1);
     if (take("{")) return rest_of_dict(level + 1);
@@ -171,12 +171,15 @@ class ListParser {
   }
 
   std::string_view rest_;
+  LiteralLimits limits_;
   int values_ = 0;
 };
 
 }  // namespace
 
-std::optional<Json> parse_list_literal(std::string_view text) { return ListParser(text).parse(); }
+std::optional<Json> parse_list_literal(std::string_view text, LiteralLimits limits) {
+  return ListParser(text, limits).parse();
+}
 
 bool has_split_numbers(std::string_view text) {
   const bool has_spaced_comma = text.find(", ") != text.npos;

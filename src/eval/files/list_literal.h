@@ -7,6 +7,10 @@
 
 namespace muster::eval::files {
 
+struct LiteralLimits {
+  int levels = 4, values = 4096;
+};
+
 // The list or dict that was written into one cell, or nothing if the text is neither.
 //
 //   ["a", "b"]    JSON
@@ -16,8 +20,8 @@ namespace muster::eval::files {
 //   {'text': array(['a'], dtype=object), 'label': None}
 //
 // Every value other than a list, a dict or None becomes a string. Typographic double quotes are
-// accepted too. The text is UTF-8, and so is the result. It may have 4 levels and 4,096 values.
-std::optional<Json> parse_list_literal(std::string_view text);
+// accepted too. The text is UTF-8, and so is the result.
+std::optional<Json> parse_list_literal(std::string_view text, LiteralLimits limits = {});
 
 // Whether commas or spaces seem both to separate values and to be part of numbers, as in
 // "1,000, 10,000". parse_list_literal() refuses such a list.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/suggestion.h"
+#include "eval/answers/reading.h"
 #include "eval/files/encoding.h"
 #include "eval/files/json_rows.h"
 #include "eval/files/limits.h"
@@ -96,6 +97,16 @@ Status read_num_fewshot(const Json& value, Settings& settings) {
   return {};
 }
 
+// A task file may come from someone else, so it must not be able to run code.
+Status read_scorer(const Json& value, Settings& settings) {
+  MUSTER_TRY_STATUS(read_value(value, settings.scorer));
+  if (answers::to_scorer(settings.scorer)) return {};
+  const bool names_function = settings.scorer.find_first_of(":./") != std::string::npos;
+  return bad_file(
+      std::string("must be number, letter, math or contains") +
+      (names_function ? "; only --scorer on the command line can name a function" : ""));
+}
+
 // eval::to_generation() checks these two.
 Status read_until(const Json& value, Settings& settings) {
   settings.generation_kwargs["until"] = value;
@@ -121,8 +132,10 @@ constexpr SettingKey kSettingKeys[] = {
     {"keep_spaces", Scope::kAll, read_field<&Settings::keep_spaces>},
     {"keep_quotes", Scope::kAll, read_field<&Settings::keep_quotes>},
     {"columns", Scope::kAll, read_field<&Settings::columns>},
+    {"sheet", Scope::kAll, read_field<&Settings::sheet>},
     {"prompt", Scope::kAll, read_field<&Settings::prompt>},
     {"description", Scope::kQuestions, read_field<&Settings::description>},
+    {"system_column", Scope::kQuestions, read_field<&Settings::system_column>},
     {"gold_column", Scope::kQuestions, read_field<&Settings::gold_column>},
     {"fewshot_file", Scope::kQuestions, read_field<&Settings::fewshot_file>},
     {"num_fewshot", Scope::kQuestions, read_num_fewshot},
@@ -132,6 +145,7 @@ constexpr SettingKey kSettingKeys[] = {
     {"choice_separator", Scope::kMultipleChoice, read_field<&Settings::choice_separator>},
     {"gold_format", Scope::kMultipleChoice, read_gold_format},
     {"target_format", Scope::kExactMatch, read_target_format},
+    {"scorer", Scope::kExactMatch, read_scorer},
     {"until", Scope::kExactMatch, read_until},
     {"max_gen_toks", Scope::kExactMatch, read_max_gen_toks},
     {"pattern", Scope::kExactMatch, read_field<&Settings::pattern>},
@@ -153,6 +167,10 @@ constexpr std::pair<std::string_view, std::string_view> kOtherKeyNames[] = {
     {"target", "gold_column"},
     {"target_column", "gold_column"},
     {"doc_to_choice", "choices"},
+    {"sheet_name", "sheet"},
+    {"system", "description"},
+    {"system_prompt", "description"},
+    {"metric", "scorer"},
     {"stop", "until"},
     {"max_tokens", "max_gen_toks"},
     {"max_new_tokens", "max_gen_toks"},

@@ -9,6 +9,7 @@
 #include "base/json.h"
 #include "base/result.h"
 #include "eval/files/gold.h"
+#include "eval/files/limits.h"
 #include "eval/scoring.h"
 
 namespace muster::eval::files {
@@ -24,11 +25,11 @@ struct Settings {
   std::string encoding;
   bool keep_spaces = false, keep_quotes = false;
   std::vector<std::string> columns;  // Of a CSV file without a header.
-  // Not a key. If the table is not a benchmark, these names identify its header.
-  std::vector<std::string> wanted_columns;
+  std::string sheet;                 // Of a workbook.
 
-  std::optional<std::string> prompt;  // With {column} placeholders.
-  std::string description;            // Begins every prompt.
+  std::optional<std::string> prompt;         // With {column} placeholders.
+  std::string description;                   // Begins every prompt.
+  std::optional<std::string> system_column;  // Empty: no column has system messages.
   std::vector<std::string> choice_columns;
   std::vector<std::string> choices;  // The same for every row.
   std::string choice_separator;
@@ -45,8 +46,20 @@ struct Settings {
   bool last_match = false;  // The key match is "last".
   bool ignore_case = false, ignore_punctuation = false;
   std::vector<std::string> regexes_to_ignore;
+  std::string scorer;  // A name that answers::to_scorer() accepts.
 
+  // The rest are not keys.
   std::vector<std::string> given;  // The keys that were set.
+  bool has_chat_template = false;  // The run applies one.
+  // For a table of stored responses, which is no benchmark: the names that identify its header.
+  std::vector<std::string> wanted_columns;
+
+  [[nodiscard]] size_t max_file_bytes() const {
+    return wanted_columns.empty() ? kMaxFileBytes : kMaxResponseFileBytes;
+  }
+  [[nodiscard]] size_t max_values() const {
+    return wanted_columns.empty() ? kMaxValues : kMaxResponseValues;
+  }
 };
 
 // The JSON object in a task file. kDataLoss if the file is anything else.

@@ -38,7 +38,10 @@ Status Table::add_row(Row row) {
   if (row.cells.empty()) return {};
   for (const auto& cell : row.cells) values_ += count_values(cell.second);
   if (rows_.size() == kMaxRows) return bad_file("more than 1,000,000 rows; split the file");
-  if (values_ > kMaxValues) return bad_file("more than 4,000,000 values; split the file");
+  if (values_ > max_values_) {
+    return bad_file("more than " + std::to_string(max_values_ / 1'000'000) +
+                    ",000,000 values; split the file");
+  }
   rows_.push_back(std::move(row));
   return {};
 }
@@ -97,11 +100,17 @@ Result<Table> table_of_objects(std::vector<Json> objects) {
   return table;
 }
 
+Json unreadable_cell(std::string_view reason) {
+  return Json::binary(std::vector<uint8_t>(reason.begin(), reason.end()));
+}
+
 Result<std::string> cell_text(const Json& cell) {
   if (cell.is_string()) return cell.get<std::string>();
   if (cell.is_null()) return std::string();
   if (cell.is_boolean()) return std::string(cell.get<bool>() ? "True" : "False");
   if (cell.is_number()) return cell.dump();
+  if (cell.is_binary())
+    return bad_file(std::string(cell.get_binary().begin(), cell.get_binary().end()));
   return bad_file(std::string("expected one value, but found ") +
                   (cell.is_array() ? "a list" : "an object"));
 }
@@ -113,6 +122,14 @@ Result<std::vector<std::string>> texts_of(const Json& list) {
     texts.push_back(std::move(text));
   }
   return texts;
+}
+
+bool has_prose(const Table& table, size_t column) {
+  return std::ranges::any_of(table.rows(), [&](const Row& row) {
+    const auto text = cell_text(row.at(column));
+    return !text ||
+           std::ranges::any_of(*text, [](unsigned char c) { return c == ' ' || c >= 0x80; });
+  });
 }
 
 bool is_blank(std::string_view text) {

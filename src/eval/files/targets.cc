@@ -1,10 +1,13 @@
 #include "eval/files/targets.h"
 
 #include <algorithm>
+#include <string_view>
+#include <utility>
 
 #include "eval/exact_match.h"
 #include "eval/files/list_literal.h"
 #include "eval/files/messages.h"
+#include "eval/text.h"
 
 namespace muster::eval::files {
 namespace {
@@ -45,6 +48,36 @@ std::string without_trailing_zeros(std::string text) {
   return text;
 }
 
+constexpr std::pair<std::string_view, std::string_view> kThinkingMarkers[] = {
+    {"<think>", "</think>"},
+    {"<thinking>", "</thinking>"},
+    {"[THINK]", "[/THINK]"},
+    {"<seed:think>", "</seed:think>"},
+    {"<|begin_of_thought|>", "<|end_of_thought|>"},
+    {"<|channel|>analysis", "<|channel|>final<|message|>"},
+    {"<|channel>thought", "<channel|>"}};
+
+// The opening marker may be missing, because some templates put it into the prompt.
+Result<std::string> without_thinking(const std::string& answer, const Settings& settings) {
+  if (settings.target_format == TargetFormat::kText) return answer;
+  const std::string text = strip(answer);
+  for (const auto& [opening, closing] : kThinkingMarkers) {
+    if (settings.pattern.find(closing) != std::string::npos) continue;
+    const size_t end = text.rfind(closing);
+    const std::string rest = end == text.npos ? "" : strip(text.substr(end + closing.size()));
+    if (text.starts_with(opening) && text != opening) {
+      if (!rest.empty()) return rest;
+      return bad_file("no answer follows the thinking; add one, or pass --target_format text");
+    }
+    if (rest.empty() || end == 0 || text.find(opening) != text.npos) continue;
+    // An answer that mentions the marker has a word or a quote before it.
+    const std::string_view before = std::string_view(text).substr(0, end);
+    const bool is_mentioned = before.find_last_of(" `'\"") == end - 1 && !before.ends_with(". ");
+    if (!is_mentioned) return rest;
+  }
+  return answer;
+}
+
 Result<std::string> extracted_answer(const std::string& solution, const Settings& settings) {
   auto answer = apply_filter({"extract", settings.pattern, settings.last_match ? -1 : 0}, solution);
   if (!answer) return fail(answer.error().in("'pattern'"));
@@ -59,7 +92,13 @@ Result<Target> read_target(const Json& cell, const Settings& settings) {
   MUSTER_TRY(auto answers, answers_in_cell(cell, format == TargetFormat::kList));
   if (answers.empty() || std::ranges::any_of(answers, is_blank))
     return bad_file("the answer is empty");
-  Target target{answers.front(), {}};
+  Target target;
+  for (std::string& answer : answers) {
+    const size_t bytes = answer.size();
+    MUSTER_TRY(answer, without_thinking(answer, settings));
+    target.had_thinking |= answer.size() < bytes;
+  }
+  target.example = answers.front();
   for (std::string& answer : answers) {
     if (format == TargetFormat::kPattern) {
       MUSTER_TRY(answer, extracted_answer(answer, settings));
@@ -74,11 +113,12 @@ Result<Target> read_target(const Json& cell, const Settings& settings) {
 }
 
 Status check_lists_in_text(const Table& table, const std::vector<const Row*>& rows, size_t column,
+                           const std::function<Json(const Row&)>& answer_in,
                            std::vector<std::string>& notes) {
   RowCount lists;
   bool has_number_sequence = false;  // Such as "[1, 2, 3]", which a model may well have to write.
   for (const Row* row : rows) {
-    const Json& cell = row->at(column);
+    const Json cell = answer_in(*row);
     const Json list = list_in_text(cell);
     if (!list.is_array()) continue;
     lists.add(row->number);

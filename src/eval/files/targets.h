@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,15 +16,18 @@ namespace muster::eval::files {
 struct Target {
   std::string example;                // What follows the context in a few-shot example.
   std::vector<std::string> accepted;  // At least one.
+  bool had_thinking = false;
 };
 
 // A cell is one answer, a list of accepted answers, or SQuAD's {"text": [...]}.
+// Thinking before an answer is removed, unless the format is kText.
 // kDataLoss: an answer is empty, or does not have Settings::target_format.
 Result<Target> read_target(const Json& cell, const Settings& settings);
 
 // Text such as "['70']" may be the answer or a list of answers. kDataLoss if the whole column looks
 // like such lists. If only some cells do, a warning is appended to `notes`.
 Status check_lists_in_text(const Table& table, const std::vector<const Row*>& rows, size_t column,
+                           const std::function<Json(const Row&)>& answer_in,
                            std::vector<std::string>& notes);
 
 }  // namespace muster::eval::files
