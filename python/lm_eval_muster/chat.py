@@ -17,12 +17,16 @@ class Prompt(str):
 def render_prompt(
     tokenizer: Any,
     messages: Messages,
-    add_generation_prompt: bool,
+    add_generation_prompt: bool | None,
     arguments: dict[str, Any],
     note: Callable[[str], None],
 ) -> Prompt:
-    """If the template refuses the conversation, this drops the system message and reports that to `note`."""
-    ending = {"add_generation_prompt": add_generation_prompt, "continue_final_message": not add_generation_prompt}
+    """If the template refuses the conversation, this drops the system message and reports that to `note`.
+
+    Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
+    """
+    continues = add_generation_prompt is not None and not add_generation_prompt
+    ending = {"add_generation_prompt": bool(add_generation_prompt), "continue_final_message": continues}
     try:
         prompt = Prompt(tokenizer.apply_chat_template(messages, tokenize=False, **ending, **arguments))
     except TemplateError as error:

@@ -12,6 +12,7 @@ from lm_eval_muster.chat import awaits_thinking
 from lm_eval_muster.errors import MusterError
 from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.labels import item_labels
+from lm_eval_muster.template_tokens import TurnEnd
 
 MAX_TASKS = 256
 MAX_ITEMS = 1_000_000
@@ -63,6 +64,7 @@ class ItemBuilder:
     shorten: Shorten
     think_end_token: str | int | None = None
     may_think: bool = True
+    turn_end: TurnEnd | None = None
 
     def loglikelihood(self, instances: list[Instance]) -> list[Item]:
         """The items' requests, one item after the other, correspond to `instances`."""
@@ -91,6 +93,8 @@ class ItemBuilder:
         for position, instance in enumerate(instances):
             settings = pool_settings(instance.args[1], instance.task_name)
             if settings["do_sample"] or position == 0 or instance is not instances[position - 1]:
+                if self.turn_end:
+                    self.turn_end.add_to(settings)
                 stop_bytes = sum(map(_size, settings["until"]))
                 context = _fitting_context(instance, instance.args[0], stop_bytes, self.shorten)
                 request = {"kind": "generate_until", "context": context, **settings}

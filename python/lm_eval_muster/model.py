@@ -7,14 +7,12 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-import jinja2
 import numpy as np
 from lm_eval.api.model import LM, TemplateLM
 from lm_eval.models.utils import postprocess_generated_text
 
 from lm_eval_muster import items
 from lm_eval_muster.cache_record import CacheRecord
-from lm_eval_muster.chat import render_prompt
 from lm_eval_muster.client import Client, Job
 from lm_eval_muster.errors import MusterError, exit_without_traceback
 from lm_eval_muster.generation import pool_settings, sets_token_limit
@@ -22,6 +20,7 @@ from lm_eval_muster.items import Instance, Item
 from lm_eval_muster.report import job_report, reported_settings
 from lm_eval_muster.scores import Results
 from lm_eval_muster.source import ModelSource
+from lm_eval_muster.template import PluginTemplate
 from muster.lm_eval_adapter import Evaluation, observe_evaluations, runs_as_command
 
 _DEFAULT_SEED = 1234
@@ -97,9 +96,11 @@ class MusterLM(LM):  # type: ignore[misc]
         self._source = ModelSource({"pretrained": pretrained} | arguments, hub_token)
         may_think = self._chat_template_args.get("enable_thinking") is not False
         self._builder = items.ItemBuilder({}, self._source.shorten, self._think_end_token, may_think)
+        self._template = PluginTemplate(self._source, self._chat_template_args, self._think_end_token)
+        self._template_notes: list[str] = []  # Of the current evaluation.
         self._jobs: list[Job] = []
         self._reported_jobs = 0
-        self._omits_template = False
+        self._applies_template = self._omits_template = False  # Both are false until lm-eval shows which holds.
         self._record = CacheRecord({}, self._source.identity)
         observe_evaluations(MusterLM)
 
@@ -129,23 +130,22 @@ class MusterLM(LM):  # type: ignore[misc]
         return results
 
     def generate_until(self, requests: list[Instance], disable_tqdm: bool = False) -> list[str]:
+        builder = self._builder
+        if requests and self._applies_template:
+            builder = dataclasses.replace(builder, turn_end=self._template.turn_end)
+            self._template_notes += self._template.generation_notes(requests[0].args[0])
         # The model's max_new_tokens replaces only lm-eval's default limit, and that is a setting of the whole job.
         limited = [sets_token_limit(request.args[1]) for request in requests]
         parts = {}
         for has_limit in dict.fromkeys(limited):
             own = [request for request, flag in zip(requests, limited, strict=True) if flag == has_limit]
-            parts[has_limit] = (own, *self._builder.generation(own, self._seed))
+            parts[has_limit] = (own, *builder.generation(own, self._seed))
         texts = {has_limit: iter(self._generate(*part, has_limit)) for has_limit, part in parts.items()}
         return [next(texts[has_limit]) for has_limit in limited]
 
     def apply_chat_template(self, chat_history: list[dict[str, str]], add_generation_prompt: bool = True) -> str:
-        if not self.tokenizer.chat_template and "chat_template" not in self._chat_template_args:
-            raise MusterError(f"{self._source.name} has no chat template; remove --apply_chat_template")
-        try:
-            arguments, note = self._chat_template_args, self._client.show_note
-            return render_prompt(self.tokenizer, chat_history, add_generation_prompt, arguments, note)
-        except jinja2.TemplateError as error:
-            raise MusterError(f"the chat template of {self._source.name} failed: {error}") from error
+        self._applies_template = True
+        return self._template(chat_history, add_generation_prompt)
 
     def chat_template(self, chat_template: bool | str = False) -> str | None:
         template: str | None = TemplateLM.chat_template(self, chat_template)  # It uses only `tokenizer`.
@@ -185,6 +185,11 @@ class MusterLM(LM):  # type: ignore[misc]
     def begin(self, evaluation: Evaluation) -> None:
         self._builder = dataclasses.replace(self._builder, tasks=evaluation.tasks)
         self._omits_template = not evaluation.arguments.get("apply_chat_template")
+        self._applies_template = not self._omits_template
+        self._template_notes = []
+        if self._omits_template and self._chat_template_args:
+            name = next(iter(self._chat_template_args))
+            self._template_notes.append(f"{name} does not change the prompts without --apply_chat_template")
 
     def report(self, evaluation: Evaluation, results: Results) -> None:
         """Attaches lm-eval's metrics to the jobs since the last report. A failure is only a warning."""
@@ -197,6 +202,9 @@ class MusterLM(LM):  # type: ignore[misc]
         for job in jobs:
             try:
                 if report := job_report(evaluation, results, job.documents, self._seed):
+                    for task in report["tasks"]:
+                        if notes := dict.fromkeys(filter(None, [task.get("note"), *self._template_notes])):
+                            task["note"] = "; ".join(notes)
                     self._client.report(job, report | {"settings": settings})
             except Exception as error:
                 self._client.show_note(f"warning: the metrics were not attached to job {job.id}: {error}")
@@ -229,12 +237,15 @@ class MusterLM(LM):  # type: ignore[misc]
 
     def _ask(self, kind: str, all_items: list[Item], *more_flags: str) -> Iterator[Response]:
         """Yields the responses to all requests in order, one job after the other."""
+        self._template_notes += self._template.take_notes()
+        for note in self._template_notes:  # Before the job, which may take hours.
+            self._client.show_note(f"note: {note}")
         for part in items.split_into_jobs(all_items):
             flags = ["--model_args", json.dumps(self._source.pool_arguments(), default=str), *self._job_flags]
             job = self._client.ask(part, [*flags, *more_flags], f"Running {kind} requests on the pool")
             self._source.keep_commit(job.summary["model"]["commit"])
             self._jobs.append(job)
-            notes = _notes_of(job)
+            notes = _notes_of(job) + self._template_notes
             if self._omits_template and job.summary.get("has_chat_template") and kind != "loglikelihood_rolling":
                 notes.append(_UNUSED_TEMPLATE)
             self._record.add_job(job.summary["model"], notes)

@@ -73,6 +73,20 @@ class ModelSource:
         config = self._load(AutoConfig, self.name, self._pinned_revision(), self._pick("gguf_file"))
         return int(resolve_max_length(config, self.tokenizer))
 
+    def text_of(self, file: str, part: str = "pretrained") -> str:
+        """A file of the model or of its `peft`. Empty if it is absent or cannot be read."""
+        from transformers.utils import cached_file
+
+        if part == "pretrained":
+            name, revision, options = self.name, self._pinned_revision(), self._pick("subfolder")
+        else:
+            (name, revision), options = _split(self._arguments[part], self.revision), {}
+        try:
+            path = cached_file(name, file, revision=revision, token=self._token, **options)
+            return Path(path).read_text(encoding="utf-8") if path else ""
+        except (OSError, ValueError):
+            return ""
+
     def shorten(self, context: str, max_bytes: int) -> str | None:
         """The end of `context`, if it has all the tokens that the model would see of the whole. Else None."""
         end = context.encode(errors="replace")[-max_bytes:].decode(errors="ignore")

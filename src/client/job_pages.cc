@@ -4,6 +4,7 @@
 
 #include "client/outage.h"
 #include "eval/generation_settings.h"
+#include "eval/thinking.h"
 #include "wire/pages/page_upload.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
@@ -79,7 +80,10 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
   const std::string& manifest = wire::manifest_of(row);
   if (manifest.empty()) return fail(Code::kNotFound, "job " + row.job() + " has no pages");
   MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, page_reader(pool, row), only));
-  for (eval::TaskData& task : tasks) wire::record_token_limit(row.model(), task.config);
+  for (eval::TaskData& task : tasks) {
+    wire::record_token_limit(row.model(), task.config);
+    eval::apply_unawaited_think_end(row.request().think_end_token(), task.items);
+  }
   return tasks;
 }
 

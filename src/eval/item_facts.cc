@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "eval/thinking.h"
+
 namespace muster::eval {
 namespace {
 
@@ -17,11 +19,8 @@ uint64_t prefix_hash_of(std::string_view context) {
   return hash;
 }
 
-// The markers of Magistral and gpt-oss are special tokens, which a generated text omits.
-const char* thinking_end_after(const std::string& prompt) {
-  if (prompt.ends_with("<think>\n")) return "</think>";
-  if (prompt.find("[THINK]") != std::string::npos) return "[/THINK]";
-  return prompt.ends_with("<|start|>assistant") ? "<|channel|>final<|message|>" : nullptr;
+const char* end_of_format(const ThinkingFormat* format) {
+  return format == nullptr ? nullptr : format->end;
 }
 
 void measure_generation(const Request& request, ItemFacts& facts) {
@@ -33,7 +32,7 @@ void measure_generation(const Request& request, ItemFacts& facts) {
   facts.settings_bytes += kScalarBytes + asked.think_end.size() + entries * kListEntryBytes;
   facts.max_tokens = std::max(facts.max_tokens, asked.max_tokens);
   facts.thinks = asked.thinks();
-  facts.likely_thinking_end = thinking_end_after(request.context);
+  facts.likely_thinking_end = end_of_format(thinking_in_prompt(request.context, "").format);
 }
 
 }  // namespace
@@ -43,7 +42,10 @@ ItemFacts measure_item(const Item& item) {
   ItemFacts facts{.doc_id = item.doc_id, .requests = static_cast<uint32_t>(item.requests.size())};
   const std::string* context = nullptr;
   for (const Request& request : item.requests) {
-    if (context == nullptr) facts.prefix_hash = prefix_hash_of(request.context);
+    if (context == nullptr) {
+      facts.prefix_hash = prefix_hash_of(request.context);
+      facts.likely_thinking_end = end_of_format(format_before_answer(request.context));
+    }
     if (context == nullptr || *context != request.context) {
       facts.text_bytes += request.context.size();
     }

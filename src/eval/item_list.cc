@@ -1,6 +1,7 @@
 #include "eval/item_list.h"
 
 #include "base/check.h"
+#include "eval/thinking.h"
 
 namespace muster::eval {
 namespace {
@@ -12,6 +13,12 @@ Item reduced_to(Detail detail, Item item) {
   if (detail == Detail::kRequests) return item;
   for (Request& request : item.requests) request.context.clear();
   return item;
+}
+
+bool lacks_prompt_thinking(const Item& item) {
+  if (item.requests.empty()) return false;
+  const Generation& generation = item.requests.front().generation;
+  return separates_thinking(generation) && !generation.prompt_thinking;
 }
 
 bool are_samples(const Item& a, const Item& b) {
@@ -41,7 +48,18 @@ size_t ItemList::size() const {
 Item ItemList::read(size_t index, Detail detail) const {
   MUSTER_CHECK(index < size());
   const size_t stored = index / samples_;
-  Item item = source_ ? source_->read(stored, detail) : reduced_to(detail, (*held_)[stored]);
+  const auto read_stored = [&](Detail wanted) {
+    return source_ ? source_->read(stored, wanted) : reduced_to(wanted, (*held_)[stored]);
+  };
+  Item item = read_stored(detail);
+  if (lacks_prompt_thinking(item)) {
+    Request& request = item.requests.front();
+    const std::string prompt = detail == Detail::kScoring
+                                   ? read_stored(Detail::kRequests).requests.front().context
+                                   : request.context;
+    const std::string marker = request.generation.unawaited_think_end;
+    prepare_to_split(prompt, marker, request.generation);
+  }
   if (samples_ > 1) {
     uint32_t& number = item.requests.front().generation.repeat;
     number = sample_number(number, static_cast<uint32_t>(index % samples_));

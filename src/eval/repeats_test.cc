@@ -62,7 +62,7 @@ TEST(Samples, DifferFromEachOtherAndDoNotDependOnTheirNumber) {
 TEST(AnswerText, FollowsTheThinkingAndIsEmptyWithoutItsEnd) {
   const Generation generation{.until = {"\n\n"}, .think_end = "</t>"};
   EXPECT_EQ(answer_text(generation, {.text = "3\n\n</t>\n\n4\n\n5", .answer_offset = 7}), "4");
-  EXPECT_EQ(answer_text(generation, {.text = "3"}), "");
+  EXPECT_EQ(answer_text(generation, {.text = "<t>3"}), "");
   EXPECT_EQ(answer_text(generation, {.text = "3", .answer_offset = 99}), "");
 }
 

@@ -14,7 +14,8 @@ def result_of(request: Any) -> Any:
     text = formula_engine.generated(key)
     if not request.get("think_end"):
         return result | {"text": text}
-    thinking = "Könnte be\n#### 18\n\nQuestion: or not?"  # It has an answer and stop strings, which must not count.
+    # It has an answer and stop strings, which must not count.
+    thinking = "<think>Könnte be\n#### 18\n\nQuestion: or not?"
     if formula_engine.checksum(key) % 5 == 0:
         return result | {"text": thinking, "ending": "limit"}
     thinking += request["think_end"]

@@ -8,6 +8,7 @@ from typing import Any
 
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
+from lm_eval_muster.template_tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
 from muster.tasks.errors import Code, TaskError, python_command
@@ -29,7 +30,11 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
     with items_file.open("wb") as output:
         for name, task in tasks:
             with selection.failures_of(name):
-                output.writelines(item.line for item in _items(task, request.sampling_seed))
+                turn_end = None
+                if template and any(one.request_type == "generate_until" for one in task.instances):
+                    turn_end = template.turn_end
+                    selection.notes[name] += template.generation_notes()
+                output.writelines(item.line for item in _items(task, request.sampling_seed, turn_end))
                 if "punkt_tab" in selection.code[name].words:
                     _check_sentence_data(name, task)
                 descriptions.append(_describe(name, task, selection))
@@ -48,9 +53,9 @@ def _describe(name: str, task: Any, selection: Selection) -> dict[str, Any]:
     return describe_task(task) | {"gated": gated, "note": "; ".join(notes), "config": _config(task)}
 
 
-def _items(task: Any, seed: int) -> Iterator[items.Item]:
+def _items(task: Any, seed: int, turn_end: TurnEnd | None) -> Iterator[items.Item]:
     """In the order of the task's instances."""
-    builder = items.ItemBuilder({task.config.task: task}, shorten=lambda *_: None)
+    builder = items.ItemBuilder({task.config.task: task}, shorten=lambda *_: None, turn_end=turn_end)
     # Equal sampled requests are numbered across documents. Otherwise only one document's lines are in memory.
     samples = any(map(is_sampled, task.instances))
     for (kind, _), run in itertools.groupby(task.instances, key=lambda one: (one.request_type, samples or one.doc_id)):

@@ -38,7 +38,12 @@ class Request:
     prompt_arguments: dict[str, Any] = field(default_factory=dict)  # Those of PROMPT_ARGUMENTS that are set.
     template_args: dict[str, Any] = field(default_factory=dict)
     tokenizer: TokenizerSource = TokenizerSource()
+    model: TokenizerSource = TokenizerSource()  # Without a name, it cannot be read or has no settings files.
+    adapter: TokenizerSource = TokenizerSource()  # The same.
+    has_adapter: bool = False
+    think_end_token: str = ""
     data_dir: str = ""
+    published_rows: dict[str, int] = field(default_factory=dict)
     bundle: str = ""
     include_path: str = ""
     confirm_run_unsafe_code: bool = False
@@ -46,6 +51,7 @@ class Request:
     sample_lines: bool = False
     memory_bytes: int = 0
     conversations: list[list[dict[str, str]]] = field(default_factory=list)
+    parts: list[dict[str, Any]] = field(default_factory=list)
 
 
 _Record = TypeVar("_Record", Request, TokenizerSource)

@@ -10,7 +10,7 @@ from typing import Any
 import lm_eval
 
 from muster.tasks.request import Request
-from muster.tasks.template import ChatTemplate
+from muster.tasks.template import ChatTemplate, render_conversations
 
 Reply = dict[str, Any]
 
@@ -50,9 +50,7 @@ def _score(request: Request, folder: Path, scratch: Path) -> Reply:
 
 
 def _render(request: Request, folder: Path, scratch: Path) -> Reply:
-    template = ChatTemplate(request)
-    prompts = [template(messages, messages[-1]["role"] != "assistant") for messages in request.conversations]
-    return {"version": lm_eval.__version__, "prompts": prompts, "note": "; ".join(template.take_notes())}
+    return {"version": lm_eval.__version__, **render_conversations(request)}
 
 
 STEPS: dict[str, Callable[[Request, Path, Path], Reply]] = {

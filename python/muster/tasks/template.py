@@ -1,12 +1,17 @@
 """Renders a model's chat template with transformers, which uses Jinja's sandbox, within limits on time and memory."""
 
+import contextlib
 import functools
+import itertools
 import re
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from jinja2.exceptions import SecurityError
 
 from lm_eval_muster.chat import Messages, render_prompt
+from lm_eval_muster.template_notes import TemplateNotes, notes_on_adapter, notes_on_marker
+from lm_eval_muster.template_tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress
@@ -28,20 +33,74 @@ class ChatTemplate:
     def __init__(self, request: Request) -> None:
         source, arguments = request.tokenizer, request.template_args
         self._subject = f"the chat template of {source.name}"
-        self._notes: set[str] = set()
+        self._request = request
         if reserved := sorted(_RESERVED_ARGUMENTS & arguments.keys()):
             raise TaskError(Code.INVALID, f"chat_template_args cannot set {reserved[0]}; remove it")
         if request.stock_only and "chat_template" in arguments:
             raise TaskError(Code.UNSUPPORTED, "a coordinator renders only the model's own template", needs_client=True)
-        text, tokens = self._read(request)
+        text, tokens, self._look_up = self._read(request)
         if not text and request.template_name:
             raise TaskError(Code.INVALID, f"{source.name} has no chat template named '{request.template_name}'")
         if not text:
-            raise TaskError(Code.INVALID, f"{source.name} has no chat template; remove --apply_chat_template")
+            remedy = "remove --apply_chat_template"
+            if self._adapter_template:
+                remedy = "to use the adapter's, also name the adapter as tokenizer= in --model_args"
+            raise TaskError(Code.INVALID, f"{source.name} has no chat template; {remedy}")
         self.text = text
-        self._arguments = {name: token for name, token in tokens.items() if token} | arguments | {"chat_template": text}
+        self._tokens = {name: token for name, token in tokens.items() if token}
+        self._notes = TemplateNotes(text, arguments, self._render)
+        self._last_prompt = ""
 
     def __call__(self, messages: Messages, add_generation_prompt: bool = True) -> str:
+        self._last_prompt = self._render(messages, add_generation_prompt, self._request.template_args, self._notes.add)
+        self._notes.see(messages, add_generation_prompt, self._last_prompt)
+        return self._last_prompt
+
+    def take_notes(self) -> list[str]:
+        """The notes on the prompts since the last call."""
+        request = self._request
+        # A user who names a tokenizer has chosen its template, and it cannot be the unreadable adapter's.
+        is_chosen = "chat_template" in request.template_args or (
+            self._adapter_template is None and request.tokenizer.name != request.model.name
+        )
+        return self._notes.take() + ([] if is_chosen else notes_on_adapter(self.text, self._adapter_template))
+
+    def generation_notes(self) -> list[str]:
+        """Further notes for a task that generates text."""
+        on_marker = notes_on_marker(self._request.think_end_token, self._last_prompt, self._look_up)
+        return on_marker + ([self.turn_end.note] if self.turn_end else [])
+
+    @functools.cached_property
+    def turn_end(self) -> TurnEnd | None:
+        """It may download the tokenizer's vocabulary."""
+        request = self._request
+
+        def model_end_tokens() -> set[int]:
+            return TokenizerFiles(request.model, request.stock_only).end_tokens() if request.model.name else set()
+
+        def render(messages: Messages) -> str:
+            return self._render(messages, None, request.template_args, lambda _: None)
+
+        return find_turn_end(render, self._tokens.get("eos_token"), self._look_up, model_end_tokens)
+
+    @functools.cached_property
+    def _adapter_template(self) -> str | None:
+        """Empty if there is no adapter, or it has no template. None if its files cannot be read."""
+        request = self._request
+        if not request.has_adapter:
+            return ""
+        with contextlib.suppress(TaskError):
+            return TokenizerFiles(request.adapter, request.stock_only).template(request.template_name or "default")
+        return None
+
+    def _render(
+        self,
+        messages: Messages,
+        add_generation_prompt: bool | None,
+        given: Mapping[str, Any],
+        note: Callable[[str], None],
+    ) -> str:
+        arguments = {**self._tokens, **given, "chat_template": self.text}
         renderer, quote = _renderer(), ""
         length = len(str(messages))
         units = 1 + length // _LENGTH_UNIT
@@ -49,7 +108,7 @@ class ChatTemplate:
         progress.report()
         try:
             with process.memory_limit(process.allocated_bytes() + memory_bytes), process.cpu_limit(cpu_seconds):
-                prompt = render_prompt(renderer, messages, add_generation_prompt, self._arguments, self._notes.add)
+                prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note)
         except process.OutOfTime:
             problem = f"did not finish within {cpu_seconds:g} s"
         except MemoryError:
@@ -64,15 +123,8 @@ class ChatTemplate:
             problem = f"adds more than {_MAX_ADDED_CHARACTERS} characters to a prompt"
         raise TaskError(Code.INVALID, f"{self._subject} {problem}", quote=quote)
 
-    def take_notes(self) -> list[str]:
-        """The notes on the prompts since the last call."""
-        notes, self._notes = sorted(self._notes), set()
-        if "strftime_now" in self.text:
-            notes.append("the chat template reads the date, so its prompts can change from day to day")
-        return notes
-
-    def _read(self, request: Request) -> tuple[str, dict[str, Any]]:
-        """The template and the special tokens."""
+    def _read(self, request: Request) -> tuple[str, dict[str, Any], TokenLookup]:
+        """The template, the special tokens, and a way to find others."""
         name, text = request.template_name or "default", str(request.template_args.get("chat_template") or "")
         if not request.tokenizer.gguf_file:
             files = TokenizerFiles(request.tokenizer, hub_only=request.stock_only)
@@ -84,15 +136,29 @@ class ChatTemplate:
             if not tokens.get("pad_token"):  # lm-eval then chooses one.
                 tokens.pop("pad_token", None)
             if tokens.keys() >= set(_STANDARD_TOKEN.findall(text)):  # Others are defaults of the tokenizer's class.
-                return text, tokens
+                return text, tokens, files.added_token
         if request.stock_only:
             message = f"{self._subject} needs the whole tokenizer, which a coordinator does not load"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
         tokenizer = _load_tokenizer(request.tokenizer)
         own = tokenizer.chat_template
-        return text or (own if isinstance(own, dict) else {"default": own}).get(
-            name
-        ) or "", tokenizer.special_tokens_map
+        text = text or (own if isinstance(own, dict) else {"default": own}).get(name) or ""
+        return text, tokenizer.special_tokens_map, lookup_in(tokenizer)
+
+
+def render_conversations(request: Request) -> dict[str, Any]:
+    """The reply of the step `render`."""
+    template, conversations = ChatTemplate(request), iter(request.conversations)
+    prompts: list[str] = []
+    notes = []
+    for part in request.parts or [{"conversations": len(request.conversations)}]:
+        own = itertools.islice(conversations, part["conversations"])
+        prompts += [template(messages, messages[-1]["role"] != "assistant") for messages in own]
+        notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
+    reply: dict[str, Any] = {"prompts": prompts, "parts": [{"notes": own} for own in notes]}
+    if any(part.get("generates") for part in request.parts) and (end := template.turn_end):
+        reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
+    return reply | {"note": "; ".join(dict.fromkeys(itertools.chain(*notes)))}
 
 
 @functools.cache

@@ -4,17 +4,20 @@ AutoTokenizer would pass the model's settings to a class of the model's choice, 
 """
 
 import contextlib
+import functools
 import json
 import os
 import re
 from pathlib import Path
 from typing import Any
 
+from lm_eval_muster.template_tokens import Token, end_tokens_in
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import http_status, is_refusal
 from muster.tasks.request import TokenizerSource
 
 _MAX_FILE_BYTES = 32 << 20
+_TOKEN_ID_LIMIT = 1 << 21  # As in src/eval/generation_settings.h.
 _RELATIVE_PATH = re.compile(r"\w[\w.+=-]*(/\w[\w.+=-]*)*")
 
 
@@ -65,6 +68,32 @@ class TokenizerFiles:
                 named |= {name: value for name, value in settings[key].items() if name.endswith("_token")}
         texts = {name: value.get("content") if isinstance(value, dict) else value for name, value in named.items()}
         return {name: text for name, text in texts.items() if isinstance(text, str | None)}
+
+    def added_token(self, text: str) -> Token | None:
+        """None if the tokenizer has no such added token, or its files do not tell."""
+        listed = self._settings.get("added_tokens_decoder")
+        entries = listed.items() if isinstance(listed, dict) else ()
+        own = [entry | {"id": key} for key, entry in entries if isinstance(entry, dict)]
+        return _find_token(text, own) or _find_token(text, self._added_tokens)
+
+    def end_tokens(self) -> set[int]:
+        """The ids at which the model's settings end a text."""
+        return end_tokens_in(self._optional("generation_config.json"), lambda: self._optional("config.json"))
+
+    @functools.cached_property
+    def _added_tokens(self) -> list[Any]:
+        """transformers 5 lists them only in this file, which is large."""
+        entries = self._optional("tokenizer.json").get("added_tokens")
+        return entries if isinstance(entries, list) else []
+
+    def _optional(self, file: str) -> dict[str, Any]:
+        """A file that is damaged or too large counts as absent. An unreachable Hub must not change the requests."""
+        try:
+            return self._object(file)
+        except TaskError as error:
+            if error.code != Code.INVALID:
+                raise
+            return {}
 
     def _object(self, file: str) -> dict[str, Any]:
         try:
@@ -118,3 +147,12 @@ class TokenizerFiles:
                 raise TaskError(Code.NOT_FOUND, message, needs_client=True) from error
             message = f"cannot read the chat template of {name}: the Hugging Face Hub does not answer"
             raise TaskError(Code.TRY_LATER, message, needs_client=True) from error
+
+
+def _find_token(text: str, entries: list[Any]) -> Token | None:
+    for entry in entries:
+        if isinstance(entry, dict) and entry.get("content") == text:
+            digits = str(entry.get("id"))
+            is_valid = re.fullmatch("[0-9]{1,9}", digits) and int(digits) < _TOKEN_ID_LIMIT
+            return Token(int(digits), entry.get("special") is True) if is_valid else None
+    return None

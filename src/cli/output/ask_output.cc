@@ -5,6 +5,7 @@
 
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/item_requests.h"
+#include "wire/results/notes.h"
 
 namespace muster::cli {
 namespace {
@@ -31,15 +32,14 @@ Json asked_response_json(eval::Kind kind, const pb::Response& response) {
   return json;
 }
 
-// The engine marks the end of the thinking only if the request awaits it. In other texts, `marker`
-// does. As in lm-eval, a text that lacks it is still trimmed.
-std::string final_answer(eval::Generation generation, eval::Response response,
+// `marker` applies if the request has none. As in lm-eval, it also trims a text without thinking.
+std::string final_answer(eval::Request request, eval::Response response,
                          const std::string& marker) {
-  if (!generation.thinks() && !marker.empty()) {
-    const size_t at = response.text.rfind(marker);
+  eval::Generation& generation = request.generation;
+  eval::prepare_to_split(request.context, marker, generation);
+  if (!marker.empty() && eval::split_thinking(generation, response).thinking.empty()) {
     generation.think_end = marker;
-    response.answer_offset =
-        static_cast<uint32_t>(at == std::string::npos ? 0 : at + marker.size());
+    response.answer_offset = 0;
   }
   return eval::answer_text(generation, response);
 }
@@ -67,8 +67,8 @@ Json answer_event(size_t position, const std::string& task, const eval::Item& it
     responses.push_back(asked_response_json(item.requests.front().kind, response));
   }
   if (const eval::Request& request = item.requests.front(); request.kind == eval::Kind::kGenerate) {
-    responses.front()["answer"] = final_answer(
-        request.generation, wire::to_responses(result.responses()).front(), strip_thinking);
+    responses.front()["answer"] =
+        final_answer(request, wire::to_responses(result.responses()).front(), strip_thinking);
   }
   return Json{{"type", "answer"},
               {"index", position},
@@ -87,7 +87,7 @@ Json done_event(const pb::JobRow& row) {
                      {"votes", task.least_votes()},
                      {"reused", task.reused()},
                      {"tolerance", task.tolerance()},
-                     {"note", task.note()}});
+                     {"note", wire::join_notes(wire::notes_of(task))}});
   }
   const pb::ModelPin& model = row.model();
   return {{"type", "done"},

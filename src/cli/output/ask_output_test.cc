@@ -20,6 +20,7 @@ TEST(AskOutput, AGeneratedTextComesWithItsFinalAnswer) {
   const std::vector<Case> cases = {
       {" a| b. c", "", {}, "", " a| b"}, {"é. a| b. c", "|", 6, "", "b"},
       {"unfinished", "|", {}, "|", ""},  {"a| b| c. d", "", {}, "|", "c"},
+      {"<t>3", "", {}, "</t>", ""},      {" 42. a", "</t>", {}, "", "42"},
       {" 42", "", {}, "|", "42"},        {"a|\u3000\u00a0é ", "|", 2, "", "é "},
   };
   for (const Case& one : cases) {

@@ -262,20 +262,8 @@ std::string cut_at_stops(std::string text, const std::vector<std::string>& until
   return text;
 }
 
-ThinkingAndAnswer split_thinking(bool thinks, const Response& response) {
-  const std::string& text = response.text;
-  if (!thinks) return {"", text};
-  const size_t end = response.answer_offset ? *response.answer_offset : text.size();
-  const std::string core = strip(std::string_view(text).substr(std::min(end, text.size())));
-  return {text.substr(0, end), core.empty() ? "" : text.substr(text.find(core, end))};
-}
-
 std::string answer_text(const Generation& generation, const Response& response) {
-  return cut_at_stops(split_thinking(generation.thinks(), response).answer, generation.until);
-}
-
-bool has_unfinished_thinking(const Generation& generation, const Response& response) {
-  return generation.thinks() && !response.answer_offset;
+  return cut_at_stops(split_thinking(generation, response).answer, generation.until);
 }
 
 std::string filtered(const Filter& filter, const std::string& text) {

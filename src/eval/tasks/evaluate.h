@@ -6,6 +6,7 @@
 
 #include "base/result.h"
 #include "eval/task_data.h"
+#include "eval/thinking.h"
 #include "eval/verdict.h"
 
 namespace muster::eval {
@@ -16,19 +17,9 @@ Status check_item(const Scoring& scoring, const Item& item);
 // The generated text up to the first stop string, as lm-eval cuts it.
 std::string cut_at_stops(std::string text, const std::vector<std::string>& until);
 
-// A generated text in two parts. `thinking` includes its end marker, and is the whole text if that
-// never came. `answer` omits the white space after the marker, and includes any stop string.
-struct ThinkingAndAnswer {
-  std::string thinking, answer;
-};
-ThinkingAndAnswer split_thinking(bool thinks, const Response& response);
-
 // The part of a generated text that is scored: what follows the thinking, up to the first stop
-// string. It is empty if the thinking never ended.
+// string. It is empty if the thinking began and never ended.
 std::string answer_text(const Generation& generation, const Response& response);
-
-// Whether the text has no answer because its thinking began and never ended.
-bool has_unfinished_thinking(const Generation& generation, const Response& response);
 
 // What the filter takes from text that was cut at the stop strings; "[invalid]" without a match.
 std::string filtered(const Filter& filter, const std::string& text);

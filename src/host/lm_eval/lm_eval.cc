@@ -27,10 +27,19 @@ std::vector<std::string> strings_in_reply(const Json& reply, const char* key) {
   return names;
 }
 
+// Keeps the task's other notes, and its manifest entry within 4,096 bytes.
+void append_task_note(const std::string& text, eval::TaskData& task) {
+  constexpr size_t kMaxNotesBytes = 4000;
+  const std::string note = printable(text, kMaxNotesBytes);
+  if (task.note.find(note) != std::string::npos || task.note.size() + note.size() > kMaxNotesBytes)
+    return;
+  task.note.append(task.note.empty() ? "" : "; ").append(note);
+}
+
 void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskData& task) {
   task.alias = printable(get_string(json, "alias").value_or(""), 60);
   task.version = printable(get_string(json, "version").value_or(""), 60);
-  task.note = printable(get_string(json, "note").value_or(""));
+  append_task_note(get_string(json, "note").value_or(""), task);
   task.num_fewshot = static_cast<int32_t>(get_int(json, "num_fewshot").value_or(0));
   task.documents = get_int(json, "documents").value_or(task.documents);
   task.gated = get_or_null(json, "gated") == true;
@@ -39,8 +48,7 @@ void describe_built_task(const Json& json, const Json& gen_kwargs, eval::TaskDat
                               .value_or(eval::Output::kUnscored);
   const bool is_greedy = !task.items.front().requests.front().generation.do_sample.value_or(true);
   if (is_greedy && get_or_null(gen_kwargs, "temperature") > 0) {
-    task.note.append(task.note.empty() ? "" : "; ")
-        .append("temperature has no effect without do_sample=True, as in lm-eval");
+    append_task_note("temperature has no effect without do_sample=True, as in lm-eval", task);
   }
 }
 
@@ -53,35 +61,71 @@ Result<std::vector<eval::TaskData>> read_built_items(const Path& file) {
               "the pool cannot take lm-eval's requests: " + asked.error().message);
 }
 
+// An item of a file that has a conversation.
+struct UnrenderedItem {
+  eval::TaskData* task;
+  eval::Item* item;
+};
+
+// `reply` may name the template's end of turn, as a token or as a stop string.
+void add_end_of_turn(const Json& reply, eval::Generation& generation) {
+  if (const auto id = get_int(reply, "end_token"))
+    generation.end_tokens = {static_cast<uint32_t>(*id)};
+  const std::string stop = get_string(reply, "stop_string").value_or("");
+  if (!stop.empty() && std::ranges::count(generation.until, stop) == 0)
+    generation.until.push_back(stop);
+}
+
 // As in lm-eval, no space separates a template's prompt from a choice.
-void set_rendered_prompt(const std::string& prompt, eval::Item& item) {
+void set_rendered_prompt(const std::string& prompt, const Json& reply, eval::Item& item) {
   item.examples_bytes = 0;
   for (eval::Request& request : item.requests) {
     request.context = prompt;
     request.continuation.erase(0, 1);
+    if (request.kind == eval::Kind::kGenerate) add_end_of_turn(reply, request.generation);
   }
 }
 
-// Renders the first of the items, and returns how many. Batches bound the memory of both processes.
-Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
-                            std::span<eval::Item* const> items, std::string& note) {
-  size_t count = 0;
-  for (size_t bytes = 0, messages = 0;
-       count < items.size() && bytes < kRenderBatchBytes && messages < kRenderBatchMessages;
-       ++count) {
-    const Json& conversation = items[count]->messages;
-    request["conversations"].push_back(conversation);
-    bytes += to_cbor(conversation).size();
-    messages += conversation.size();
+// Puts the first of the items into a request. Returns the task of each of its `parts`. Batches
+// bound the memory of both processes.
+std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem> items,
+                                                 Json& request) {
+  std::vector<eval::TaskData*> tasks;
+  size_t bytes = 0, messages = 0, in_part = 0;
+  for (const auto& [task, item] : items) {
+    if (bytes >= kRenderBatchBytes || messages >= kRenderBatchMessages) break;
+    if (tasks.empty() || tasks.back() != task) {
+      tasks.push_back(task);
+      request["parts"].push_back({{"generates", task->scoring.output == eval::Output::kGenerate}});
+      in_part = 0;
+    }
+    request["parts"].back()["conversations"] = ++in_part;
+    request["conversations"].push_back(item->messages);
+    bytes += to_cbor(item->messages).size();
+    messages += item->messages.size();
   }
+  return tasks;
+}
+
+// Renders the first of the items, and returns how many.
+Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
+                            std::span<const UnrenderedItem> items) {
+  const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
+  const size_t count = request["conversations"].size();
   MUSTER_TRY(const auto process, TaskProcess::prepare());
   MUSTER_TRY(const Json reply, process.run(settings, "render", request));
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
-  for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], *items[i]);
-  // Notes differ only in whether they also report a dropped system message.
-  const std::string own = get_string(reply, "note").value_or("");
-  if (own.size() > note.size()) note = own;
+  for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
+  const Json& parts = get_or_null(reply, "parts");
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    if (!parts.is_array() || i >= parts.size()) {  // The Python package is older.
+      append_task_note(get_string(reply, "note").value_or(""), *tasks[i]);
+      continue;
+    }
+    for (const std::string& note : strings_in_reply(parts[i], "notes"))
+      append_task_note(note, *tasks[i]);
+  }
   return count;
 }
 
@@ -160,23 +204,20 @@ Status check_lm_eval_version(const pb::JobRow& job, const std::string& installed
 Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job,
                            std::vector<eval::TaskData>& tasks) {
   MUSTER_TRY(const Json request, step_request(settings, job));
-  std::vector<eval::Item*> items;
+  std::vector<UnrenderedItem> items;
   for (eval::TaskData& task : tasks) {
     Hasher conversations;
     for (eval::Item& item : task.items.edit()) {
       if (item.messages.is_null()) continue;
       conversations.add_field(eval::document_hash(item.messages).view());
-      items.push_back(&item);
+      items.push_back({&task, &item});
     }
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
-  if (items.empty()) return {};
-  std::string note;
-  for (std::span<eval::Item* const> rest(items); !rest.empty();) {
-    MUSTER_TRY(const size_t count, render_batch(settings, request, rest, note));
+  for (std::span<const UnrenderedItem> rest(items); !rest.empty();) {
+    MUSTER_TRY(const size_t count, render_batch(settings, request, rest));
     rest = rest.subspan(count);
   }
-  for (eval::TaskData& task : tasks) task.note = printable(note);
   return {};
 }
 

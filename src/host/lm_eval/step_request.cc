@@ -39,6 +39,19 @@ Json tokenizer_of_job(const pb::ModelPin& model, bool stock_only) {
   return json;
 }
 
+// Where the child finds the model's own end tokens, and an adapter's chat template.
+void add_model_sources(const pb::ModelPin& model, bool stock_only, Json& request) {
+  const pb::ModelOptions& options = model.options();
+  if (options.has_adapter()) {
+    request["has_adapter"] = true;
+    request["adapter"] = tokenizer_source(options.adapter(), stock_only);
+  }
+  Json source = tokenizer_source(model, stock_only);
+  if (source.is_null() || !options.gguf_file().empty()) return;
+  if (!options.subfolder().empty()) source["subfolder"] = options.subfolder();
+  request["model"] = std::move(source);
+}
+
 Json settings_request(const LmEvalSettings& settings) {
   Json json{{"stock_only", settings.stock_only},
             {"sample_lines", true},
@@ -77,6 +90,7 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
     return fail(Code::kUnsupported, "a coordinator does not read a directory's chat template",
                 Cause::kNeedsClient);
   }
+  if (chat.apply_chat_template()) add_model_sources(job.model(), settings.stock_only, json);
   return json;
 }
 

@@ -60,6 +60,14 @@ int64_t context_length_of(const Json& config) {
   return 0;
 }
 
+uint32_t vocabulary_size_of(const Json& config) {
+  for (const Json* part : {&get_or_null(config, "text_config"), &config}) {
+    if (const auto size = get_int(*part, "vocab_size"))
+      return static_cast<uint32_t>(std::clamp<int64_t>(*size, 0, UINT32_MAX));
+  }
+  return 0;
+}
+
 // Layers with a window or a recurrent state do not grow with the text, so they do not count.
 uint64_t cache_values_of(const Json& whole) {
   constexpr int64_t kMaxSize = 1 << 16;
@@ -164,11 +172,14 @@ Result<ModelSummary> summarize_gguf(const ModelReader& reader) {
     const auto count = parameters_in_gguf(start);
     if (!count) return fail(count.error().in(name));
     if (*count) {
-      return ModelSummary{
+      ModelSummary summary{
           .bytes = reader.sizes.at(name),
           .parameters = **count,
           .native_obstacle = "its weights are in GGUF format",
           .has_chat_template = start.find("tokenizer.chat_template") != std::string::npos};
+      summary.vocabulary_size =
+          static_cast<uint32_t>(std::min<uint64_t>(tokens_in_gguf(start), UINT32_MAX));
+      return summary;
     }
     if (start.size() < bytes) break;
   }
@@ -197,6 +208,9 @@ void ModelSummary::fill(const pb::ModelOptions& requested, pb::ModelPin& pin) co
   if (length > 0 && pin.generation().max_tokens() >= length)
     pin.mutable_generation()->clear_max_tokens();
   pin.set_cache_values_per_token(cache_values_per_token);
+  // With an adapter, another tokenizer resizes the embeddings.
+  if (!requested.has_adapter() || !requested.has_tokenizer())
+    pin.set_vocabulary_size(vocabulary_size);
   pin.set_text_tokens(static_cast<uint32_t>(std::clamp<int64_t>(length, 0, UINT32_MAX)));
 }
 
@@ -216,6 +230,7 @@ Result<ModelSummary> summarize_model(const ModelReader& reader, ReadHeaders head
                        .uses_yarn = eval::uses_yarn(config),
                        .context_length = context_length_of(config),
                        .cache_values_per_token = cache_values_of(config)};
+  summary.vocabulary_size = vocabulary_size_of(config);
   summary.has_chat_template = finds_chat_template(reader);
   uint64_t weight_bytes = 0;
   for (const std::string& name : weights) weight_bytes += reader.sizes.at(name);

@@ -215,6 +215,9 @@ TEST(ModelSummary, CountsTheTensorsOfAGgufFile) {
   const std::string chat =
       file.substr(0, 24) + text("tokenizer.chat_template") + number(8, 4) + text("x") + tensor;
   EXPECT_TRUE(summarize({{"m.gguf", chat}}, choice)->has_chat_template);
+  const std::string listed = file.substr(0, 24) + text("tokenizer.ggml.tokens") + number(9, 4) +
+                             number(8, 4) + number(2, 8) + text("a") + text("b") + tensor;
+  EXPECT_EQ(summarize({{"m.gguf", listed}}, choice)->vocabulary_size, 2U);
   EXPECT_EQ(summarize({{"m.gguf", file.substr(0, 99)}}, choice).error().code, Code::kDataLoss);
   EXPECT_EQ(summarize({{"m.gguf", "<html>"}}, choice).error().code, Code::kDataLoss);
 }

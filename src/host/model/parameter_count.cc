@@ -252,4 +252,17 @@ Result<std::optional<uint64_t>> parameters_in_gguf(std::string_view start) {
   return reader.is_short() ? std::optional<uint64_t>() : std::optional<uint64_t>(total);
 }
 
+uint64_t tokens_in_gguf(std::string_view start) {
+  GgufReader reader(start);
+  reader.take(4 + 4 + 8);  // The magic number, the version and the number of tensors.
+  for (uint64_t left = reader.number(8); left > 0 && !reader.is_short(); --left) {
+    if (reader.text() == "tokenizer.ggml.tokens") {
+      reader.take(4 + 4);  // The types of the array and of its elements.
+      return reader.number(8);
+    }
+    if (!reader.skip_value()) break;
+  }
+  return 0;
+}
+
 }  // namespace muster::host

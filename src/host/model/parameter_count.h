@@ -41,4 +41,7 @@ Result<uint64_t> parameters_in_safetensors(std::string_view start, uint64_t file
 // Format: https://github.com/ggml-org/ggml/blob/master/docs/gguf.md
 Result<std::optional<uint64_t>> parameters_in_gguf(std::string_view start);
 
+// The number of tokens that the header of a GGUF file lists; 0 if `start` does not show it.
+uint64_t tokens_in_gguf(std::string_view start);
+
 }  // namespace muster::host

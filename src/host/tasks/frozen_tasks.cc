@@ -15,6 +15,8 @@
 #include "eval/irt.h"
 #include "eval/tasks/task.h"
 #include "host/tasks/sampled_tasks.h"
+#include "wire/generation_limits.h"
+#include "wire/model/generation_needs.h"
 #include "wire/pages/item_requests.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -35,7 +37,12 @@ void complete_generation(const eval::Generation& model, eval::Generation& asked)
   // lm-eval passes its limit as max_length, and transformers prefers the model's max_new_tokens.
   if (model.max_tokens > 0) asked.max_tokens = model.max_tokens;
   if (asked.max_tokens == 0) asked.max_tokens = eval::kDefaultGeneratedTokens;
-  if (asked.end_tokens.empty()) asked.end_tokens = model.end_tokens;
+  for (const uint32_t token : std::exchange(asked.end_tokens, model.end_tokens)) {
+    if (std::ranges::count(asked.end_tokens, token) == 0) asked.end_tokens.push_back(token);
+  }
+  // The template's end of turn is the last, and must stay.
+  if (asked.end_tokens.size() > wire::kMaxEndTokens)
+    asked.end_tokens.erase(asked.end_tokens.begin(), asked.end_tokens.end() - wire::kMaxEndTokens);
   if (asked.suppressed_tokens.empty()) asked.suppressed_tokens = model.suppressed_tokens;
   const bool samples = asked.do_sample.value_or(asked.temperature.value_or(0) > 0);
   asked.do_sample = samples;
@@ -123,6 +130,7 @@ Status apply_generation_defaults(const pb::ModelPin& model, roles::FrozenTasks& 
       for (const eval::Request& request : item.requests) {
         if (request.kind != eval::Kind::kGenerate) continue;
         MUSTER_TRY_STATUS(wire::check_can_generate(model, *request.generation.do_sample));
+        MUSTER_TRY_STATUS(wire::check_think_end_id(model, request.generation.think_end_id));
         task.items = completed;  // A task that generates nothing keeps its list and its facts.
       }
     }

@@ -94,6 +94,21 @@ TEST(FrozenTasks, GenerationTakesAbsentSettingsFromTheModelAndThenFromTransforme
   EXPECT_EQ(completed(model, {.max_tokens = 8, .top_k = 5, .seed = 7, .repeat = 1}), expected);
 }
 
+TEST(FrozenTasks, ATemplatesEndOfTurnJoinsTheModelsEndTokens) {
+  pb::ModelPin model;
+  for (const uint32_t token : {2U, 9U}) model.mutable_generation()->add_end_tokens(token);
+  EXPECT_EQ(completed(model, {.end_tokens = {5}}).value().end_tokens, std::vector({2U, 9U, 5U}));
+  EXPECT_EQ(completed(model, {.end_tokens = {9}}).value(), completed(model, {}).value());
+}
+
+TEST(FrozenTasks, AThinkEndTokenOutsideTheVocabularyIsRefused) {
+  pb::ModelPin model;
+  EXPECT_TRUE(completed(model, {.think_end_id = 100}));
+  model.set_vocabulary_size(100);
+  EXPECT_TRUE(completed(model, {.think_end_id = 99}));
+  EXPECT_EQ(completed(model, {.think_end_id = 100}).error().code, Code::kUnsupported);
+}
+
 TEST(FrozenTasks, AGenerationObstacleStopsOnlyJobsThatGenerate) {
   pb::ModelPin model;
   model.set_generation_obstacle("it sets num_beams");

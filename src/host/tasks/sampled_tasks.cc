@@ -1,16 +1,12 @@
 #include "host/tasks/sampled_tasks.h"
 
-#include <charconv>
-
 #include "eval/repeats.h"
+#include "eval/thinking.h"
 #include "wire/pages/page_item.h"
 #include "wire/task_options.h"
 
 namespace muster::host {
 namespace {
-
-// Stands for a marker that is given as a token id.
-constexpr char kUsualThinkingEnd[] = "</think>";
 
 // The model writes no marker after a template that ends with one, or after a prefilled answer that
 // leaves no thinking open. Some templates open the thinking even if it is turned off.
@@ -29,20 +25,17 @@ bool awaits_thinking(const eval::Item& item, const std::string& marker, bool is_
 
 eval::ItemList with_thinking_end(const eval::ItemList& items, const std::string& marker,
                                  bool is_enabled) {
-  uint32_t id = 0;
-  const char* end = marker.data() + marker.size();
-  const auto read = std::from_chars(marker.data(), end, id);
-  const bool is_id = read.ec == std::errc() && read.ptr == end;
+  const std::optional<uint32_t> id = eval::think_end_id_of(marker);
+  const std::string text = eval::think_end_text_of(marker);
   std::vector<bool> awaits;
-  for (const eval::Item& item : items) {
-    awaits.push_back(awaits_thinking(item, is_id ? kUsualThinkingEnd : marker, is_enabled));
-  }
-  return items.with_generation([awaits, marker, id, is_id](size_t index, eval::Generation& asked) {
-    if (!awaits[index]) return;
-    if (is_id) {
+  for (const eval::Item& item : items) awaits.push_back(awaits_thinking(item, text, is_enabled));
+  return items.with_generation([awaits, text, id](size_t index, eval::Generation& asked) {
+    if (!awaits[index]) {
+      asked.unawaited_think_end = text;
+    } else if (id) {
       asked.think_end_id = id;
     } else {
-      asked.think_end = marker;
+      asked.think_end = text;
     }
   });
 }

@@ -5,6 +5,7 @@
 
 #include "base/cause.h"
 #include "eval/task_data.h"
+#include "eval/thinking.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
 #include "io/tasks/find_reusable.h"
@@ -153,6 +154,8 @@ Result<roles::RequestsFrozen> freeze_run(const roles::FreezeRequests& command, P
   const auto own = std::make_shared<TasksOfRun>(TasksOfRun{loaded, loaded->tasks});
   host::attach_irt(own->tasks, data);
   MUSTER_TRY_STATUS(host::apply_generation_defaults(row.model(), own->tasks));
+  for (eval::TaskData& task : own->tasks)
+    eval::apply_unawaited_think_end(row.request().think_end_token(), task.items);
   const std::vector<Digest> digests = digest_items(own->tasks);
   roles::RequestsFrozen frozen{.run = command.run,
                                .tasks = std::shared_ptr<const roles::FrozenTasks>(own, &own->tasks),

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "eval/thinking.h"
 #include "results/samples_file.h"
 #include "web/items/stored_task.h"
 #include "wire/model/hidden_paths.h"
@@ -42,6 +43,7 @@ results::SampleLines::ItemReader page_by_page(io::Archive& archive, const pb::Jo
     const size_t to = *std::ranges::upper_bound(ends, from);
     MUSTER_TRY(auto data, wire::unpack_items(wire::manifest_of(run), read, name, from, to));
     wire::record_token_limit(run.model(), data.config);
+    eval::apply_unawaited_think_end(run.request().think_end_token(), data.items);
     return data;
   };
 }

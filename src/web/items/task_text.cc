@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/thinking.h"
 #include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 
@@ -52,6 +53,7 @@ TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outl
     : rebuilt_(rebuilt_as_asked(run, outline.task, kept)),
       archive_(&archive),
       owner_(wire::page_owner(run)),
+      think_end_(eval::think_end_text_of(run.request().think_end_token())),
       outline_(std::move(outline)) {
   size_t end = 0;
   for (const pb::PageRef& page : outline_.pages)
@@ -106,8 +108,11 @@ Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
   if (loaded_ != page) MUSTER_TRY_STATUS(load(page));
   if (loaded_ != page) return none;
   const size_t first = page == 0 ? 0 : page_ends_[page - 1];
-  return std::make_shared<const Question>(question_of(
-      page_.items(static_cast<int>((number - first) / outline_.stored_samples)), outline_.shots));
+  Question question = question_of(
+      page_.items(static_cast<int>((number - first) / outline_.stored_samples)), outline_.shots);
+  if (question.kind == eval::Kind::kGenerate)
+    eval::prepare_to_split(question.prompt, think_end_, question.generation);
+  return std::make_shared<const Question>(std::move(question));
 }
 
 }  // namespace muster::web

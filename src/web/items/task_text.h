@@ -54,6 +54,7 @@ class TaskText {
   const wire::RebuiltTask* rebuilt_ = nullptr;
   io::Archive* archive_ = nullptr;
   std::string owner_;
+  std::string think_end_;  // The run's think_end_token as text, or empty.
   TaskOutline outline_;
   std::vector<size_t> page_ends_;  // The number of the item that follows each page.
   std::optional<size_t> loaded_;   // The index of `page_`.

@@ -55,4 +55,12 @@ uint32_t text_tokens_of(const pb::JobRequest& request) {
       std::min(context, kPromptTokens + std::clamp<int64_t>(limit, 0, context)));
 }
 
+Status check_think_end_id(const pb::ModelPin& model, std::optional<uint32_t> id) {
+  const uint32_t size = model.vocabulary_size();
+  if (!id || size == 0 || *id < size) return {};
+  return fail(Code::kUnsupported,
+              "think_end_token=" + std::to_string(*id) + " is outside the model's vocabulary of " +
+                  std::to_string(size) + " tokens; pass the marker as text, such as '</think>'");
+}
+
 }  // namespace muster::wire

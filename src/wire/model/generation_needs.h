@@ -1,5 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
+
+#include "base/result.h"
 #include "wire/pb.h"
 
 namespace muster::wire {
@@ -14,5 +18,8 @@ bool needs_long_generation(const pb::JobRequest& request);
 // ModelPin.text_tokens of the job: a prompt and the limit of the user or the model, within the
 // context that the request's pin states. 0 if the job does not generate.
 uint32_t text_tokens_of(const pb::JobRequest& request);
+
+// kUnsupported if a think_end_token is the id of no token, as far as the pin tells.
+Status check_think_end_id(const pb::ModelPin& model, std::optional<uint32_t> id);
 
 }  // namespace muster::wire

@@ -46,6 +46,17 @@ Status read_think_end(const Json& request, eval::Generation& generation) {
   return fail(Code::kDataLoss, "think_end_token must be a non-empty string or a token id");
 }
 
+Result<std::vector<uint32_t>> get_end_tokens(const Json& request) {
+  const Json& ids = get_or_null(request, "end_tokens");
+  if (ids.is_null()) return std::vector<uint32_t>();
+  const auto is_id = [](const Json& id) {
+    return id.is_number_unsigned() && id.get<uint64_t>() < eval::kTokenIdLimit;
+  };
+  if (ids.is_array() && std::all_of(ids.begin(), ids.end(), is_id))
+    return ids.get<std::vector<uint32_t>>();
+  return fail(Code::kDataLoss, "end_tokens must be a list of token ids");
+}
+
 Result<eval::Generation> read_asked_generation(const Json& json) {
   eval::Generation generation;
   MUSTER_TRY(generation.until, get_stop_strings(json));
@@ -59,6 +70,7 @@ Result<eval::Generation> read_asked_generation(const Json& json) {
   }
   MUSTER_TRY(generation.suppressed_tokens,
              eval::to_suppressed_tokens(get_or_null(json, "suppress_tokens")));
+  MUSTER_TRY(generation.end_tokens, get_end_tokens(json));
   MUSTER_TRY_STATUS(read_think_end(json, generation));
   MUSTER_TRY(const auto seed, get_optional(json, "seed", get_unsigned<uint64_t>));
   MUSTER_TRY(const auto repeat, get_optional(json, "repeat", get_unsigned<uint32_t>));
@@ -87,9 +99,9 @@ Status read_asked_rolling(const Json& json, pb::Request& out) {
 }
 
 Status read_asked_generate(const Json& json, pb::Request& out) {
-  std::vector<std::string_view> keys = {"kind",       "context",         "until",
-                                        "max_tokens", "do_sample",       "seed",
-                                        "repeat",     "suppress_tokens", "think_end_token"};
+  std::vector<std::string_view> keys = {
+      "kind", "context", "until",           "max_tokens",      "do_sample",
+      "seed", "repeat",  "suppress_tokens", "think_end_token", "end_tokens"};
   for (const auto& setting : eval::kGenerationSettings) keys.emplace_back(setting.name);
   const bool may_sample = get_or_null(json, "do_sample") != false;
   for (const ForeignSetting& foreign : kForeignSettings) {

@@ -365,6 +365,7 @@ TEST(AskedItems, AnErrorNamesTheLineAndTheCause) {
       {line_with(R"({"kind": "loglikelihood", "context": "c", "continuation": ""})"), "is empty"},
       {generate(""), "max_tokens must be"},
       {generate(R"(, "max_tokens": 131073)"), "max_tokens is 131073; it must be from 1 to 131072"},
+      {generate(R"(, "max_tokens": 1, "end_tokens": [-1])"), "end_tokens must be"},
       {generate(R"(, "max_tokens": 1, "think_end_token": "")"), "think_end_token must be"},
       {generate(R"(, "max_tokens": 1, "think_end_token": 3000000)"), "think_end_token must be"},
       {generate(R"(, "max_tokens": 1, "suppress_tokens": ["a"])"), "suppress_tokens must be"},

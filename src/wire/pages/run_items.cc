@@ -6,6 +6,7 @@
 #include "base/printable.h"
 #include "eval/bundle.h"
 #include "eval/tasks/task.h"
+#include "eval/thinking.h"
 #include "wire/route.h"
 #include "wire/token_limit.h"
 
@@ -48,6 +49,7 @@ Result<eval::TaskData> read_run_items(const pb::JobRow& run, const std::string& 
   }
   MUSTER_TRY(eval::TaskData data, std::move(stored));
   record_token_limit(run.model(), data.config);
+  eval::apply_unawaited_think_end(run.request().think_end_token(), data.items);
   if (data.items.size() == count) return data;
   return fail(Code::kDataLoss, "the job's pages lack the items of " + printable(task) +
                                    "; run the job again with --force");

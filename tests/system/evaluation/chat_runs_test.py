@@ -117,7 +117,7 @@ class ChatRuns(PoolTest):
 
     def test_the_table_counts_unfinished_thinking_and_names_an_unused_template(self):
         self.begin()
-        Path(self.path("sums.csv")).write_text("question,target\n1+1=,2\n")
+        Path(self.path("sums.csv")).write_text("context,target\n1+1=<think>,2\n")
         job = ("--tasks", self.path("sums.csv"), *SAMPLING, "--model_args", "think_end_token=</think>")
         table = self.done(*job)["table"]
         self.assertRegex(table, "1 of 1 .*never finished thinking")

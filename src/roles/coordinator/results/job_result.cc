@@ -6,9 +6,12 @@
 #include "base/check.h"
 #include "eval/task_data.h"
 #include "roles/coordinator/results/item_result.h"
+#include "roles/coordinator/results/sampling.h"
+#include "roles/coordinator/results/thinking_notes.h"
 #include "roles/coordinator/state/judging.h"
 #include "wire/records/run_key.h"
 #include "wire/results/merge_scores.h"
+#include "wire/results/note_parts.h"
 #include "wire/results/task_notes.h"
 #include "wire/route.h"
 #include "wire/segments.h"
@@ -71,30 +74,6 @@ bool is_ended_by_limit(const Item& item) {
          std::ranges::none_of(asked.until, is_in_text);
 }
 
-// The marker of a text that seems to contain thinking, or else null.
-const char* likely_thinking_end(const Item& item, std::string_view text) {
-  return text.find("think>") != std::string::npos ? "</think>" : item.facts->likely_thinking_end;
-}
-
-void add_thinking(std::span<const Item> items, pb::TaskResult& out) {
-  std::string marker;
-  int64_t unmarked = 0;
-  for (const Item& item : items) {
-    if (!item.generates() || item.value.responses.empty()) continue;
-    const pb::Response& response = item.value.responses.front();
-    if (item.facts->thinks) {
-      if (!response.has_answer_offset()) out.set_unfinished_thinking(out.unfinished_thinking() + 1);
-    } else if (const char* end = likely_thinking_end(item, item.value.responses.text().view())) {
-      marker = end;
-      ++unmarked;
-    }
-  }
-  if (unmarked == 0) return;
-  add_note("the thinking in " + std::to_string(unmarked) + " of " + std::to_string(items.size()) +
-               " texts counts as their answer; pass --model_args think_end_token='" + marker + "'",
-           out);
-}
-
 // Perplexity has no prompt, and the pool cannot tell whether `muster ask` got rendered ones.
 pb::Note note_on_template(const pb::JobRow& row, const FrozenTasks& tasks) {
   const bool has_prompts = std::ranges::any_of(tasks, [](const FrozenTask& task) {
@@ -125,7 +104,6 @@ void add_cuts(std::span<const Item> items, const pb::ModelPin& model, pb::TaskRe
       out.set_cut_to(length);
     }
   }
-  add_thinking(items, out);
   out.set_cut_texts(std::ranges::count_if(items, is_ended_by_limit));
   wire::add_notes({wire::make_note(pb::Note::CUTS, wire::note_on_cuts(out))}, out);
   add_note(note_on_full_contexts(items), out);
@@ -190,7 +168,7 @@ pb::TaskResult describe_task(const FrozenTask& task) {
   out.set_num_fewshot(task.num_fewshot);
   out.set_documents(task.documents);
   out.set_items(static_cast<int64_t>(task.items.size()));
-  add_note(task.note, out);
+  wire::add_notes(wire::notes_of_text(task.note), out);
   out.set_output_type(std::string(eval::to_string(task.scoring.output)));
   return out;
 }
@@ -256,7 +234,9 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   added.set_uploaded(wire::route_of(row).is_upload());
   add_votes(own, row.request().redundancy(), added);
   add_classes(own, items.rules(), added);
+  add_thinking(row, task, own, added);
   add_cuts(own, row.model(), added);
+  add_sampling(row, own, added);
   add_note(note_on_contests(own), added);
   add_tolerance(own, task.scoring, added);
   add_note(note_on_ties(added, row.model().dtype()), added);

@@ -1,0 +1,125 @@
+#include "roles/coordinator/results/thinking_notes.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "eval/thinking.h"
+#include "wire/pages/item_requests.h"
+#include "wire/results/notes.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+// Thinking of this length is more than the opening of any format.
+constexpr uint32_t kMaxOpeningBytes = 64;
+
+// The items for which a note suggests a marker.
+struct MarkerFinding {
+  int64_t count = 0;
+  std::string marker;
+
+  void add(const char* suggested) {
+    if (suggested == nullptr) return;
+    ++count;
+    marker = suggested;
+  }
+  [[nodiscard]] std::string share(size_t items) const {
+    return std::to_string(count) + " of " + std::to_string(items);
+  }
+  [[nodiscard]] std::string argument() const { return "think_end_token='" + marker + "'"; }
+};
+
+struct ThinkingFindings {
+  int64_t unfinished = 0, unlocated = 0;
+  MarkerFinding choices, unmarked, wrong_marker, doubted_marker;
+};
+
+// The marker of a text that seems to contain thinking, or else null.
+const char* likely_thinking_end(const Item& item) {
+  const SharedBytes text = item.value.responses.text();
+  if (const eval::ThinkingFormat* format = eval::format_that_opens(text.view())) return format->end;
+  if (item.facts->likely_thinking_end != nullptr) return item.facts->likely_thinking_end;
+  return text.view().find("think>") != std::string_view::npos ? "</think>" : nullptr;
+}
+
+void check_separated_text(const Item& item, std::optional<uint32_t> end_id,
+                          ThinkingFindings& found) {
+  if (item.value.responses.front().answer_offset() > kMaxOpeningBytes) return;
+  const eval::Generation asked = item.for_scoring().requests.front().generation;
+  const std::vector<pb::Response> whole = item.value.responses.whole();
+  const eval::Response response = wire::to_responses(whole).front();
+  // Only an engine that awaits a special token can tell where it is in the text.
+  if (end_id && !asked.thinks() && std::ranges::count(whole.front().token_ids(), *end_id) > 0 &&
+      eval::split_thinking(asked, response).thinking.empty())
+    ++found.unlocated;
+  if (eval::has_unfinished_thinking(asked, response)) ++found.unfinished;
+  const eval::MarkerDoubt doubt = eval::doubt_about_marker(asked, response);
+  found.doubted_marker.add(doubt.better_marker);
+  if (doubt.is_certain) found.wrong_marker.add(doubt.better_marker);
+}
+
+ThinkingFindings find_thinking(const pb::JobRow& row, std::span<const Item> items) {
+  ThinkingFindings found;
+  for (const Item& item : items) {
+    if (item.value.responses.empty()) continue;
+    if (!item.generates()) {
+      found.choices.add(item.facts->likely_thinking_end);
+    } else if (item.facts->thinks || !row.request().think_end_token().empty()) {
+      check_separated_text(item, eval::think_end_id_of(row.request().think_end_token()), found);
+    } else {
+      found.unmarked.add(likely_thinking_end(item));
+    }
+  }
+  return found;
+}
+
+std::string note_on_choices(const MarkerFinding& found, size_t items) {
+  if (found.count == 0) return "";
+  return "in " + found.share(items) +
+         " items the answers are scored where the prompt has the model think, as in lm-eval; use a "
+         "task that generates text, with --model_args " +
+         found.argument() + ", or enable_thinking=False if the template reads it";
+}
+
+// The pool does not learn whether a client removes the thinking with --strip_thinking.
+std::string note_on_unmarked(const MarkerFinding& found, size_t items, bool is_asked) {
+  if (found.count == 0) return "";
+  return "the thinking in " + found.share(items) + " texts counts as their answer" +
+         (is_asked ? " unless you pass " : "; pass --model_args ") + found.argument();
+}
+
+std::string note_on_marker(const MarkerFinding& found, size_t items) {
+  if (found.count == 0) return "";
+  return "think_end_token did not end the thinking in " + found.share(items) +
+         " texts; this model seems to need " + found.argument();
+}
+
+std::string note_on_unlocated(int64_t count, size_t items) {
+  if (count == 0) return "";
+  return "in " + std::to_string(count) + " of " + std::to_string(items) +
+         " texts the model thought unexpectedly, and that counts as their answer because "
+         "think_end_token is a special token; run it with thinking turned on";
+}
+
+}  // namespace
+
+void add_thinking(const pb::JobRow& row, const eval::TaskData& task, std::span<const Item> items,
+                  pb::TaskResult& out) {
+  const ThinkingFindings found = find_thinking(row, items);
+  out.set_unfinished_thinking(found.unfinished);
+  const bool is_mostly_doubted = 2 * found.doubted_marker.count > std::ssize(items);
+  const bool is_asked = task.scoring.output == eval::Output::kUnscored && !task.scoring.external;
+  for (const std::string& note :
+       {note_on_choices(found.choices, items.size()),
+        note_on_unlocated(found.unlocated, items.size()),
+        note_on_unmarked(found.unmarked, items.size(), is_asked),
+        note_on_marker(is_mostly_doubted ? found.doubted_marker : found.wrong_marker,
+                       items.size())}) {
+    wire::add_notes({wire::make_note(pb::Note::OTHER, note)}, out);
+  }
+}
+
+}  // namespace muster::roles::coordinator

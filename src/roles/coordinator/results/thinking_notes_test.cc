@@ -1,0 +1,88 @@
+#include "roles/coordinator/results/thinking_notes.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+
+#include "eval/thinking.h"
+#include "roles/coordinator/results/job_result.h"
+#include "wire/results/notes.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+using testing::HasSubstr;
+
+struct OneItemTask {
+  eval::Request request;
+  std::string text, job_marker, note;
+};
+
+pb::TaskResult result_of_one_item(const OneItemTask& one) {
+  pb::JobRow row;
+  row.mutable_request()->set_think_end_token(one.job_marker);
+  const auto tasks = std::make_shared<FrozenTasks>(1);
+  tasks->front().note = one.note;
+  tasks->front().scoring.output = eval::Output::kUnscored;
+  tasks->front().items.push_back({.requests = {one.request}});
+  eval::apply_unawaited_think_end(one.job_marker, tasks->front().items);
+  Items items{1, [](const Item&) { return 1; }};
+  Rng rng(1);
+  items.freeze(tasks, rng);
+  Vote value;
+  pb::Response& response = value.responses.emplace_back();
+  response.set_text(one.text);
+  response.add_token_ids(35);
+  response.set_ending(pb::ENDING_END_TOKEN);
+  items.settle(0, value, 1);
+  return task_result(row, items, 0, {});
+}
+
+eval::Request generating(const std::string& prompt, const std::string& marker = "") {
+  return {prompt, "", eval::Kind::kGenerate, {.max_tokens = 8, .think_end = marker}};
+}
+
+TEST(ThinkingNotes, OnlyThinkingThatBeganIsUnfinished) {
+  const auto unfinished = [](const eval::Request& request, const std::string& text) {
+    return result_of_one_item({request, text, "</think>"}).unfinished_thinking();
+  };
+  EXPECT_EQ(unfinished(generating("A:", "</think>"), "70"), 0);
+  EXPECT_EQ(unfinished(generating("A:<think>", "</think>"), "70"), 1);
+  EXPECT_EQ(unfinished(generating("A:"), "<think>70"), 1);
+  EXPECT_EQ(result_of_one_item({generating("A:"), "<think>3</think>70", "</think>"}).note(), "");
+}
+
+TEST(ThinkingNotes, NameTheMarkerThatARunLacks) {
+  EXPECT_THAT(result_of_one_item({generating("A:<think>"), "3"}).note(), HasSubstr("'</think>'"));
+  EXPECT_THAT(result_of_one_item({generating("A:"), "thought\n3.70"}).note(),
+              HasSubstr("'<channel|>'"));
+  EXPECT_THAT(result_of_one_item({generating("A:", "</think>"), "thought\n3.70"}).note(),
+              HasSubstr("seems to need think_end_token='<channel|>'"));
+  EXPECT_EQ(result_of_one_item({generating("A:"), "70"}).note(), "");
+}
+
+TEST(ThinkingNotes, CountUnexpectedThinkingThatASpecialTokenEnds) {
+  EXPECT_THAT(result_of_one_item({generating("A:"), "3.70", "35"}).note(), HasSubstr("unexpected"));
+  EXPECT_EQ(result_of_one_item({generating("A:"), "3</think>70", "35"}).note(), "");
+  EXPECT_EQ(result_of_one_item({generating("A:"), "70", "36"}).note(), "");
+}
+
+TEST(ThinkingNotes, WarnOfChoicesInsideTheThinking) {
+  for (const char* prompt : {"<|assistant|><think>\n", "<|start|>assistant"}) {
+    EXPECT_THAT(result_of_one_item({{prompt, "A"}}).note(), HasSubstr("task that generates text"));
+  }
+  for (const char* prompt : {"<think>\n\n</think>\n\n", "Use [THINK] first.[/INST]"})
+    EXPECT_EQ(result_of_one_item({{prompt, "A"}}).note(), "");
+}
+
+TEST(ThinkingNotes, ATasksManyNotesStayWhole) {
+  const std::string clause(300, 'a');
+  const std::string notes = clause + "; " + clause + "; short";
+  EXPECT_EQ(wire::join_notes(wire::notes_of(result_of_one_item({{"Q", "A"}, "", "", notes}))),
+            notes);
+}
+
+}  // namespace
+}  // namespace muster::roles::coordinator
