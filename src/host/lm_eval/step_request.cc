@@ -4,6 +4,7 @@
 #include "base/installed_file.h"
 #include "eval/bundle.h"
 #include "eval/generation_kwargs.h"
+#include "eval/tasks/published_sizes.h"
 #include "wire/job_options.h"
 #include "wire/model/shared_weights.h"
 
@@ -52,6 +53,18 @@ void add_model_sources(const pb::ModelPin& model, bool stock_only, Json& request
   request["model"] = std::move(source);
 }
 
+// The keys have lm-eval's name of a configuration, and none for the default one.
+Json published_rows() {
+  Json rows = Json::object();
+  for (const eval::Split& split : eval::published_splits()) {
+    const bool is_default =
+        split.folder.empty() || split.folder == "data" || split.folder == "default";
+    const std::string name = split.repository + (is_default ? "" : "/" + split.folder);
+    rows[name + ", split " + split.name] = split.rows;
+  }
+  return rows;
+}
+
 Json settings_request(const LmEvalSettings& settings) {
   Json json{{"stock_only", settings.stock_only},
             {"sample_lines", true},
@@ -62,6 +75,7 @@ Json settings_request(const LmEvalSettings& settings) {
     if (!path.empty()) json[key] = std::filesystem::absolute(path, error).string();
   };
   add_path("data_dir", settings.data_dir);
+  if (!settings.data_dir.empty()) json["published_rows"] = published_rows();
   add_path("include_path", settings.include_path);
   if (eval::check_bundle()) add_path("bundle", installed_path(eval::kBundleFile));
   return json;
