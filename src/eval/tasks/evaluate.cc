@@ -122,6 +122,9 @@ Verdict verdict_on(const Scoring& scoring, const Item& item, const std::vector<R
     const bool extracts = !metric.filter.pattern.empty();
     if (&metric == scoring.main() && metric.measure != Measure::kLoglikelihood)
       verdict.reason = reason_for(verdict.values.back() > 0.5, !extracts || !answer.empty());
+    // Without a filter, the whole text is the answer that takes part in maj@K.
+    if (!extracts && item.requests.front().kind == Kind::kGenerate)
+      verdict.metric_answers[static_cast<uint32_t>(verdict.values.size() - 1)] = answer;
     const size_t next = verdict.answers.size();
     if (extracts && next < filters.size() && filters[next] == metric.filter.name)
       verdict.answers.push_back(std::move(answer));
