@@ -5,14 +5,18 @@
 
 #include "base/digest.h"
 #include "eval/scoring.h"
+#include "wire/bounds.h"
 #include "wire/job_options.h"
 #include "wire/json_fields.h"
 #include "wire/results/merge_scores.h"
 #include "wire/results/metric_traits.h"
-#include "wire/results/notes.h"
+#include "wire/results/note_parts.h"
+#include "wire/score_limits.h"
 
 namespace muster::host {
 namespace {
+
+constexpr size_t kMaxCompileErrorBytes = 200;
 
 std::string short_label(const Json& object, const char* key) {
   return printable(get_string(object, key).value_or(""), 60);
@@ -75,6 +79,9 @@ Result<eval::Verdict> read_sample(const Json& json, pb::TaskResult& task) {
     if (vote.is_string()) sample.metric_answers[index] = vote.get<std::string>();
     ++index;
   }
+  sample.program = wire::fit_text(get_string(json, "program").value_or(""), wire::kMaxProgramBytes);
+  sample.compile_error =
+      printable(get_string(json, "compile_error").value_or(""), kMaxCompileErrorBytes);
   return sample;
 }
 
@@ -108,8 +115,7 @@ Status read_task_scores(const Json& json, TaskScores& task) {
   result.set_documents(std::clamp<int64_t>(get_int(json, "documents").value_or(0), 0, INT32_MAX));
   if (const std::string type = short_label(json, "output_type"); eval::to_output(type))
     result.set_output_type(type);
-  wire::set_notes({wire::make_note(pb::Note::OTHER, get_string(json, "note").value_or(""))},
-                  result);
+  wire::set_notes(wire::notes_of_text(get_string(json, "note").value_or("")), result);
   for (uint32_t index = 0; pb::Metric & metric : *result.mutable_metrics()) {
     metric.mutable_traits()->set_value_index(index++);
     metric.mutable_traits()->set_is_proportion(metric.traits().is_mean());
