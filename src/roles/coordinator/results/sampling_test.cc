@@ -1,0 +1,82 @@
+#include "roles/coordinator/results/sampling.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string_view>
+
+#include "eval/task_data.h"
+#include "roles/coordinator/results/job_result.h"
+
+namespace muster::roles::coordinator {
+namespace {
+
+using testing::HasSubstr;
+
+// Two documents with two samples each. Each letter is the text of a sample.
+pb::TaskResult sampled_result(eval::Generation settings, std::string_view texts,
+                              const pb::JobRow& row = {}) {
+  settings.max_tokens = 8;
+  const auto tasks = std::make_shared<FrozenTasks>(1);
+  eval::ItemList documents;
+  for (const int64_t doc_id : {0, 1})
+    documents.push_back(
+        {.doc_id = doc_id, .requests = {{"q", "", eval::Kind::kGenerate, settings}}});
+  tasks->front().items = documents.repeated(2);
+  Items items{1, [](const Item&) { return 1; }};
+  Rng rng(1);
+  items.freeze(tasks, rng);
+  for (uint32_t i = 0; i < texts.size(); ++i) {
+    pb::Response response;
+    response.set_text(std::string(texts.substr(i, 1)));
+    response.set_ending(pb::ENDING_END_TOKEN);
+    Vote value;
+    value.responses = std::vector{response};
+    items.settle(i, value, 1);
+  }
+  return task_result(row, items, 0, {});
+}
+
+TEST(SamplingNote, NamesEachNarrowSettingWithItsOriginAndRemedy) {
+  pb::JobRow row;
+  row.mutable_model()->mutable_generation()->set_top_k(1);
+  row.mutable_request()->set_gen_kwargs(R"({"temperature":0.001})");
+  EXPECT_EQ(sampled_result({.do_sample = true, .temperature = 0.7, .top_k = 1}, "aabb", row).note(),
+            "all samples of each document are equal, because sampling is as good as greedy with "
+            "top_k=1 (from the model's generation_config.json); set top_k=50 in --gen_kwargs");
+  EXPECT_EQ(
+      sampled_result({.do_sample = true, .temperature = 0.001, .min_p = 1}, "aabc", row).note(),
+      "sampling is as good as greedy with temperature=0.001 (from --gen_kwargs), min_p=1 (from "
+      "the task or request); set temperature=0.6,min_p=0 in --gen_kwargs");
+  EXPECT_THAT(sampled_result({.do_sample = true, .top_p = 0.001}, "abcd").note(),
+              HasSubstr("set top_p=0.95"));
+}
+
+TEST(SamplingNote, ReportsEqualSamplesUnderAnySettings) {
+  const eval::Generation settings{.do_sample = true, .temperature = 0.2, .top_k = 0};
+  EXPECT_THAT(sampled_result(settings, "aabb").note(),
+              HasSubstr("are equal with temperature=0.2 (from the task or request), so"));
+  EXPECT_EQ(sampled_result(settings, "aaab").note(), "");
+  EXPECT_EQ(sampled_result(settings, "a").note(), "");
+}
+
+TEST(AppliedGeneration, HasOnlyTheNumbersAndSwitchesThatApplied) {
+  eval::Generation settings{.until = {"private"},
+                            .do_sample = true,
+                            .top_k = 20,
+                            .repetition_penalty = 1.5,
+                            .suppressed_tokens = {7},
+                            .think_end = "private"};
+  pb::Generation expected;
+  expected.set_max_tokens(8);
+  expected.set_do_sample(true);
+  expected.set_top_k(20);
+  expected.set_repetition_penalty(1.5);
+  EXPECT_EQ(sampled_result(settings, "abcd").generation().DebugString(), expected.DebugString());
+  settings.do_sample = false;
+  EXPECT_FALSE(sampled_result(settings, "aabb").generation().has_top_k());
+}
+
+}  // namespace
+}  // namespace muster::roles::coordinator
