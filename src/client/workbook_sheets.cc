@@ -15,7 +15,7 @@ namespace muster::client {
 namespace {
 
 constexpr const char* kWorkbookScript =
-#include "read_workbook.inc"
+#include <read_workbook.inc>
     ;
 // `python -c` would otherwise import modules from the working directory.
 constexpr const char* kWorkbookLauncher =
