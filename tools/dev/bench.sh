@@ -3,6 +3,7 @@
 #: bench engine        both engines, a pool, lm-eval, llama.cpp and the CPU's limits: --cases A,B --contenders A,B --items N
 #: bench command       the whole 'muster run --local' beside the whole 'lm_eval' command: --cases A,B --model NAME --plot PNG
 #: bench agreement     honest engines that compute differently, and cheats: [choices | texts] --model NAME --dtype D --items N --texts N
+#: bench answers       muster's scorers and lm-eval's filters against labelled responses, and their speed: FILE
 #: bench drafts        the time to check a generation against the time to generate it: --model DIR --items N
 #: bench steps         the Python time and the waits for the device in a step of 256 texts, for both Python engines: --steps N --engine E
 #: bench memory        a worker's peak memory with a random bfloat16 model of 3 B parameters; needs 6 GB of disk
@@ -43,6 +44,7 @@ cmd_bench() {
   setup_build
   case "$name" in
     agreement | memory) setup_models; setup_transformers; PYTHONPATH=$PWD/python measure $transformers "$name" "$@" ;;
+    answers) setup_transformers; measure $transformers answers "$@" ;;
     busy) setup_models; measure python3 busy $BIN $NEOX "$@" ;;
     command) setup_tests; setup_transformers transformers,test; tools matplotlib; measure $tools command $BIN "$@" ;;
     drafts) setup_tests; setup_transformers; PYTHONPATH=python run $transformers -m bench.drafts "$@" ;;

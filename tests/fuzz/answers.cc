@@ -1,0 +1,94 @@
+// Any response and problem give a reading within the response, with a short answer in UTF-8. The
+// vote does not depend on the target.
+#include "base/check.h"
+#include "base/printable.h"
+#include "eval/answers/reading.h"
+#include "input.h"
+#include "target.h"
+
+namespace muster::fuzz {
+
+void run(std::string_view input) {
+  using eval::answers::Scorer;
+  Input in(input);
+  const auto scorer = static_cast<Scorer>(in.below(4));
+  // A copy of the exact size lets the sanitizer see a read past either end.
+  const std::string_view text = in.text();
+  const std::vector<char> bytes(text.begin(), text.end());
+  const std::string_view response(bytes.data(), bytes.size());
+  eval::answers::Problem problem;
+  problem.targets.emplace_back(in.text());
+  problem.question = in.text();
+  while (!in.empty() && problem.choices.size() < 30) problem.choices.emplace_back(in.text());
+
+  const eval::answers::Reading reading = read_answer(scorer, problem, response);
+  MUSTER_CHECK(reading.begin <= reading.end && reading.end <= response.size());
+  MUSTER_CHECK(reading.answer.size() <= 400 && is_utf8(reading.answer));
+  MUSTER_CHECK(reading.vote.size() <= 400 && is_utf8(reading.vote));
+  MUSTER_CHECK(!reading.reason.empty());
+  MUSTER_CHECK(reading.score == 0 || (reading.score == 1 && !reading.answer.empty()));
+  fitting_scorer({&problem, 1});
+
+  const Scorer used = scorer_for(scorer, problem);
+  problem.targets = {used == Scorer::kLetter ? "A" : "7"};
+  if (scorer_for(used, problem) != used) return;
+  MUSTER_CHECK(read_answer(used, problem, response).vote == reading.vote);
+}
+
+std::vector<std::string> seeds() {
+  const std::vector<std::vector<std::string>> cases = {
+      {"After 3 years: 2 * $487.50 = <<975>>**975**.\n#### 1,070\n\nQ: And 2?", "Add.\n#### 975",
+       "How many dollars after 3 years?"},
+      {"A. Lyon\nB. Nice is correct.\nThe answer is (B) or **C**.", "(B)",
+       "Pick: (A) Lyon (B) Nice"},
+      {"It is 42, not Lyon.", "b", "Which?", "Lyon", "42"},
+      {R"(So $x = \boxed{1\frac{1}{2} \text{ cm}^2}$. {"answer": "\\sqrt{2}"})", "2\\pi", ""},
+      {"Who was it? No, M. Curie and 北京 on 4th July. <answer>] )</answer>", "Marie Curie (x)",
+       "Who was it?"}};
+  std::vector<std::string> all;
+  for (const std::vector<std::string>& texts : cases) {
+    for (char scorer = 0; scorer < 4; ++scorer) {
+      all.emplace_back(1, scorer);
+      for (const std::string& text : texts) all.back().append(text).push_back('\0');
+    }
+  }
+  return all;
+}
+
+std::vector<std::string> words() {
+  return {"\\boxed{",
+          "\\frac{",
+          "\\text{",
+          "\\(",
+          "\\[",
+          "$",
+          "**",
+          "#### ",
+          "The answer is ",
+          "Final Answer:",
+          "\"answer\":",
+          "<answer>",
+          "</think>",
+          "\nQuestion: ",
+          "\n1. ",
+          "\n2. ",
+          " or ",
+          " and ",
+          " not ",
+          "Wait",
+          "oops",
+          " million",
+          "twenty-one",
+          "e-3",
+          "\\times 10^",
+          "%",
+          " = ",
+          "\\approx",
+          "(A)",
+          "yes",
+          "é",
+          "答案是",
+          "。"};
+}
+
+}  // namespace muster::fuzz
