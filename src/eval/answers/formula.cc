@@ -145,8 +145,7 @@ Finding delimited_formula(std::string_view sentence, bool takes_first) {
     const std::string_view gap = before(rest, next);
     const Finding formula = formula_finding(next);
     if (!formula) continue;
-    const bool is_listed =
-        found && (offers_alternative(gap) || count_words(gap) == (mentions(gap, {"and"}) ? 1 : 0));
+    const bool is_listed = found && continues_list(gap);
     if (is_listed) {
       if (!is_restated_value(found.answer, formula.answer)) found = hedge_between(found, formula);
     } else if (found && (takes_first || opens_condition(gap))) {

@@ -15,57 +15,69 @@ const Phrases kRejections = {"incorrect", "wrong",     "not",        "isn't",   
                              "false",     "eliminate", "eliminated", "ruled out", "rule out",
                              "cannot",    "unlikely",  "❌"};
 
-// The letters that a sentence names as options. "A" may be an article, "I" a pronoun, and any
-// letter a variable, so one counts only if it is set off, announced, or all that is said.
-std::vector<Finding> letters_in(const Options& options, std::string_view text, bool follows_mark) {
-  std::vector<Finding> letters;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const char previous = char_at(text, at - 1);
-    const char letter = static_cast<char>(text[at] & ~0x20);
-    if (!is_alpha(text[at]) || is_alnum(previous) || previous == '\\' ||
-        is_alnum(char_at(text, at + 1)) || !options.has_letter(letter)) {
-      continue;
-    }
-    const std::string_view where = text.substr(at, 1), tail = after(text, where);
-    std::string_view lead = before(text, where);
-    const bool is_in_word = (is_any(char_at(tail, 0), "'-._") && is_alnum(char_at(tail, 1))) ||
-                            (tail.starts_with("’") && is_alpha(char_at(tail, 3))) ||
-                            (is_any(previous, "'.-_^") && is_alnum(char_at(text, at - 2))) ||
-                            (previous == '(' && is_alnum(char_at(text, at - 2))) ||
-                            (is_lower(text[at]) && static_cast<unsigned char>(previous) >= 0x80);
-    if (is_in_word || ends_with_denial(lead)) continue;
-    const std::string_view next = skip_markup(tail);
-    const bool is_set_off = (is_any(previous, "([") && is_any(char_at(tail, 0), ")]")) ||
-                            (lead.ends_with("**") && opens_with(tail, {"**", ".", ")", ":"}));
-    const bool ends_clause =
-        next.empty() || is_any(next[0], ".,;:)]!/") || opens_with(next, {"。", "）"});
-    const bool is_word = (letter == 'A' || letter == 'I' || is_lower(text[at])) && !ends_clause &&
-                         tail.starts_with(' ') && is_alnum(char_at(tail, 1)) &&
-                         !opens_with(next, {"is", "or", "and", "because", "since", "as"});
-    const bool is_first = count_words(lead) == 0;
-    const bool is_announced =
-        closes_with(lead, {"option", "choice", "letter", "answer", "选项", "选"});
-    const std::string_view gap = letters.empty() ? text : between(letters.back().where, where);
-    const bool is_listed =
-        !letters.empty() && !is_word &&
-        (offers_alternative(gap) || count_words(gap) == (mentions(gap, {"and"}) ? 1 : 0));
-    const bool is_chosen =
-        is_upper(text[at]) && !is_word &&
-        (opens_with(next,
+// Whether the letter at `at` is no part of a word, as those of "I'm", "f(x)" and "U.S." are.
+bool stands_alone(std::string_view text, size_t at) {
+  const char previous = char_at(text, at - 1), next = char_at(text, at + 1);
+  if (!is_alpha(text[at]) || is_alnum(previous) || previous == '\\' || is_alnum(next)) return false;
+  return !(is_any(next, "'-._") && is_alnum(char_at(text, at + 2))) &&
+         !(text.substr(at + 1).starts_with("’") && is_alpha(char_at(text, at + 4))) &&
+         !(is_any(previous, "'.-_^(") && is_alnum(char_at(text, at - 2))) &&
+         !(is_lower(text[at]) && static_cast<unsigned char>(previous) >= 0x80);
+}
+
+bool ends_clause(std::string_view tail) {
+  tail = skip_markup(tail);
+  return tail.empty() || is_any(tail[0], ".,;:)]!/") || opens_with(tail, {"。", "）"});
+}
+
+// The article "A", the pronoun "I", or a small letter within a sentence.
+bool is_ordinary_word(char letter, std::string_view tail) {
+  return (letter == 'A' || letter == 'I' || is_lower(letter)) && tail.starts_with(' ') &&
+         is_alnum(char_at(tail, 1)) &&
+         !opens_with(tail.substr(1), {"is", "or", "and", "because", "since", "as"});
+}
+
+// Whether the words around a capital call it the choice.
+bool is_called_choice(std::string_view lead, std::string_view tail) {
+  return opens_with(skip_markup(tail),
                     {"is correct", "is right", "is the correct", "is the best", "is the answer",
                      "is the right", "is also", "could also", "might also"}) ||
          closes_with(lead, {"choose", "pick", "select", "go with", "going with", "either"}) ||
-         (ends_clause &&
-          closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,"})));
-    const bool opens =
-        is_first && !is_word && char_at(next, 0) != '=' &&
-        (ends_clause || opens_with(next, {"or", "and"}) || (follows_mark && is_upper(text[at])) ||
-         (is_upper(text[at]) &&
-          count_words(tail) == static_cast<size_t>(std::ranges::count_if(tail, is_upper))));
-    if (is_listed || is_chosen || opens || (is_announced && (is_upper(text[at]) || !is_word)) ||
-        (is_set_off && (is_upper(text[at]) || is_first || follows_mark ||
-                        closes_with(lead, {"option (", "is ("})))) {
-      letters.push_back({Outcome::kAnswer, std::string(1, letter), where});
+         (ends_clause(tail) &&
+          closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,"}));
+}
+
+// Any letter may be a variable, so one counts only if it is announced, set off, or comes first.
+bool names_option(std::string_view lead, char letter, std::string_view tail, bool follows_mark) {
+  const bool is_capital = is_upper(letter), is_word = is_ordinary_word(letter, tail);
+  if (closes_with(lead, {"option", "choice", "letter", "answer", "选项", "选"})) {
+    return is_capital || !is_word;
+  }
+  if (is_word) return false;
+  const bool is_first = count_words(lead) == 0;
+  const bool is_set_off = (closes_with(lead, {"(", "["}) && opens_with(tail, {")", "]"})) ||
+                          (lead.ends_with("**") && opens_with(tail, {"**", ".", ")", ":"}));
+  if (is_set_off)
+    return is_capital || follows_mark || is_first || closes_with(lead, {"option (", "is ("});
+  if (is_capital && is_called_choice(lead, tail)) return true;
+  const std::string_view next = skip_markup(tail);
+  if (!is_first || next.starts_with('=')) return false;
+  return ends_clause(tail) || opens_with(next, {"or", "and"}) ||
+         (is_capital && (follows_mark || std::ranges::none_of(tail, is_lower)));
+}
+
+// The letters that a sentence names as options, with those that it lists after one.
+std::vector<Finding> letters_in(const Options& options, std::string_view text, bool follows_mark) {
+  std::vector<Finding> letters;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (!stands_alone(text, at) || !options.has_letter(upper(text[at]))) continue;
+    const std::string_view where = text.substr(at, 1);
+    const std::string_view lead = before(text, where), tail = after(text, where);
+    if (ends_with_denial(lead)) continue;
+    const bool is_listed = !letters.empty() && !is_ordinary_word(text[at], tail) &&
+                           continues_list(between(letters.back().where, where));
+    if (is_listed || names_option(lead, text[at], tail, follows_mark)) {
+      letters.push_back({Outcome::kAnswer, std::string(1, upper(text[at])), where});
     }
   }
   return letters;
@@ -224,7 +236,7 @@ char target_letter(const Options& options, std::string_view target) {
   target = final_answer_of(target);
   std::string_view rest = skip_markup(target);
   take(rest, {"(", "["});
-  char letter = static_cast<char>(char_at(rest, 0) & ~0x20);
+  char letter = upper(char_at(rest, 0));
   if (is_alpha(char_at(rest, 0)) &&
       rest.find_first_not_of(")].}$* ", 1) == std::string_view::npos &&
       options.has_letter(letter)) {

@@ -11,6 +11,8 @@ namespace muster::eval::answers {
 namespace {
 
 constexpr size_t kContextBytes = 60;
+constexpr int kOpeningWeight = 20;  // Of the number with which a marked answer starts.
+constexpr int kIncidentalWeight = -5;
 
 struct Candidate {
   Numeral numeral;
@@ -124,6 +126,68 @@ bool are_alternatives(const Candidate& a, const Candidate& b, bool allows_list) 
          (is_range || has_and || allows_list || (has_comma && a.lead.empty()));
 }
 
+// What encloses a position of a sentence. It only moves forward.
+struct Surroundings {
+  size_t at = 0;
+  int parentheses = 0;
+  bool is_bold = false;
+  bool is_calculator = false;      // GSM8K's "<<2+3=5>>".
+  bool clause_has_number = false;  // Set by the caller.
+  bool is_aside = false;           // A clause that explains such a number.
+
+  void move_to(std::string_view sentence, size_t end) {
+    for (; at < end; ++at) {
+      const std::string_view rest = sentence.substr(at);
+      if (char_at(sentence, at - 1) != '\\') {
+        parentheses = std::max(0, parentheses + (rest[0] == '(') - (rest[0] == ')'));
+      }
+      if (rest.starts_with("**")) is_bold = !is_bold;
+      if (rest.starts_with("<<") || rest.starts_with(">>")) is_calculator = rest[0] == '<';
+      if (rest.starts_with(", ")) is_aside = false;
+      if (rest.starts_with(", so ")) clause_has_number = false;
+      is_aside |=
+          clause_has_number && opens_with(rest, {" because", " since", " assuming", " given", " if",
+                                                 " when", " after", " including", " leaving"});
+    }
+  }
+};
+
+// Whether the number at the start of a marked answer is only the first step of a calculation.
+bool opens_calculation(std::string_view tail) {
+  const size_t clause_end = find_phrase(tail, {",", "(", "because", "since", "as"});
+  return has(first_line(tail).substr(0, clause_end), "=");
+}
+
+// Whether the "=" before a number names a place, as in "at x = 2".
+bool names_place(std::string_view lead) {
+  if (!take_last(lead, {"="})) return false;
+  lead = trimmed(lead);
+  if (lead.empty() || !is_alpha(lead.back())) return false;
+  lead.remove_suffix(1);
+  return closes_with(without_number_prefix(lead), {"at", "when", "for"});
+}
+
+// The weight of a number by its place alone. Of equal weights, the last wins.
+int weight_of(const Candidate& candidate, const Surroundings& around) {
+  const bool is_bold = around.is_bold || closes_with(candidate.lead, {"\\mathbf{", "\\textbf{"});
+  const bool is_apart = around.parentheses > 0 || around.is_aside || names_place(candidate.lead);
+  return 6 * is_bold + candidate.is_result - 2 * candidate.numeral.is_spelled -
+         3 * is_circumstance(candidate) - 4 * is_apart;
+}
+
+size_t heaviest(const std::vector<Candidate>& candidates) {
+  size_t best = 0;
+  for (size_t i = 1; i < candidates.size(); ++i) {
+    const Candidate &next = candidates[i], &leader = candidates[best];
+    const bool converts_unit = i == best + 1 && next.weight == leader.weight &&
+                               mentions(between(leader.numeral.text, next.numeral.text), {"or"});
+    // A result also outweighs the numbers that led to it.
+    const bool concludes = next.is_result && next.weight > 0 && leader.weight < kOpeningWeight / 2;
+    if (concludes || (next.weight >= leader.weight && !converts_unit)) best = i;
+  }
+  return best;
+}
+
 }  // namespace
 
 NumberChooser::NumberChooser(std::string_view question) {
@@ -140,27 +204,12 @@ NumberChooser::NumberChooser(std::string_view question) {
 NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool follows_mark) const {
   Choice choice;
   std::vector<Candidate> candidates;
-  int depth = 0;  // Of parentheses.
-  bool is_bold = false, is_aside = false, is_calculator = false;
-  size_t at = 0;
+  Surroundings around;
   for (Numeral& numeral : numerals_in(sentence)) {
-    for (const size_t begin = before(sentence, numeral.text).size(); at < begin; ++at) {
-      const std::string_view rest = sentence.substr(at);
-      const bool is_escaped = char_at(sentence, at - 1) == '\\';
-      if (!is_escaped) depth = std::max(0, depth + (rest[0] == '(') - (rest[0] == ')'));
-      if (rest.starts_with("**")) is_bold = !is_bold;
-      if (rest.starts_with("<<") || rest.starts_with(">>")) is_calculator = rest[0] == '<';
-      if (!candidates.empty() &&
-          opens_with(rest, {" because", " since", " assuming", " given", " if", " when", " after",
-                            " including", " leaving"})) {
-        is_aside = true;
-      } else if (rest.starts_with(", ")) {
-        is_aside = false;
-      }
-    }
-    if (is_calculator || is_item_number(sentence, at)) continue;
-    const size_t size = std::min(at, kContextBytes);
-    Candidate next{.lead = sentence.substr(at - size, size),
+    const std::string_view head = before(sentence, numeral.text);
+    around.move_to(sentence, head.size());
+    if (around.is_calculator || is_item_number(sentence, head.size())) continue;
+    Candidate next{.lead = head.substr(head.size() - std::min(head.size(), kContextBytes)),
                    .tail = after(sentence, numeral.text).substr(0, kContextBytes)};
     next.numeral = std::move(numeral);
     if (is_no_quantity(next)) continue;
@@ -171,44 +220,25 @@ NumberChooser::Choice NumberChooser::choose(std::string_view sentence, bool foll
     next.unit = unit_of(next);
     next.is_result =
         closes_with(without_number_prefix(next.lead), {"=", "≈", "\\approx", ">>", "equals"});
-    const bool is_first = follows_mark && count_words(sentence.substr(0, at)) == 0 &&
-                          !has(first_line(next.tail).substr(
-                                   0, find_phrase(next.tail, {",", "(", "because", "since", "as"})),
-                               "=");
-    const bool is_given = !next.is_result && given_.contains(next.numeral.value);
-    next.weight = 20 * is_first +
-                  6 * (is_bold || closes_with(next.lead, {"\\mathbf{", "\\textbf{"})) +
-                  2 * (!next.unit.empty() && next.unit == asked_unit_) - 3 * is_given -
-                  3 * is_circumstance(next) - 2 * next.numeral.is_spelled - 4 * (depth > 0) -
-                  4 * is_aside - (next.unit == "percent" && !may_ask_for_percent_);
-    if (next.is_result && depth == 0 && !is_aside) {
-      // "at x = 2" names a place. Any other result outweighs the numbers that led to it.
-      const bool is_place =
-          mentions(next.lead.substr(size - std::min<size_t>(size, 12)), {"at", "when", "for"}) &&
-          is_alpha(char_at(trimmed(next.lead), trimmed(next.lead).size() - 3));
-      next.weight += is_place ? -4 : 1;
-      for (size_t i = candidates.size(); !is_place && i-- > 0 && i + 8 >= candidates.size();) {
-        if (candidates[i].weight < 10)
-          candidates[i].weight = std::min(candidates[i].weight, next.weight);
-      }
+    next.weight = weight_of(next, around);
+    if (follows_mark && count_words(head) == 0 && !opens_calculation(next.tail)) {
+      next.weight += kOpeningWeight;
     }
+    if (!next.unit.empty() && next.unit == asked_unit_) next.weight += 2;
+    if (next.unit == "percent" && !may_ask_for_percent_) next.weight -= 1;
+    if (!next.is_result && given_.contains(next.numeral.value)) next.weight -= 3;
+    around.clause_has_number = true;
     candidates.push_back(std::move(next));
   }
   if (candidates.empty()) return choice;
 
-  size_t best = 0;
-  for (size_t i = 1; i < candidates.size(); ++i) {
-    const bool converts =
-        i == best + 1 && candidates[i].weight == candidates[best].weight &&
-        mentions(between(candidates[best].numeral.text, candidates[i].numeral.text), {"or"});
-    if (candidates[i].weight >= candidates[best].weight && !converts) best = i;
-  }
+  const size_t best = heaviest(candidates);
   const auto finding = [&](size_t i) {
     return Finding{Outcome::kAnswer, candidates[i].numeral.value, candidates[i].numeral.text};
   };
   choice.finding = finding(best);
   choice.is_given = given_.contains(choice.finding.answer);
-  choice.is_incidental = candidates[best].weight <= -5;
+  choice.is_incidental = candidates[best].weight <= kIncidentalWeight;
   const bool allows_list = follows_mark || candidates.size() >= 3;
   for (const size_t i : {best - 1, best}) {
     if (i < candidates.size() - 1 &&

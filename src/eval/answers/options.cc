@@ -16,8 +16,8 @@ std::vector<std::string_view> options_listed_in(std::string_view question) {
   for (size_t at = 0; at < question.size(); ++at) {
     if (at > 0 && !is_space(question[at - 1])) continue;
     const char letter = question[at] == '(' ? char_at(question, at + 1) : question[at];
-    const bool is_next = (letter & ~0x20) == static_cast<char>('A' + texts.size());
-    if (!is_next && (letter & ~0x20) != 'A') continue;
+    const bool is_next = upper(letter) == static_cast<char>('A' + texts.size());
+    if (!is_next && upper(letter) != 'A') continue;
     std::string_view rest = question.substr(at, 2000);
     if (take_option_label(rest) == 0) continue;
     if (!is_next) {
@@ -54,7 +54,7 @@ char take_option_label(std::string_view& line) {
   if (!(is_enclosed ? take(rest, {")", "]"}) : take(rest, {")", ".", ":"}))) return 0;
   if (!is_enclosed && is_alnum(char_at(rest, 0))) return 0;
   line = rest;
-  return static_cast<char>(letter & ~0x20);
+  return upper(letter);
 }
 
 Options::Options(const Problem& problem) : texts_(problem.choices.begin(), problem.choices.end()) {

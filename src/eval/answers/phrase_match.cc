@@ -31,11 +31,17 @@ bool has_extra_letter(std::string_view longer, std::string_view shorter) {
          longer.substr(at + 1) == shorter.substr(at);
 }
 
+// `a` may also be an inflection of `b`.
 bool is_same_word(const Word& a, const Word& b, bool is_name) {
   if (a.plain == b.plain) return true;
   if (a.plain[0] != b.plain[0]) return false;
   if (is_name && (has_extra_letter(a.plain, b.plain) || has_extra_letter(b.plain, a.plain)))
     return true;
+  if (is_lower(a.text[0]) && is_lower(b.text[0]) && b.plain.size() >= 4 &&
+      a.plain.starts_with(b.plain) &&
+      opens_with(a.text.substr(std::min(a.text.size(), b.plain.size())), {"ing", "ed"})) {
+    return true;
+  }
   // "Williams" is not the plural of "William".
   return (is_lower(a.text[0]) || is_lower(b.text[0])) &&
          (is_plural_of(a.plain, b.plain) || is_plural_of(b.plain, a.plain));
@@ -152,11 +158,10 @@ std::optional<std::string_view> PhraseMatcher::find_parts(std::span<const Word> 
   return all;
 }
 
-// "Curie" and "M. Curie" answer a question for a person, but "Pierre Curie" is someone else.
+// "Curie", "M. Curie" and "Marie Curie" name Marie Salomea Curie, but "Pierre Curie" does not.
 std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word> name) const {
   const Word& surname = name.back();
-  if (!has_run(question_, " who ") || surname.plain.size() < 4 || is_asked(name.last(1)))
-    return std::nullopt;
+  if (surname.plain.size() < 4 || is_asked(name.last(1))) return std::nullopt;
   const auto is_part_of_name = [&](size_t word, size_t gap) {
     return gap + 1 < words_.size() && is_upper(words_[word].text[0]) &&
            (between(words_[gap].text, words_[gap + 1].text) == " " ||
@@ -168,7 +173,8 @@ std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word
     size_t first = at;
     while (first > 0 && at - first < kMaxNameWords && is_part_of_name(first - 1, first - 1))
       --first;
-    const bool is_other = first < at && words_[first].plain != name[0].plain.substr(0, 1);
+    const bool is_other = first < at && words_[first].plain != name[0].plain.substr(0, 1) &&
+                          !(first + 1 == at && words_[first].plain == name[0].plain);
     if (is_other || is_part_of_name(at + 1, at)) return std::nullopt;
     if (!found && is_stated(at, at + 1)) found = words_[at].text;
   }
@@ -207,7 +213,9 @@ std::optional<std::string_view> PhraseMatcher::find(std::string_view target) con
     std::swap(words[0], words[1]);
     return find_words(words);
   }
-  return is_personal_name(words) && !has(target, "The ") ? find_surname(words) : find_parts(words);
+  const bool is_person =
+      is_personal_name(words) && !has(target, "The ") && has_run(question_, " who ");
+  return is_person ? find_surname(words) : find_parts(words);
 }
 
 }  // namespace muster::eval::answers

@@ -227,4 +227,8 @@ bool offers_alternative(std::string_view gap) {
                          "approximately", "about", "roughly"});
 }
 
+bool continues_list(std::string_view gap) {
+  return offers_alternative(gap) || count_words(gap) == (mentions(gap, {"and"}) ? 1U : 0U);
+}
+
 }  // namespace muster::eval::answers

@@ -17,6 +17,7 @@ inline bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
 inline bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
 inline bool is_alpha(char c) { return is_upper(c) || is_lower(c); }
 inline bool is_alnum(char c) { return is_alpha(c) || is_digit(c); }
+inline char upper(char c) { return is_lower(c) ? static_cast<char>(c - 'a' + 'A') : c; }
 inline bool is_space(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
 // A zero byte outside the text. `at` may have wrapped around below 0.
@@ -74,5 +75,7 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 bool ends_with_denial(std::string_view text);
 // Whether the few words between two candidates offer them as alternatives.
 bool offers_alternative(std::string_view gap);
+// The same, or only punctuation and "and" are between them.
+bool continues_list(std::string_view gap);
 
 }  // namespace muster::eval::answers

@@ -109,7 +109,9 @@ size_t read_digits(std::string_view text, size_t at, std::string& plain) {
   if (take(rest, {"s", "'s", "’s"})) plain += 's';  // A decade is no year.
   take(rest, {"st", "nd", "rd", "th"});
   at = text.size() - rest.size();
-  return is_upper(char_at(text, at)) && !is_alpha(char_at(text, at + 1))
+  // One letter belongs to the number, as in "3D" and "2x", unless it is a unit.
+  const char letter = char_at(text, at);
+  return is_alpha(letter) && !is_any(letter, "ghlm") && !is_alpha(char_at(text, at + 1))
              ? read_letters(text, at, plain)
              : at;
 }
