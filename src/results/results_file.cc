@@ -10,6 +10,7 @@
 #include "wire/model/option_values.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
+#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
 #include "wire/route.h"
@@ -115,7 +116,7 @@ Json about_muster(const pb::JobRow& row) {
     const bool is_measured = task.tolerance() > 0;
     tolerance[task.task()] = is_measured ? Json(task.tolerance()) : Json();
     ties[task.task()] = is_measured ? Json(task.ties()) : Json();
-    task_notes[task.task()] = task.note();
+    task_notes[task.task()] = wire::join_notes(wire::notes_of(task));
     if (!task.misses().empty()) misses[task.task()] = wire::misses_json(task);
   }
   Json classes = Json::array();

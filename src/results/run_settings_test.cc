@@ -8,6 +8,7 @@
 #include "results/main_scores.h"
 #include "results/summary.h"
 #include "wire/job_options.h"
+#include "wire/results/grades.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 
@@ -25,8 +26,24 @@ pb::JobRow chat_run(const std::string& output_type) {
   task.set_task("t");
   task.set_output_type(output_type);
   task.set_num_fewshot(2);
+  task.set_metrics_edition(wire::kMetricsEdition);
   task.add_metrics()->set_name("acc");
   return run;
+}
+
+TEST(RunSettings, SeparateOlderScoresOnlyIfACorrectionMayHaveChangedThem) {
+  const auto is_apart = [](pb::JobRow run) {
+    const std::string key = main_scores(run).at(0).key;
+    run.mutable_result()->mutable_tasks(0)->clear_metrics_edition();
+    return main_scores(run).at(0).key != key;
+  };
+  pb::JobRow run = chat_run("generate_until");
+  EXPECT_TRUE(is_apart(run));
+  EXPECT_FALSE(is_apart(chat_run("multiple_choice")));
+  run.clear_request();
+  EXPECT_FALSE(is_apart(run));
+  run.mutable_request()->set_think_end_token("</think>");
+  EXPECT_TRUE(is_apart(run));
 }
 
 TEST(RunSettings, SeparateExactlyTheScoresThatTheyCanChange) {

@@ -12,6 +12,7 @@
 #include "wire/job_state.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
+#include "wire/results/notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_outline.h"
 #include "wire/results/result_table.h"
@@ -261,7 +262,7 @@ Json Summary::json() const {
       const MainScore* score = column.find(i);
       if (score == nullptr) continue;
       Json& entry = scores[column.name] = summary_score_json(*score);
-      entry["note"] = score->task.note();
+      entry["note"] = wire::join_notes(wire::notes_of(score->task));
       entry["cut_texts"] = score->task.cut_texts();
       entry["unfinished_thinking"] = score->task.unfinished_thinking();
       if (!score->task.misses().empty()) entry["misses"] = wire::misses_json(score->task);

@@ -7,6 +7,7 @@
 
 #include "base/printable.h"
 #include "eval/metric.h"
+#include "eval/thinking.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/repeat_metrics.h"
 #include "wire/bounds.h"
@@ -22,13 +23,12 @@ struct AfterThinking {
   bool is_unfinished = false;
 };
 
-AfterThinking after_thinking(std::string_view text) {
-  constexpr std::string_view kOpening = "<think>", kClosing = "</think>";
-  if (const size_t end = text.rfind(kClosing); end != std::string_view::npos)
-    return {.offset = end + kClosing.size()};
-  const size_t first = std::min(text.find_first_not_of(" \t\r\n"), text.size());
-  if (!text.substr(first).starts_with(kOpening)) return {};
-  return {.offset = text.size(), .is_unfinished = true};
+AfterThinking after_thinking(const std::string& text) {
+  eval::Generation generation;
+  eval::prepare_to_split("", "</think>", generation);
+  const eval::Response response{.text = text};
+  return {.offset = text.size() - eval::split_thinking(generation, response).answer.size(),
+          .is_unfinished = eval::has_unfinished_thinking(generation, response)};
 }
 
 // "grade.py:check". A comma would end the name of a metric.

@@ -55,7 +55,7 @@ struct GradedSet {
 // kUnsupported, with the first example, if the scorer cannot use most of the targets.
 Status check_targets(eval::answers::Scorer scorer, const ResponseSet& set);
 
-// Only what follows a text's "</think>" is read. Errors are those of check_targets() and grader.h.
+// Thinking in a known format is not read. Errors are those of check_targets() and grader.h.
 Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading);
 
 // The cause of a miss. An answer that the text has clearly given is wrong wherever the text ends.

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "roles/server/state/pool_for_test.h"
+#include "wire/release.h"
+#include "wire/results/grades.h"
 
 namespace muster::roles::server {
 namespace {
@@ -27,6 +29,27 @@ TEST(StoredResultTest, MissingVotesAreComputedOnceThePoolCan) {
   EXPECT_TRUE(is_sufficient());
   task.set_items_revoked(1);
   EXPECT_FALSE(is_sufficient());
+}
+
+TEST(StoredResultTest, OutdatedMetricsAreComputedAgainOnceThePoolCan) {
+  PoolForTest pool;
+  pb::JobRow run;
+  run.set_state(pb::JOB_STATE_DONE);
+  const auto is_sufficient = [&] { return is_result_sufficient(pool.situation(), run); };
+  pb::TaskResult& task = *run.mutable_result()->add_tasks();
+  task.set_output_type("generate_until");
+  task.add_metrics()->set_name("exact_match");
+  pool.join("worker");
+  pool.join("older", pb::ROLE_FLAG_COORDINATOR);
+  EXPECT_TRUE(is_sufficient()) << "no coordinator could score it";
+  pool.release = wire::kRelease;
+  pool.join("coordinator", pb::ROLE_FLAG_COORDINATOR);
+  EXPECT_FALSE(is_sufficient());
+  task.set_metrics_edition(wire::kMetricsEdition);
+  EXPECT_TRUE(is_sufficient());
+  task.set_metrics_edition(0);
+  task.set_output_type("multiple_choice");
+  EXPECT_TRUE(is_sufficient());
 }
 
 }  // namespace
