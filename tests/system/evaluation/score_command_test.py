@@ -1,0 +1,103 @@
+"""`muster score` on files, which needs no pool."""
+
+import csv
+import json
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from tests.support.programs import MUSTER
+
+
+class ScoreCommand(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, rows, name="rows.jsonl"):
+        (self.folder / name).write_text("".join(json.dumps(row) + "\n" for row in rows))
+        return name
+
+    def score(self, *words):
+        command = [MUSTER, "score", *words]
+        return subprocess.run(command, cwd=self.folder, capture_output=True, text=True, timeout=120, check=False)
+
+    def lines(self, *words):
+        done = self.score(*words, "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+    def assert_refused(self, done, *words):
+        self.assertNotEqual(done.returncode, 0)
+        self.assertEqual(done.stdout, "")
+        for word in words:
+            self.assertIn(word, done.stderr)
+
+    def test_every_row_gets_a_line_in_order(self):
+        rows = [
+            {"response": "So it is $70.", "target": 70},
+            {"response": "", "target": "70"},
+            {"response": None, "target": "70"},
+            {"response": "170", "target": ["70", "71"]},
+            {"response": "<think>It is 70.</think>\n71", "target": ["70", "71"]},
+            {"response": "<think>It is 70.", "target": "70"},
+            {"response": "9" * 1_000_000, "target": "9"},
+        ]
+        lines = self.lines(self.write(rows), "--scorer", "number")
+        self.assertEqual([line["correct"] for line in lines], [True, False, False, False, True, False, False])
+        self.assertEqual([line["answer"] for line in lines[:6]], ["70", None, None, "170", "71", None])
+        self.assertEqual(lines[5]["cause"], "unfinished_thinking")
+        self.assertTrue(all(line["reason"] for line in lines))
+        self.assertRegex(self.score("rows.jsonl").stdout, r"\|number *\|muster_acc\|0\.2857\|")
+
+    def test_a_spreadsheet_has_lists_as_text(self):
+        with (self.folder / "rows.csv").open("w", newline="", encoding="utf-8-sig") as file:
+            csv.writer(file).writerows(
+                [
+                    ["Question", "Response", "Target", "Choices"],
+                    ["Grass is", "Let me see.\n\nThe answer is green.", "B", "['red', 'green']"],
+                    ["Blood is", "B", "['A', 'C']", '["red", "green", "crimson"]'],
+                ]
+            )
+        lines = self.lines("rows.csv")
+        self.assertEqual([(line["scorer"], line["correct"]) for line in lines], [("letter", True), ("letter", False)])
+
+    def test_a_samples_file_of_lm_eval_gives_each_text_once(self):
+        def sample(doc_id, texts, filter_name, metric="exact_match"):
+            return {
+                "doc_id": doc_id,
+                "doc": {"question": "Who wrote it?"},
+                "target": "['Austen', 'Jane Austen']",
+                "arguments": {"gen_args_0": {"arg_0": "Who wrote it?", "arg_1": {}}},
+                "resps": [texts],
+                "filter": filter_name,
+                "metrics": [metric],
+            }
+
+        texts = {4: ["It was Austen.", "Dickens"], 9: ["Eliot", "Eliot"]}
+        name = self.write([sample(*entry, name) for name in ("strict", "loose") for entry in texts.items()])
+        seen = [(line["doc_id"], line["sample"], line["correct"]) for line in self.lines(name)]
+        self.assertEqual(seen, [(4, 0, True), (4, 1, False), (9, 0, False), (9, 1, False)])
+        self.assertRegex(self.score(name).stdout, r"muster_acc_pass@2 *\|0\.5000")
+        self.assert_refused(self.score(self.write([sample(0, ["A poem"], "none", "bleu")])), "bleu", "--scorer")
+        self.assert_refused(self.score(self.write([sample(0, [["-1.5", "False"]], "none")])), "generated text")
+
+    def test_listed_text_cannot_control_the_terminal(self):
+        listed = self.score(self.write([{"response": "\x1b[2JIt is 8.", "target": "7"}]), "--show", "misses").stdout
+        self.assertIn("It is »8«.", listed)
+        self.assertNotIn("\x1b", listed)
+
+    def test_bad_input_is_named(self):
+        good = {"response": "Paris", "target": "Paris"}
+        self.assert_refused(self.score("absent.csv"), "absent.csv")
+        self.assert_refused(self.score(self.write([{"output": "7", "target": "7"}])), "response", "output")
+        self.assert_refused(self.score(self.write([good, good | {"target": " "}])), "line 2", "target is empty")
+        self.assert_refused(self.score(self.write([good | {"response": ["a"]}])), "line 1", "response")
+        name = self.write([good])
+        self.assert_refused(self.score(name, "--scorer", "number"), "cannot use", "line 1")
+        self.assert_refused(self.score(name, "--scorer", "numbers"), "letter", "FILE.py:NAME")
+        self.assert_refused(self.score(name, "--scorer", "absent.py:check"), "absent.py")
+
+
+if __name__ == "__main__":
+    unittest.main()
