@@ -98,7 +98,7 @@ void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lin
   }
   if (!has_metric) return;
   lines.push_back(std::string(kScorerMetric) +
-                  " is muster's own metric, not lm-eval's. The scorer in the column Filter finds "
+                  " is muster's own metric, not lm-eval's. The scorer named beside it finds "
                   "the answer in a text of any form.");
 }
 
