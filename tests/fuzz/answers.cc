@@ -27,7 +27,7 @@ void run(std::string_view input) {
   MUSTER_CHECK(reading.vote.size() <= 400 && is_utf8(reading.vote));
   MUSTER_CHECK(!reading.reason.empty());
   MUSTER_CHECK(reading.score == 0 || (reading.score == 1 && !reading.answer.empty()));
-  fitting_scorer({&problem, 1});
+  eval::answers::fitting_scorer({&problem, 1});
 
   const Scorer used = scorer_for(scorer, problem);
   problem.targets = {used == Scorer::kLetter ? "A" : "7"};

@@ -10,11 +10,12 @@ namespace {
 
 constexpr size_t kMinReasoningWords = 12;
 
-const Phrases kAdmissions = {"made a mistake", "made an error",    "my mistake",  "i was wrong",
-                             "that's wrong",   "that is wrong",    "oops",        "i meant",
-                             "i mean",         "correction:",      "wait, no",    "no, wait",
-                             "no wait",        "actually, it",     "actually it", "wait, it",
-                             "scratch that",   "on second thought"};
+const Phrases kAdmissions = {"made a mistake",   "made an error", "my mistake",  "i was wrong",
+                             "that's wrong",     "that is wrong", "oops",        "i meant",
+                             "i mean",           "correction:",   "wait, no",    "no, wait",
+                             "no wait",          "actually, it",  "actually it", "wait, it",
+                             "scratch that",     "or actually",   "or rather",   "sorry, it",
+                             "on second thought"};
 
 bool has_correction(std::string_view text) {
   return mentions(text, kAdmissions) ||
@@ -61,6 +62,7 @@ Finding with_afterthought(Finding found, const Mark& mark, std::string_view rest
       return hedge_between(found, other);
     }
   }
+  if (!mark.is_enclosed()) rest = {mark.content.data(), rest.data() + rest.size()};
   if (const size_t at = find_phrase(rest, kAdmissions); at != std::string_view::npos) {
     if (Finding other = reader.unmarked(rest.substr(at))) return other;
   }
@@ -87,10 +89,11 @@ Finding find_conclusion(std::string_view reply, const AnswerReader& reader) {
     next.is_marked = true;
     Firmness firmness = mark.firmness;
     if (found && is_same_answer(found, next)) {
-      if (mark.firmness < last.firmness || found.answer != next.answer) {
-        if (mark.firmness <= last.firmness) next = found;
-        firmness = std::max(firmness, last.firmness);
-      }
+      // "1/3, or 0.33" only restates the answer, but further words may ask for the rounding.
+      const bool is_aside =
+          found.answer != next.answer && count_words(between(last.whole, mark.whole)) <= 2;
+      if (mark.firmness < last.firmness || is_aside) next = found;
+      firmness = std::max(firmness, last.firmness);
     } else if (found && (found.outcome != Outcome::kUnfit || mark.firmness < last.firmness)) {
       const Sequel sequel = sequel_of(last, mark);
       if (sequel == Sequel::kRunsOn) return found;

@@ -107,13 +107,19 @@ bool is_circumstance(const Candidate& candidate) {
                             "given", "day",   "week",   "his",   "her",    "their"});
 }
 
+// "70, or rather 80" is a correction.
+bool is_plain_or(std::string_view gap) {
+  return gap.size() < kContextBytes && count_words(gap) <= 4 && mentions(gap, {"or"}) &&
+         !mentions(gap, {"rather", "actually", "wait", "no"});
+}
+
 // Whether two neighbours are offered as alternatives, a range or a list. "90 minutes, or 1.5
 // hours" is one answer.
 bool are_alternatives(const Candidate& a, const Candidate& b, bool allows_list) {
   if (is_restated_value(a.numeral.value, b.numeral.value)) return false;
   if (!a.unit.empty() && !b.unit.empty() && a.unit != b.unit) return false;
   const std::string_view gap = between(a.numeral.text, b.numeral.text);
-  if (offers_alternative(gap)) return true;
+  if (offers_alternative(gap) || is_plain_or(gap)) return true;
   std::string_view link = skip_markup(gap);
   const bool is_range =
       take(link, {"–", "—"}) ||
@@ -180,7 +186,7 @@ size_t heaviest(const std::vector<Candidate>& candidates) {
   for (size_t i = 1; i < candidates.size(); ++i) {
     const Candidate &next = candidates[i], &leader = candidates[best];
     const bool converts_unit = i == best + 1 && next.weight == leader.weight &&
-                               mentions(between(leader.numeral.text, next.numeral.text), {"or"});
+                               is_plain_or(between(leader.numeral.text, next.numeral.text));
     // A result also outweighs the numbers that led to it.
     const bool concludes = next.is_result && next.weight > 0 && leader.weight < kOpeningWeight / 2;
     if (concludes || (next.weight >= leader.weight && !converts_unit)) best = i;

@@ -351,7 +351,7 @@ bool is_restated_value(std::string_view a, std::string_view b) {
   const auto rounds = [](double exact, std::string_view exact_text, double rounded,
                          std::string_view text) {
     const size_t decimals = count_decimals(text);
-    if (std::abs(exact) < 1 && agrees_to_decimals(exact * 100, rounded, decimals + 1)) return true;
+    if (std::abs(exact) < 1 && agrees_to_decimals(exact * 100, rounded, decimals)) return true;
     return decimals > 0 && (has(exact_text, "/") || count_decimals(exact_text) > decimals) &&
            agrees_to_decimals(exact, rounded, decimals);
   };

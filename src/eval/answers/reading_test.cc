@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <random>
 
 #include "base/printable.h"
@@ -97,6 +98,7 @@ const Answers kUnmarkedNumbers = {
     {"The loss is -$5.", "-5"},
     {"It takes 90 minutes, or 1.5 hours.", "90"},
     {"The chance is 1/2, or 50%.", "0.5"},
+    {"The chance is 1/3, or about 33%.", "1/3"},
     {"It is 70<|eot_id|>user And 2+3?", "70"},
     {"It ends at 4:30.", ""},
     {"We have 5 boxes. The side is 2√3.", ""},
@@ -111,6 +113,9 @@ const Answers kRevisedNumbers = {
     {"The answer is 60. Wait, I forgot a bag. The answer is 70.", "70"},
     {"\\boxed{60}\nActually, one bag is missing, so the answer is 70.", "70"},
     {"The answer is 60. Oops, I made a mistake: 5 * 14 = 70.", "70"},
+    {"The answer is 60, no wait, 70.", "70"},
+    {"It is 60, or rather 70.", "70"},
+    {"The answer is 7.065. Rounded to two places, the answer is 7.07.", "7.07"},
     {"One bag has \\boxed{14}. Five bags have \\boxed{70}.", "70"},
     {"The answer is 70. With 6 bags, the answer would be 84.", "70"},
     {"The answer is 70. Wait, let me check: 70 / 5 = 14. Yes.", "70"},
@@ -127,6 +132,7 @@ const Answers kHedgedNumbers = {
     {"The answer is 70, but it could also be 80.", ""},
     {"It is between 70 and 80.", ""},
     {"It is 70-80.", ""},
+    {"The answer is 70, or about 80.", ""},
     {"It is 70 to 80.", ""},
     {"\\boxed{70} or \\boxed{80}", ""},
     {"$\\boxed{70}$ or $80$", ""},
@@ -315,6 +321,7 @@ TEST(ContainsScorer, FindsWholeWordsInAnyForm) {
        {"Marie Salomea Curie", "Marie Curie", true, "Who found radium?"},
        {"2", "It is 2x + 1.", false},
        {"climb", "By climbing.", true},
+       {"U.S.A.", "In the USA.", true},
        {"Saint Lucia", "St. Lucia", true},
        {"Sodium Nitrate", "Sodium Nitrite", false},
        {"Henry VII", "Henry VIII", false},

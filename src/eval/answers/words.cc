@@ -62,6 +62,11 @@ void append_folded(int32_t code, std::string& plain) {
   }
 }
 
+bool is_single_letter(std::string_view text, size_t at) {
+  return is_alpha(char_at(text, at)) && !is_alnum(char_at(text, at - 1)) &&
+         !is_alnum(char_at(text, at + 1));
+}
+
 // Returns the end of the word, which is `at` if no letter is there.
 size_t read_letters(std::string_view text, size_t at, std::string& plain) {
   while (at < text.size()) {
@@ -69,6 +74,12 @@ size_t read_letters(std::string_view text, size_t at, std::string& plain) {
       // Digits after a word are a footnote or a separate number, unlike those of "B12" or "H2O".
       if (is_digit(text[at]) && plain.size() >= 3 && is_lower(text[at - 1])) break;
       plain += lower(text[at++]);
+      continue;
+    }
+    // "U.S.A." is "USA".
+    if (text[at] == '.' && !plain.empty() && is_single_letter(text, at - 1) &&
+        is_single_letter(text, at + 1)) {
+      ++at;
       continue;
     }
     if (static_cast<unsigned char>(text[at]) < 0x80) break;
