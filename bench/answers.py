@@ -6,6 +6,7 @@ FILE has JSON lines, and may be compressed with gzip. Each has `kind` (number, l
 import argparse
 import gzip
 import json
+import os
 import re
 import resource
 import string
@@ -17,7 +18,7 @@ from typing import Any
 
 from lm_eval.tasks.hendrycks_math.utils import process_results
 
-from tests.support.programs import BIN
+from tests.support.programs import BIN, WITH_LM_EVAL
 
 Row = dict[str, Any]
 
@@ -37,7 +38,8 @@ def lm_eval_accepts(row: Row) -> bool:
     if row["kind"] == "math":
         return bool(process_results({"solution": rf"\boxed{{{target}}}"}, [response])["exact_match"])
     unpunctuated = str.maketrans("", "", string.punctuation)
-    return response.strip().lower().translate(unpunctuated) in [each.lower().translate(unpunctuated) for each in target]
+    answer = re.split(r"[\n.,]", response)[0].strip()
+    return answer.lower().translate(unpunctuated) in [each.lower().translate(unpunctuated) for each in target]
 
 
 def muster_accepts(rows: Sequence[Row], scorer: str) -> tuple[list[bool], float]:
@@ -48,7 +50,7 @@ def muster_accepts(rows: Sequence[Row], scorer: str) -> tuple[list[bool], float]
         path.write_text("".join(json.dumps({key: row[key] for key in keys if key in row}) + "\n" for row in rows))
         start = resource.getrusage(resource.RUSAGE_CHILDREN)
         command = [str(Path(BIN) / "muster"), "score", str(path), "--scorer", scorer, "--json"]
-        output = subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout
+        output = subprocess.run(command, check=True, stdout=subprocess.PIPE, env=os.environ | WITH_LM_EVAL).stdout
         end = resource.getrusage(resource.RUSAGE_CHILDREN)
     seconds = end.ru_utime + end.ru_stime - start.ru_utime - start.ru_stime
     return [bool(json.loads(line)["correct"]) for line in output.splitlines()], seconds
