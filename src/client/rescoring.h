@@ -8,9 +8,9 @@
 #include "client/local_tasks.h"
 #include "client/pool_client.h"
 #include "eval/task_data.h"
+#include "host/scores/final_answers.h"
 #include "host/scores/response_set.h"
 #include "host/scores/scorer.h"
-#include "roles/role.h"
 #include "wire/pb.h"
 
 // Applies a scorer on this machine to answers that a pool has stored (docs/answers.md).

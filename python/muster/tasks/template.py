@@ -156,8 +156,11 @@ def render_conversations(request: Request) -> dict[str, Any]:
         prompts += [template(messages, messages[-1]["role"] != "assistant") for messages in own]
         notes.append(template.take_notes() + (template.generation_notes() if part.get("generates") else []))
     reply: dict[str, Any] = {"prompts": prompts, "parts": [{"notes": own} for own in notes]}
-    if any(part.get("generates") for part in request.parts) and (end := template.turn_end):
-        reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
+    if any(part.get("generates") for part in request.parts):
+        if end := template.turn_end:
+            reply |= {"stop_string": end.text} if end.id is None else {"end_token": end.id}
+        if request.model.name:
+            reply["context_length"] = TokenizerFiles(request.model, request.stock_only).context_length()
     return reply | {"note": "; ".join(dict.fromkeys(itertools.chain(*notes)))}
 
 

@@ -80,6 +80,13 @@ class TokenizerFiles:
         """The ids at which the model's settings end a text."""
         return end_tokens_in(self._optional("generation_config.json"), lambda: self._optional("config.json"))
 
+    def context_length(self) -> int:
+        """In tokens. 0 if config.json does not state it."""
+        config = self._optional("config.json")
+        parts = [part for part in (config.get("text_config"), config) if isinstance(part, dict)]
+        lengths = (part.get(key) for part in parts for key in ("n_positions", "max_position_embeddings", "n_ctx"))
+        return next((length for length in lengths if isinstance(length, int)), 0)
+
     @functools.cached_property
     def _added_tokens(self) -> list[Any]:
         """transformers 5 lists them only in this file, which is large."""

@@ -109,18 +109,6 @@ Result<Scoring> scoring_for(Output type, const Settings& settings) {
   return scoring;
 }
 
-// A chat model ends its own turn, and often works through several paragraphs before its answer.
-Json default_generation_kwargs(const TaskOptions& options) {
-  constexpr int kChatTokens = 1024;
-  Json kwargs = {{"until", Json::array({"\n\n"})}, {"do_sample", false}, {"temperature", 0.0}};
-  if (!options.chat.apply_chat_template) return kwargs;
-  kwargs["until"] = Json::array();
-  // This key would take precedence over the other names of the limit.
-  const Json given = parse_gen_kwargs(options.gen_kwargs).value_or(Json::object());
-  if (token_limit_keys(given).empty()) kwargs["max_gen_toks"] = kChatTokens;
-  return kwargs;
-}
-
 // The part of lm-eval's task configuration that applies to Document::doc.
 Result<Json> lm_eval_keys(Output type, const Settings& settings, const TaskOptions& options) {
   if (type == Output::kRolling) return Json{{"doc_to_text", ""}, {"doc_to_target", "text"}};
@@ -128,7 +116,9 @@ Result<Json> lm_eval_keys(Output type, const Settings& settings, const TaskOptio
     return Json{
         {"doc_to_text", "context"}, {"doc_to_target", "gold"}, {"doc_to_choice", "choices"}};
   }
-  Json kwargs = default_generation_kwargs(options);
+  Json kwargs = {{"until", Json::array({"\n\n"})}, {"do_sample", false}, {"temperature", 0.0}};
+  // A chat model ends its own turn, and often writes several paragraphs before its answer.
+  if (options.chat.apply_chat_template) kwargs["until"] = Json::array();
   kwargs.update(settings.generation_kwargs);
   MUSTER_TRY_STATUS(to_generation(kwargs));
   return Json{

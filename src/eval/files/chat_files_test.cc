@@ -50,7 +50,6 @@ TEST(ChatFiles, ATurnHasNoDefaultStopString) {
   EXPECT_THAT(generation("{}", chat()).until, IsEmpty());
   EXPECT_THAT(generation(R"({"until": "!"})", chat()).until, ElementsAre("!"));
   EXPECT_THAT(generation("{}", chat(R"({"until": ["\n\n"]})")).until, ElementsAre("\n\n"));
-  EXPECT_EQ(generation("{}", chat()).max_tokens, 1024U);
   EXPECT_EQ(generation(R"({"max_gen_toks": 9})", chat()).max_tokens, 9U);
   EXPECT_EQ(generation("{}", chat(R"({"max_new_tokens": 7})")).max_tokens, 7U);
   const TaskData task = task_of(file, R"({"pattern": "\\d+"})").value();

@@ -109,7 +109,7 @@ std::vector<eval::TaskData*> fill_render_request(std::span<const UnrenderedItem>
 
 // Renders the first of the items, and returns how many.
 Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
-                            std::span<const UnrenderedItem> items) {
+                            std::span<const UnrenderedItem> items, int64_t& context_length) {
   const std::vector<eval::TaskData*> tasks = fill_render_request(items, request);
   const size_t count = request["conversations"].size();
   MUSTER_TRY(const auto process, TaskProcess::prepare());
@@ -117,6 +117,7 @@ Result<size_t> render_batch(const LmEvalSettings& settings, Json request,
   const std::vector<std::string> prompts = strings_in_reply(reply, "prompts");
   if (prompts.size() != count) return fail(Code::kFailed, "lm-eval did not render every prompt");
   for (size_t i = 0; i < count; ++i) set_rendered_prompt(prompts[i], reply, *items[i].item);
+  context_length = get_int(reply, "context_length").value_or(context_length);
   const Json& parts = get_or_null(reply, "parts");
   for (size_t i = 0; i < tasks.size(); ++i) {
     if (!parts.is_array() || i >= parts.size()) {  // The Python package is older.
@@ -214,10 +215,13 @@ Status apply_chat_template(const LmEvalSettings& settings, const pb::JobRow& job
     }
     task.config[eval::kConversationsHash] = conversations.finish_sha256().hex();
   }
+  int64_t context_length = 0;
   for (std::span<const UnrenderedItem> rest(items); !rest.empty();) {
-    MUSTER_TRY(const size_t count, render_batch(settings, request, rest));
+    MUSTER_TRY(const size_t count, render_batch(settings, request, rest, context_length));
     rest = rest.subspan(count);
   }
+  if (const uint32_t length = job.model().options().max_length()) context_length = length;
+  for (eval::TaskData& task : tasks) raise_chat_token_limit(context_length, task);
   return {};
 }
 

@@ -1,5 +1,6 @@
 #include "host/tasks/sampled_tasks.h"
 
+#include "eval/generation_kwargs.h"
 #include "eval/repeats.h"
 #include "eval/thinking.h"
 #include "wire/pages/page_item.h"
@@ -65,6 +66,22 @@ Status apply_thinking_and_repeats(const pb::JobRequest& request,
     items += task.items.size();
   }
   return wire::check_item_count(items);
+}
+
+void raise_chat_token_limit(int64_t context_length, eval::TaskData& file) {
+  constexpr int64_t kChatTokens = 1024, kAddedSpecialTokens = 8;
+  if (file.scoring.output != eval::Output::kGenerate ||
+      !eval::token_limit_keys(get_or_null(file.config, "generation_kwargs")).empty())
+    return;
+  // A token has at least one byte.
+  const auto fits = [&](const eval::Item& item) {
+    return std::ssize(item.requests.front().context) + kAddedSpecialTokens + kChatTokens <=
+           context_length;
+  };
+  if (!std::ranges::all_of(file.items.edit(), fits)) return;
+  for (eval::Item& item : file.items.edit())
+    item.requests.front().generation.max_tokens = kChatTokens;
+  file.config["generation_kwargs"]["max_gen_toks"] = kChatTokens;
 }
 
 }  // namespace muster::host
