@@ -1,6 +1,8 @@
 // `muster score`: scores stored or given responses again, without generating.
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,7 +26,8 @@ constexpr const char* kAllMisses = "misses";
 
 struct ScoreOptions {
   ServerAddress server;
-  std::string source, scorer, task, show;
+  std::vector<std::string> sources;
+  std::string scorer, task, show;
   bool json = false;
 };
 
@@ -61,9 +64,10 @@ bool names_job(const std::string& source) {
          !std::filesystem::exists(expanded(source), error);
 }
 
-Status score_job_texts(const ScoreOptions& options, const host::Grading& grading,
+Status score_job_texts(const ScoreOptions& options, const std::string& job,
+                       const host::Grading& grading,
                        const std::function<void(const client::ScoredResponses&)>& take) {
-  MUSTER_TRY(const RunName name, parse_run_name(options.source));
+  MUSTER_TRY(const RunName name, parse_run_name(job));
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
   MUSTER_TRY(const pb::ItemsReply found, pool.items(name.job, name.run));
@@ -73,20 +77,18 @@ Status score_job_texts(const ScoreOptions& options, const host::Grading& grading
                                    row.job() + " --wait' waits for it");
 }
 
-Status score_source(const ScoreOptions& options) {
+Status score_sources(const ScoreOptions& options) {
   MUSTER_TRY(const host::Grading grading, client::parse_scorer(options.scorer));
   ScoreSummary summary;
   const auto take = [&](const client::ScoredResponses& scored) {
     print_texts(options, scored);
     summary.add(scored);
   };
-  if (names_job(options.source)) {
-    MUSTER_TRY_STATUS(score_job_texts(options, grading, take));
-  } else if (options.task.empty()) {
-    MUSTER_TRY(const auto scored, client::score_file(options.source, grading));
-    take(scored);
-  } else {
+  if (!options.task.empty() && !std::ranges::all_of(options.sources, names_job))
     return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
+  for (const std::string& source : options.sources) {
+    MUSTER_TRY_STATUS(names_job(source) ? score_job_texts(options, source, grading, take)
+                                        : client::score_file(source, grading).map(take));
   }
   if (!options.json) std::printf("%s", summary.text().c_str());
   return {};
@@ -99,8 +101,8 @@ void add_score_command(CLI::App& app, Commands& commands) {
   auto* command = app.add_subcommand(
       "score", "Score the generated answers of a job or a file, and list misses");
   command
-      ->add_option("source", options->source,
-                   "A job id or JOB.RUN, a samples file of muster or lm-eval, or a table with the "
+      ->add_option("source", options->sources,
+                   "Job ids or JOB.RUN, samples files of muster or lm-eval, or tables with the "
                    "columns response and target, and optionally question and choices")
       ->required();
   add_scorer_flag(*command, options->scorer);
@@ -117,7 +119,7 @@ void add_score_command(CLI::App& app, Commands& commands) {
       "answer and reason");
   add_server_flags(*command, options->server);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");
-  commands["score"] = [options] { return score_source(*options); };
+  commands["score"] = [options] { return score_sources(*options); };
 }
 
 }  // namespace muster::cli

@@ -28,8 +28,7 @@ std::string first_disagreement(wire::ItemCursor answers, const pb::TaskResult& t
         is_right == ((item.marks() & wire::item_mark::kRight) != 0))
       continue;
     const eval::Response response = wire::to_responses(item.responses()).front();
-    const std::string text =
-        eval::split_thinking(response).answer;
+    const std::string text = eval::split_thinking(response).answer;
     return printable(task.task()) + ": for example, only " + wire::kScorerMetric +
            " counts this as " + (is_right ? "right" : "wrong") + ": " +
            marked_excerpt(text, item.grade(), kQuotedBytes);
@@ -56,17 +55,16 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
   return "";
 }
 
-std::string how_to_list_misses(const pb::JobRow& run, bool is_kept) {
+std::string how_to_list_misses(const pb::JobRow& run, bool is_kept, bool has_samples_file) {
   pb::TaskResult all;
   for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
   const pb::Miss most = *std::ranges::max_element(
       wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
   if (wire::count_of(most, all) == 0) return "";
-  const std::string flag = " --show " + std::string(wire::miss_name(most));
-  if (is_kept) return "to read the misses: muster score " + printable(run.job()) + flag;
-  return "to read the misses, write a samples file with -o DIR --log_samples, and run: muster "
-         "score SAMPLES_FILE" +
-         flag;
+  return std::string("to read the misses") +
+         (is_kept || has_samples_file ? "" : ", add -o DIR --log_samples, and then run") +
+         ": muster score " + (is_kept ? printable(run.job()) : "SAMPLES_FILE") + " --show " +
+         std::string(wire::miss_name(most));
 }
 
 }  // namespace muster::cli

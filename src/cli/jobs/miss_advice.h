@@ -15,8 +15,8 @@ namespace muster::cli {
 std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
                                 const std::vector<pb::ItemScores>& scores);
 
-// The command that lists the run's misses. Empty if it has none. A pool that ends with this
-// command is not `is_kept`.
-std::string how_to_list_misses(const pb::JobRow& run, bool is_kept);
+// The command that lists the run's misses. Empty if it has none. A pool that ends with this command
+// is not `is_kept`, and only a samples file then has the texts.
+std::string how_to_list_misses(const pb::JobRow& run, bool is_kept, bool has_samples_file);
 
 }  // namespace muster::cli

@@ -437,8 +437,8 @@ void Sweep::print_model_results() {
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
-    if (const std::string advice = how_to_list_misses(job.row, !runs_locally()); !advice.empty())
-      view_.say(advice);
+    const std::string advice = how_to_list_misses(job.row, !runs_locally(), output_.log_samples);
+    if (!advice.empty()) view_.say(advice);
     if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
   }
 }
