@@ -38,8 +38,8 @@ std::optional<std::string> filter_answer(const eval::Scoring& scoring, const pb:
 
 std::vector<double> item_values(const eval::Scoring& scoring, const eval::Item& asked,
                                 const pb::ItemResult& item) {
-  if (item.values_size() == std::ssize(scoring.metrics))
-    return {item.values().begin(), item.values().end()};
+  if (const auto count = std::ssize(scoring.metrics); item.values_size() >= count)
+    return {item.values().begin(), item.values().begin() + count};
   return eval::judge(scoring, asked, wire::to_responses(item.responses())).values;
 }
 

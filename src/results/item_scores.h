@@ -15,7 +15,8 @@
 namespace muster::results {
 
 // Whether the task's result defines its metrics, because lm-eval scored it or it has repeats.
-// Otherwise `scoring` does, and item_values() gives an item's values.
+// Otherwise `scoring` does, and item_values() gives an item's values. muster's own metrics are
+// never in `scoring`: stored_value() gives theirs.
 bool has_stored_metrics(const eval::Scoring& scoring, const pb::TaskResult& task);
 
 // None if the metric has no number for this item.

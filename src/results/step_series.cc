@@ -34,7 +34,9 @@ std::vector<StepSeries> step_series(const std::vector<pb::JobRow>& anchors,
   const auto add = [&](const pb::JobRow& run, bool is_anchor) {
     const auto step = find_step(run);
     if (!step || run.state() != pb::JOB_STATE_DONE) return;
-    for (MainScore& score : main_scores(run)) {
+    std::vector<MainScore> scores = main_scores(run);
+    for (MainScore& score : scorer_scores(run)) scores.push_back(std::move(score));
+    for (MainScore& score : scores) {
       // An upload must not pass for a built-in task. Reported scores are labelled as such.
       const bool is_own_file = wire::route_of(run.request(), score.task).is_own_benchmark();
       if (is_own_file && eval::select_tasks({score.task.task()})) continue;

@@ -27,7 +27,8 @@ struct StepSeries {
 // Runs share a series if their scores are comparable (MainScore::key), their dtype and model
 // options are equal, and they are revisions of one Hub model or sibling folders of one researcher
 // whose names differ only in the step. Uploads share one only if they have the same researcher.
-// Unfinished runs are in no series.
+// Unfinished runs are in no series. The main metrics come first, and muster's metric has series of
+// its own.
 //
 // If several runs have the same step, the first counts, and `anchors` precede `others`. A later run
 // of the same weights replaces it if it has more votes. The series are in the order of their first

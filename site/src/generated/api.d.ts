@@ -2083,6 +2083,57 @@ export interface components {
             /** @description Present if the submitter computed its scores. */
             reported?: boolean;
         };
+        /** @description The lines that `muster results` prints below its table, as far as they concern this run, task or score. */
+        Notes: string[];
+        /**
+         * @description The scorer of muster_acc, for each task that generates text. If it is absent, each task's targets decide. A function of your own cannot be named here.
+         * @enum {string}
+         */
+        Scorer: "number" | "letter" | "math" | "contains";
+        /**
+         * @description Why a generated text is not right, or `right`.
+         * @enum {string}
+         */
+        Cause: "right" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
+        /** @description The number of a task's texts with each cause. */
+        Misses: {
+            /** @description Texts that are right. */
+            right: number;
+            /** @description Texts with another answer than the target. */
+            wrong_answer: number;
+            /** @description Texts in which no answer was found. */
+            no_answer: number;
+            /** @description Texts that reached the token limit before an answer. */
+            cut_at_limit: number;
+            /** @description Texts whose thinking never ended. */
+            unfinished_thinking: number;
+            /** @description Texts whose program does not compile. */
+            does_not_compile: number;
+            /** @description The scorer of muster_acc, which decided. Absent if the task's main metric decided. */
+            scorer?: string;
+        };
+        /** @description The scored text in three pieces. If the place of the answer is not known, `before` has all of it. In a list, the pieces are shortened. */
+        MarkedText: {
+            /** @description The text before the answer. */
+            before: string;
+            /** @description The answer as the text has it. */
+            answer: string;
+            /** @description The text after the answer. */
+            after: string;
+        };
+        /** @description The verdict on a generated text under muster_acc, or under the main metric of a task without it. It can differ from the item's `right`, which follows the main metric. A private text has only `cause` and `scorer`. */
+        Grade: {
+            cause: components["schemas"]["Cause"];
+            /** @description The scorer of muster_acc, which decided. Absent if the task's main metric decided. */
+            scorer?: string;
+            /** @description The extracted answer. Empty if there is none. */
+            answer?: string;
+            /** @description A short phrase that explains the verdict. May be empty. */
+            reason?: string;
+            marked?: components["schemas"]["MarkedText"];
+            /** @description What a code task ran, cut to 8 KiB. Lists omit it. */
+            program?: string;
+        };
         /** @description A two-sided confidence interval. */
         Interval: {
             /** @description The lower bound of the 95 % interval. */
@@ -2094,7 +2145,7 @@ export interface components {
             /** @description The upper bound of the 50 % interval, or null if not computed. */
             high_50: number | null;
             /**
-             * @description wilson: the Wilson score interval for a proportion. normal: value +- 1.96 stderr. bootstrap: percentiles over resampled items.
+             * @description wilson: the Wilson score interval for a proportion, or at the effective sample size for another mean between 0 and 1. normal: value +- 1.96 stderr. bootstrap: percentiles over resampled items.
              * @enum {string}
              */
             method: "wilson" | "normal" | "bootstrap";
@@ -2171,6 +2222,16 @@ export interface components {
             settings?: components["schemas"]["ScoreSettings"];
             /** @description Present if the submitter computed the score. The pool has not checked it. */
             reported?: boolean;
+            notes?: components["schemas"]["Notes"];
+            /** @description In a job's `scores`: the same task's value under muster's metric, if it has one. */
+            muster_acc?: {
+                /** @description muster_acc, or its average over several samples. */
+                metric: string;
+                /** @description The scorer. */
+                filter: string;
+                /** @description The score. */
+                value: number | null;
+            };
         };
         /** @description The range of ranks that the intervals allow. best is 1 plus the number of intervals entirely above this one. worst is the number of intervals whose upper bound is at or above this lower bound. */
         Rank: {
@@ -2300,6 +2361,8 @@ export interface components {
             cut_texts?: number;
             /** @description Generated texts that never finished thinking. */
             unfinished_thinking?: number;
+            notes?: components["schemas"]["Notes"];
+            misses?: components["schemas"]["Misses"];
         };
         /** @description A task or group in which items failed. It is never ranked or compared. */
         IncompleteScore: {
@@ -2461,7 +2524,7 @@ export interface components {
             report?: components["schemas"]["Report"] | null;
             /** @description Whether the caller may read the text and samples of every task, including those that are not public. */
             is_readable?: boolean;
-            /** @description The flags --seed and --gen_kwargs of the run. Empty if it has the defaults. */
+            /** @description The flags --seed, --gen_kwargs, --metadata and --scorer of the run. Empty if it has the defaults. */
             settings?: string;
             /** @description True if `command` hides paths or lenders' names from the caller, and so does not submit the same job. */
             command_is_redacted?: boolean;
@@ -2477,6 +2540,7 @@ export interface components {
              */
             shots_to_repeat?: number | null;
             run_settings?: components["schemas"]["RunSettings"];
+            notes?: components["schemas"]["Notes"];
         };
         /** @description A page of runs, most recently accepted first. */
         JobPage: {
@@ -2546,6 +2610,7 @@ export interface components {
             ending?: components["schemas"]["Ending"];
             /** @description Present if the run separates thinking from the answer. If false, the text has no answer. */
             finished_thinking?: boolean;
+            grade?: components["schemas"]["Grade"];
         };
         /** @description A page of a task's items. */
         ItemPage: {
@@ -2751,6 +2816,7 @@ export interface components {
              * @enum {string}
              */
             scored_by?: "lm_eval" | "submitter";
+            grade?: components["schemas"]["Grade"];
         };
         /** @description A leaderboard column. Its scores are comparable with each other. */
         Column: {
@@ -2792,6 +2858,8 @@ export interface components {
             /** @description Whether rows can be tested against a pinned run. That requires a task, not a group, and a main metric that is a proportion. */
             is_tested?: boolean;
             settings?: components["schemas"]["ScoreSettings"];
+            /** @description True if the task has results for muster_acc with these shots and settings. */
+            has_muster_acc?: boolean;
         };
         /** @description A leaderboard score. */
         Cell: {
@@ -2834,6 +2902,7 @@ export interface components {
             ended_at_ms: number;
             /** @description A remark on the score. May be empty. */
             note: string;
+            notes?: components["schemas"]["Notes"];
         };
         /** @description A row's comparison with the pinned run on their common items. */
         Versus: {
@@ -3009,6 +3078,7 @@ export interface components {
              * @description Votes required per item.
              */
             votes_wanted: number;
+            notes?: components["schemas"]["Notes"];
         };
         /** @description The main metric of one task or group over the checkpoints of one training run. */
         SweepSeries: {
@@ -3291,6 +3361,8 @@ export interface components {
             has_samples?: boolean;
             /** @description Names the settings in which the runs differ. Empty if there are none. */
             settings_difference?: string;
+            /** @description True if a task of either run has muster_acc. */
+            has_muster_acc?: boolean;
         };
         /** @description An error type. */
         ProblemKind: {
@@ -3857,6 +3929,7 @@ export interface components {
             };
             /** @description Samples per document of each task that generates text. */
             repeats?: number;
+            scorer?: components["schemas"]["Scorer"];
         };
         /** @description The result of a submission. */
         Submitted: {
@@ -3904,6 +3977,7 @@ export interface components {
             };
             /** @description Samples per document of each task that generates text. */
             repeats?: number;
+            scorer?: components["schemas"]["Scorer"];
         };
         /** @description An estimate of a job's size and duration. */
         Estimate: {
@@ -3958,6 +4032,8 @@ export interface components {
                  */
                 accepted_at_ms: number;
             } | null;
+            /** @description Empty unless the model has a chat template that the run would not use. Before the model's first run in this pool, its name decides. */
+            template_warning?: string;
         };
         /** @description An account, as shown to operators. */
         OperatorUser: {
@@ -4286,6 +4362,7 @@ export interface components {
             fewshot_seed?: number;
             /** @description The seed of sampled text. */
             sampling_seed?: number;
+            scorer?: components["schemas"]["Scorer"];
         };
     };
     responses: {
@@ -4554,6 +4631,8 @@ export interface components {
         metric: string;
         /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
         filter: string;
+        /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+        by: "main" | "muster";
         /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
         shots: number;
         /** @description full: the strongest full run of each model. all: also partial runs (--limit) of models without a full run. */
@@ -5700,8 +5779,8 @@ export interface operations {
             query?: {
                 /** @description The first item number to return. Item numbers have no gaps, so an unfiltered list can be paged by number. Cannot be combined with only, q or cursor. */
                 from?: components["schemas"]["ItemNumber"];
-                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). */
-                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open";
+                /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`; such a page may be short or empty and still have `next`. */
+                only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
                 /** @description Return only items whose question or choices contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
                 /** @description Maximum number of items. */
@@ -6073,6 +6152,8 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
@@ -6203,6 +6284,8 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
@@ -6250,6 +6333,8 @@ export interface operations {
                 metric?: components["parameters"]["metric"];
                 /** @description The lm-eval filter of the first column. Defaults to that of the main metric. */
                 filter?: components["parameters"]["filter"];
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                by?: components["parameters"]["by"];
                 /** @description The number of few-shot examples of the first column. Defaults to the task's own. */
                 shots?: components["parameters"]["shots"];
                 /** @description Return only entries whose name contains this text, ignoring case. An id or an id prefix also matches. */
@@ -6667,6 +6752,8 @@ export interface operations {
                 task?: components["schemas"]["TaskName"];
                 /** @description The items to list. Defaults to all. */
                 only?: "both_right" | "only_a" | "only_b" | "both_wrong";
+                /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
+                by?: components["parameters"]["by"];
                 /** @description Maximum number of rows. */
                 limit?: components["parameters"]["limit"];
                 /** @description The `next` value of the previous page. Returns 400 if the filters or the order have changed. */

@@ -9,6 +9,7 @@
 #include "cli/output/table.h"
 #include "results/results_file.h"
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
@@ -45,16 +46,7 @@ std::string number_or_none(bool there, double value) {
 
 }  // namespace
 
-std::vector<std::string> table_notes(const pb::JobRow& row) {
-  std::vector<std::string> notes = wire::result_notes(wire::scores_of(row));
-  const std::vector<std::string> unfinished = wire::unfinished_tasks(row);
-  if (row.has_result() || unfinished.empty()) return notes;
-  const std::string others =
-      unfinished.size() > 1 ? " and " + std::to_string(unfinished.size() - 1) + " more" : "";
-  notes.insert(notes.begin(),
-               printable(unfinished.front()) + others + ": no score, because the run ended early");
-  return notes;
-}
+std::vector<std::string> table_notes(const pb::JobRow& row) { return results::run_notes(row); }
 
 std::string results_table(const pb::JobRow& row) {
   const wire::ResultTable result = wire::result_table(wire::scores_of(row));

@@ -15,6 +15,7 @@
 #include "web/json/board_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
+#include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
 
 namespace muster::web {
@@ -33,6 +34,7 @@ struct Asked {
   std::string text;
   std::string pin;  // "JOB.RUN"; empty: none.
   bool with_partial = false;
+  bool by_scorer = false;               // muster's metric replaces the main one where there is one.
   std::optional<std::string> settings;  // As in ColumnKey.
 };
 
@@ -42,7 +44,8 @@ Asked read_asked(Parameters& parameters) {
               .filter = parameters.text("filter", kMostText),
               .shots = parameters.number("shots", 0, kMostShots),
               .text = parameters.text("q", kMostText).value_or(""),
-              .with_partial = parameters.word("show", {"full", "all"}) == "all"};
+              .with_partial = parameters.word("show", {"full", "all"}) == "all",
+              .by_scorer = parameters.word("by", {"main", "muster"}) == "muster"};
   const std::set<std::string> tasks(asked.tasks.begin(), asked.tasks.end());
   if (tasks.size() < asked.tasks.size()) parameters.refuse("task", "List each task only once.");
   asked.settings = parameters.text("settings", kMostText);
@@ -87,6 +90,11 @@ tl::expected<BoardQuery, Problem> to_query(const Board& board, const Asked& aske
   const ColumnKey plain{first.task, first.metric, first.shots, ""};
   if (!asked.settings && (asked.metric || asked.shots) && board.all_columns().contains(plain))
     first = plain;
+  for (ColumnKey& column : query.columns) {
+    const bool is_named = &column == &first && (asked.metric || asked.filter);
+    if (is_named ? column.metric == wire::kScorerMetric : asked.by_scorer)
+      column = scorer_column(board, column).value_or(column);
+  }
   if (name.filter != "none" && !has_filter(board, first.task, name.filter)) {
     return problem(ProblemKind::kNotFound, "No result has the filter '" + name.filter + "'.");
   }
@@ -160,7 +168,7 @@ std::string name_of(uint64_t revision, const Request& request) {
 
 Answer make_board(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"task", "metric", "filter", "shots", "settings", "q", "show",
-                                  "pin", "limit", "cursor"});
+                                  "by", "pin", "limit", "cursor"});
   const Asked asked = read_asked(parameters);
   const auto size = static_cast<size_t>(page_size(parameters));
   const auto cursor = parameters.text("cursor", kMostCursor);
@@ -251,10 +259,11 @@ void write_csv(const Exported& exported, const std::string& pin, LongText& text)
 // One at a time: that of a large board keeps a worker for a while.
 Answer export_board(const ApiSources& sources, const Request& request, bool is_csv,
                     const std::shared_ptr<std::atomic_flag>& exporting) {
-  Parameters parameters = is_csv ? Parameters(request, {"task", "metric", "filter", "shots",
-                                                        "settings", "q", "show", "pin", "bom"})
-                                 : Parameters(request, {"task", "metric", "filter", "shots",
-                                                        "settings", "q", "show", "pin"});
+  Parameters parameters = is_csv
+                              ? Parameters(request, {"task", "metric", "filter", "shots",
+                                                     "settings", "q", "show", "by", "pin", "bom"})
+                              : Parameters(request, {"task", "metric", "filter", "shots",
+                                                     "settings", "q", "show", "by", "pin"});
   const Asked asked = read_asked(parameters);
   const bool has_mark = is_csv && parameters.flag("bom");
   MUSTER_ANSWER_CHECK(parameters);

@@ -1,16 +1,19 @@
 // Two runs on the same items.
 #include <algorithm>
+#include <cmath>
 
 #include "results/run_comparison.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/http/json_reply.h"
 #include "web/items/stored_task.h"
+#include "web/json/grade_json.h"
 #include "web/json/job_json.h"
 #include "web/json/score_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
 
@@ -25,6 +28,7 @@ struct CompareQuery {
   std::optional<std::string> cursor;
   size_t size = 0;
   std::optional<Caller> caller;
+  bool by_scorer = false;  // By muster's metric instead of the main one.
 };
 
 CompareQuery read_compare_query(Parameters& parameters) {
@@ -40,6 +44,7 @@ CompareQuery read_compare_query(Parameters& parameters) {
   if (std::find(std::begin(kWords), std::end(kWords), query.only) == std::end(kWords)) {
     parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong.");
   }
+  query.by_scorer = parameters.word("by", {"main", "muster"}) == "muster";
   query.cursor = parameters.text("cursor", kMostCursor);
   query.size = static_cast<size_t>(page_size(parameters));
   return query;
@@ -52,9 +57,25 @@ std::string marks_of_task(const RunItems& run, const std::string& task) {
   return "";
 }
 
+// Null if the run lacks muster's metric, or if its values on the common documents are not known.
+Json scorer_score_json(const RunItems& run, const pb::TaskResult& task, const TaskComparison& what,
+                       const std::vector<double>& values) {
+  const pb::Metric* metric = wire::scorer_metric(task.metrics());
+  if (metric == nullptr || (!what.same_items && values.empty())) return nullptr;
+  if (what.same_items) return noted_score_json(run.row, task, *metric);
+  return noted_score_json(run.row, task, *metric, marks_of_task(run, what.task), values);
+}
+
+bool has_scorer_metric(const RunItems& run) {
+  return std::ranges::any_of(run.row.result().tasks(), [](const pb::TaskResult& task) {
+    return wire::scorer_metric(task.metrics()) != nullptr;
+  });
+}
+
 // `what`: null: the two have no items in common. The score is the run's own, as everywhere; where
 // the other run has other items it is that of the common ones.
-Json side_json(const RunItems& run, const TaskComparison* what) {
+Json side_json(const CompareQuery& query, const RunItems& run, const TaskComparison* what,
+               std::vector<double> TaskComparison::*values) {
   Json side{{"job", run.row.job()},
             {"run", run.row.run()},
             {"model", model_json(run.row.model())},
@@ -62,7 +83,8 @@ Json side_json(const RunItems& run, const TaskComparison* what) {
   if (what == nullptr) return side;
   for (const pb::TaskResult& result : run.row.result().tasks()) {
     if (result.task() != what->task) continue;
-    side["score"] = what->same_items
+    side["score"] = query.by_scorer ? scorer_score_json(run, result, *what, what->*values)
+                    : what->same_items
                         ? main_score_json(run.row, result)
                         : main_score_json(run.row, result, marks_of_task(run, what->task),
                                           static_cast<size_t>(what->common));
@@ -70,8 +92,17 @@ Json side_json(const RunItems& run, const TaskComparison* what) {
   return side;
 }
 
+// A run's task. Its marks hold the verdicts of the main metric.
+struct ComparedRunTask : RunTask {
+  const std::vector<double>* scorer_values = nullptr;  // By document. They replace the marks.
+};
+
 // The number of correct samples of a document that the task has.
-int64_t right_samples(const RunTask& task, size_t document) {
+int64_t right_samples(const ComparedRunTask& task, size_t document) {
+  if (task.scorer_values != nullptr) {
+    return std::llround(std::clamp(task.scorer_values->at(document), 0.0, 1.0) *
+                        static_cast<double>(task.outline.samples));
+  }
   const auto samples = static_cast<size_t>(task.outline.samples);
   const std::string_view marks = std::string_view(task.marks).substr(document * samples, samples);
   return std::count_if(marks.begin(), marks.end(), [](char one) {
@@ -79,7 +110,7 @@ int64_t right_samples(const RunTask& task, size_t document) {
   });
 }
 
-bool is_mostly_right(const RunTask& task, size_t document) {
+bool is_mostly_right(const ComparedRunTask& task, size_t document) {
   return 2 * right_samples(task, document) > task.outline.samples;
 }
 
@@ -90,7 +121,7 @@ const char* who_is_right(bool in_a, bool in_b) {
 // ---- The items of a page.
 
 struct Pair {
-  RunTask a, b;
+  ComparedRunTask a, b;
 };
 
 // `from` and the result count A's items. A document is listed as its first item.
@@ -108,11 +139,16 @@ Result<PickedItems> pick(const CompareQuery& query, Pair& tasks, int64_t common,
   return pick_items({from, documents * in_a, query.size}, is_candidate, tasks.a.text);
 }
 
-Json document_answer_json(const RunTask& task, const ItemView& first) {
+Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
   Json json = compare_answer_json(first);
-  if (first.samples == 1) return json;
   const auto document = static_cast<size_t>(first.number / first.samples);
   json["right"] = is_mostly_right(task, document);
+  if (task.scorer_values != nullptr) {
+    const Json grade = grade_json(first, false);
+    const Json& answer = get_or_null(grade, "answer");
+    json["answer"] = answer == "" ? Json() : answer;
+  }
+  if (first.samples == 1) return json;
   json["samples"] = {
       {"first", first.number}, {"count", first.samples}, {"right", right_samples(task, document)}};
   return json;
@@ -149,11 +185,13 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
   if (wire::items_per_document(of_a.outline.result) == 0 ||
       wire::items_per_document(of_b.outline.result) == 0)
     return {};
-  Pair tasks{std::move(of_a), std::move(of_b)};
+  if (query.by_scorer && !what.result) return {};
+  Pair tasks{{std::move(of_a), query.by_scorer ? &what.values_a : nullptr},
+             {std::move(of_b), query.by_scorer ? &what.values_b : nullptr}};
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
   const Cursors cursors(pool.pool());
-  const std::string list =
-      "compare " + query.a + " " + query.b + " " + what.task + " " + query.only;
+  const std::string list = "compare " + query.a + " " + query.b + " " + what.task + " " +
+                           query.only + (query.by_scorer ? " by muster" : "");
   int64_t from = 0;
   if (query.cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
@@ -221,7 +259,7 @@ const TaskComparison* choose(const std::vector<TaskComparison>& all, const std::
 }
 
 Answer compare(const ApiSources& sources, const Request& request) {
-  Parameters parameters(request, {"a", "b", "task", "only", "limit", "cursor"});
+  Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
@@ -236,7 +274,9 @@ Answer compare(const ApiSources& sources, const Request& request) {
   }
   const pb::JobRow& stricter = of_a.read_by != wire::ReadBy::kEveryone ? a.row : b.row;
   MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
-  const auto all = results::compare_runs(a, b, compare_sources(sources.archive));
+  results::CompareSources compared = compare_sources(sources.archive, query.task);
+  if (query.by_scorer) compared.metric = wire::kScorerMetric;
+  const auto all = results::compare_runs(a, b, compared);
   const TaskComparison* what = choose(all, query.task);
   Json json = nothing_in_common();
   json["tasks"] = Json::array();
@@ -248,8 +288,9 @@ Answer compare(const ApiSources& sources, const Request& request) {
     const auto added = add_items(sources, query, a, b, *what, json);
     if (!added) return tl::make_unexpected(added.error());
   }
-  json["a"] = side_json(a, what);
-  json["b"] = side_json(b, what);
+  json["a"] = side_json(query, a, what, &TaskComparison::values_a);
+  json["b"] = side_json(query, b, what, &TaskComparison::values_b);
+  if (has_scorer_metric(a) || has_scorer_metric(b)) json["has_muster_acc"] = true;
   Reply reply = json_reply(json);
   set_tag(request, stricter, reply);
   return reply;

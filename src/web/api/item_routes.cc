@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <utility>
 
 #include "base/lower_case.h"
 #include "results/results_file.h"
@@ -10,11 +11,13 @@
 #include "web/api/find_run.h"
 #include "web/api/sample_text.h"
 #include "web/http/json_reply.h"
+#include "web/items/stored_task.h"
 #include "web/json/citation.h"
 #include "web/json/job_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
 #include "wire/job_state.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
 
@@ -47,6 +50,7 @@ struct ItemQuery {
   std::optional<std::string> cursor;
   int64_t from = 0;
   size_t size = 0;
+  std::optional<pb::Miss> miss;  // Set if `only` names a cause.
 
   [[nodiscard]] bool is_filtered() const { return !only.empty() || !text.empty(); }
 };
@@ -61,8 +65,11 @@ ItemQuery read_item_query(Parameters& parameters) {
   ItemQuery query;
   const auto from = parameters.number("from", 0, kMostItems);
   query.only = parameters.text("only", kMostText).value_or("");
-  if (!query.only.empty() && !is_filter(query.only)) {
-    parameters.refuse("only", "Use one of: right, wrong, disagreed, below, ties, failed, open.");
+  if (!is_filter(query.only)) query.miss = wire::to_miss(query.only);
+  if (!query.only.empty() && !is_filter(query.only) && !query.miss) {
+    std::string words = "right, wrong, disagreed, below, ties, failed, open";
+    for (const pb::Miss miss : wire::kMisses) words.append(", ").append(wire::miss_name(miss));
+    parameters.refuse("only", "Use one of: " + words + ".");
   }
   query.text = lower(parameters.text("q", kMostText).value_or(""));
   query.cursor = parameters.text("cursor", kMostCursor);
@@ -97,8 +104,28 @@ bool takes(const ItemQuery& query, const RunTask& task, char its_mark) {
 
 Json matching(const ItemQuery& query, const RunTask& task) {
   if (!query.text.empty()) return nullptr;
+  if (query.miss) return wire::count_of(*query.miss, task.outline.result);
   return std::count_if(task.marks.begin(), task.marks.end(),
                        [&](char its_mark) { return takes(query, task, its_mark); });
+}
+
+Result<PickedItems> pick_listed(io::Archive& archive, const pb::JobRow& run, RunTask& task,
+                                const ItemQuery& query, int64_t from) {
+  if (!query.miss) {
+    const auto is_taken = [&](size_t number) { return takes(query, task, task.marks[number]); };
+    return pick_items({from, task.marks.size(), query.size}, is_taken, task.text, query.text);
+  }
+  // The marks do not hold the cause, so the items' results are read.
+  if (wire::count_of(*query.miss, task.outline.result) == 0) return PickedItems();
+  MUSTER_TRY(const FoundMisses found, find_misses(archive, run, task.outline.result, *query.miss,
+                                                  static_cast<size_t>(from), query.size));
+  const size_t end = std::min(found.end, task.marks.size());
+  const auto is_found = [&](size_t number) { return found.numbers.contains(number); };
+  MUSTER_TRY(PickedItems picked,
+             pick_items({from, end, query.size}, is_found, task.text, query.text));
+  if (!picked.next && end < task.marks.size() && std::cmp_greater(end, from))
+    picked.next = static_cast<int64_t>(end);
+  return picked;
 }
 
 tl::unexpected<Problem> text_is_private() {
@@ -145,9 +172,7 @@ Answer list_items(const ApiSources& sources, const Request& request, const Captu
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     from = place.get<int64_t>();
   }
-  const auto is_candidate = [&](size_t number) { return takes(query, task, task.marks[number]); };
-  MUSTER_ANSWER(const PickedItems picked, pick_items({from, task.marks.size(), query.size},
-                                                     is_candidate, task.text, query.text));
+  MUSTER_ANSWER(const PickedItems picked, pick_listed(sources.archive, job.row, task, query, from));
   MUSTER_ANSWER(Json rows, item_rows_json(sources, job.row, task, picked.numbers));
   Reply reply =
       json_reply({{"items", std::move(rows)},

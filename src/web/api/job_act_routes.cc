@@ -272,7 +272,7 @@ bool asks_the_same(const pb::JobRequest& request, const pb::JobRequest& other) {
   return same_tasks && settings == results::run_settings(request) &&
          other.is_private() == request.is_private() && other.has_limit() == request.has_limit() &&
          other.limit() == request.limit() && other.has_num_fewshot() == request.has_num_fewshot() &&
-         other.num_fewshot() == request.num_fewshot() &&
+         other.num_fewshot() == request.num_fewshot() && other.scorer() == request.scorer() &&
          other.task_fewshot() == request.task_fewshot() && votes(other) == votes(request);
 }
 
@@ -376,6 +376,7 @@ Answer estimate(const ApiSources& sources, const Request& request, const Caller&
                      {"bytes", is_known ? Json(model->bytes()) : Json()},
                      {"fits", is_known && machines > 0 ? Json(fits) : Json()},
                      {"problems", std::move(problems)},
+                     {"template_warning", template_warning(asked, model)},
                      {"items", work.is_known ? Json(work.items) : Json()},
                      {"requests", work.requests ? Json(*work.requests) : Json()},
                      {"machines", machines},

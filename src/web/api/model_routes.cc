@@ -12,6 +12,7 @@
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 
 namespace muster::web {
 namespace {
@@ -110,8 +111,10 @@ Json neighbour_json(const Board& board, const ColumnKey& column, const Board::Ro
 
 // The page shows mmlu, and leaves its subjects to the run's page.
 bool is_part_of_group_score(const Board& board, const Board::Row& row, const ColumnKey& column) {
-  return row.full.contains(
-      {board.parent(column.task), column.metric, column.shots, column.settings});
+  ColumnKey group{board.parent(column.task), column.metric, column.shots, column.settings};
+  if (row.full.contains(group)) return true;
+  group.metric = wire::split_metric_name(column.metric).metric + "," + wire::kMixedScorers;
+  return row.full.contains(group);
 }
 
 Json board_scores_json(Board& board, const Board::Row& row) {
@@ -138,7 +141,8 @@ std::map<ColumnKey, std::vector<BoardRow>> commits_of(const Board& board,
        at != board.rows().end() && at->first.name == model.name(); ++at) {
     if (at->second.is_directory || at->first.dtype != model.dtype()) continue;
     for (const auto& [column, cell] : at->second.full) {
-      if (column != main_column(board, column.task)) continue;
+      const ColumnKey main = main_column(board, column.task);
+      if (column != main && column != scorer_column(board, main)) continue;
       if (is_part_of_group_score(board, at->second, column)) continue;
       commits[column].push_back({.row = &at->second, .cells = {&cell}});
     }

@@ -20,6 +20,7 @@
 #include "wire/pages/item_requests.h"
 #include "wire/pages/pages.h"
 #include "wire/results/item_marks.h"
+#include "wire/results/notes.h"
 
 namespace muster::web {
 namespace {
@@ -67,8 +68,26 @@ eval::Document secret_sum() { return {.context = "A secret sum?", .target = "sec
 
 struct Answered {
   eval::TaskData task;
-  Responses responses;  // To each of its items.
+  Responses responses;            // To each of its items.
+  std::vector<pb::Grade> grades;  // If not empty, one per item, and the task has muster_acc.
+  std::string scorer = "number";
 };
+
+// Each item says "Café: 18 €", which strict-match rejects.
+Answered graded_sums(const std::vector<pb::Miss>& misses) {
+  Answered sums{task_with("gsm8k", std::vector(misses.size(), secret_sum())),
+                generated("Café: 18 €, secret")};
+  for (const pb::Miss miss : misses) {
+    pb::Grade& grade = sums.grades.emplace_back();
+    grade.set_miss(miss);
+    grade.set_answer("18");
+    grade.set_begin(7);
+    grade.set_end(9);
+    grade.set_reason("a secret reason");
+    grade.set_program("secret()");
+  }
+  return sums;
+}
 
 class PagedRunsTest : public AccountsStage {
  protected:
@@ -130,7 +149,8 @@ class PagedRunsTest : public AccountsStage {
     result.set_task(task.task);
     result.set_num_fewshot(task.num_fewshot);
     result.set_items(std::ssize(task.items));
-    result.set_documents(task.documents);
+    // A built-in task with these few documents would not be ranked, so its size is left unknown.
+    if (!eval::find_task(task.task)) result.set_documents(task.documents);
     result.set_output_type(std::string(eval::to_string(task.scoring.output)));
     result.set_documents_digest(std::string(eval::documents_digest(task.items).view()));
     const std::vector responses(task.items.size(), wire::to_responses(one.responses));
@@ -143,6 +163,17 @@ class PagedRunsTest : public AccountsStage {
       metric.mutable_traits()->set_is_proportion(score.metric.is_proportion());
       metric.mutable_traits()->set_value_index(static_cast<uint32_t>(result.metrics_size() - 1));
     }
+    if (one.grades.empty()) return;
+    result.mutable_misses()->Resize(pb::Miss_ARRAYSIZE, 0);
+    for (const pb::Grade& grade : one.grades)
+      result.set_misses(grade.miss(), result.misses(grade.miss()) + 1);
+    pb::Metric& own = *result.add_metrics();
+    own.set_name("muster_acc," + one.scorer);
+    own.set_value(static_cast<double>(result.misses(0)) / static_cast<double>(result.items()));
+    own.mutable_traits()->set_is_of_scorer(true);
+    own.mutable_traits()->set_is_proportion(true);
+    own.mutable_traits()->set_is_mean(true);
+    own.mutable_traits()->set_value_index(static_cast<uint32_t>(result.metrics_size() - 1));
   }
   void save_items(const pb::JobRow& row, const Answered& one) {
     roles::SaveItems save{.job = row.job(), .run = 1, .at_ms = 4000};
@@ -158,6 +189,9 @@ class PagedRunsTest : public AccountsStage {
       result.mutable_responses()->Add(one.responses.begin(), one.responses.end());
       result.mutable_values()->Add(values.begin(), values.end());
       result.mutable_reused_from()->set_votes(3);
+      if (one.grades.empty()) continue;
+      *result.mutable_grade() = one.grades.at(static_cast<size_t>(save.chunk.results_size() - 1));
+      result.add_values(result.grade().miss() == pb::MISS_NONE ? 1 : 0);
     }
     io::write_items(writer_->session(), save);
   }
@@ -206,6 +240,141 @@ TEST_P(PagedRunsTest, GeneratedTextIsShownWithWhatEachFilterExtracts) {
   EXPECT_EQ(flexible["items"][0]["cells"][0]["value"], 1);
   EXPECT_EQ(flexible["variants"].size(), 2);
   EXPECT_EQ(of_run("")["task_details"][0]["scores"][1]["rank"]["best"], 1);
+}
+
+TEST_P(PagedRunsTest, AGradeMarksItsAnswerWhereItsOffsetsFitTheText) {
+  Answered sums = graded_sums({pb::MISS_NONE, pb::MISS_NONE, pb::MISS_NONE});
+  sums.grades[1].set_begin(4);  // Within the é.
+  sums.grades[2].set_end(4'000'000'000);
+  save(done_run(kFirst), {sums});
+  const Json item = of_run("/items/gsm8k/0");
+  EXPECT_EQ(item["right"], false) << item;
+  EXPECT_EQ(item["grade"], Json::parse(R"j({"cause": "right", "scorer": "number", "answer": "18",
+    "reason": "a secret reason", "marked": {"before": "Café: ", "answer": "18",
+    "after": " €, secret"}, "program": "secret()"})j"));
+  ASSERT_EQ(item["metrics"].size(), 3);
+  EXPECT_EQ(item["metrics"][2]["metric"], "muster_acc");
+  EXPECT_EQ(item["generation"]["filters"].size(), 2);
+  const Json rows = of_run("/items/gsm8k")["items"];
+  for (const size_t unmarked : {1U, 2U}) {
+    EXPECT_EQ(rows[unmarked]["grade"]["marked"]["before"], "Café: 18 €, secret");
+    EXPECT_EQ(rows[unmarked]["grade"]["marked"]["answer"], "");
+  }
+}
+
+TEST_P(PagedRunsTest, EachCauseHasAListAndAnUploadsGradesHaveNoText) {
+  std::vector misses(700, pb::MISS_WRONG_ANSWER);
+  for (const size_t number : {3U, 350U, 699U}) misses[number] = pb::MISS_NO_ANSWER;
+  save(upload(kFirst), {graded_sums(misses)});
+  EXPECT_EQ(of_run("")["task_details"][0]["misses"]["no_answer"], 3);
+  const Json first = of_run("/items/gsm8k?only=no_answer&limit=2");
+  EXPECT_EQ(first["matching"], 3);
+  ASSERT_EQ(first["items"].size(), 2) << first;
+  EXPECT_EQ(first["items"][1]["number"], 350);
+  const Json rest =
+      of_run("/items/gsm8k?only=no_answer&limit=2&cursor=" + first["next"].get<std::string>());
+  ASSERT_EQ(rest["items"].size(), 1);
+  EXPECT_EQ(rest["items"][0]["number"], 699);
+  EXPECT_EQ(rest["next"], nullptr);
+  EXPECT_EQ(of_run("/items/gsm8k?only=cut_at_limit")["items"], Json::array());
+  const Json bare{{"cause", "no_answer"}, {"scorer", "number"}};
+  EXPECT_EQ(rest["items"][0]["grade"], bare);
+  EXPECT_EQ(of_run("/items/gsm8k/3")["grade"], bare);
+}
+
+TEST_P(PagedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart) {
+  constexpr const char* kThird = "cc00000000000000";
+  pb::JobRow noted = done_run(kFirst);
+  wire::set_notes({wire::make_note(pb::Note::CHAT_TEMPLATE, "no template")},
+                  *noted.mutable_result());
+  save(noted, {graded_sums({pb::MISS_NONE, pb::MISS_NO_ANSWER})});
+  save(done_run(kSecond), {graded_sums({pb::MISS_NONE, pb::MISS_NONE})});
+  Answered by_math = graded_sums({pb::MISS_NONE, pb::MISS_NONE});
+  by_math.scorer = "math";
+  save(done_run(kThird), {by_math});
+
+  const Json notes = of_run("")["notes"];
+  EXPECT_EQ(notes.at(0), "no template");
+  const Json main = board_of(3, "task=gsm8k");
+  EXPECT_EQ(main["columns"][0]["metric"], "exact_match");
+  EXPECT_EQ(main["columns"][0]["has_muster_acc"], true);
+  for (const char* query : {"task=gsm8k,tinyMMLU&by=muster", "task=gsm8k&metric=muster_acc"}) {
+    const Json board = board_of(3, query);
+    EXPECT_EQ(board["columns"][0]["filter"], "number") << query;
+    ASSERT_EQ(board["items"].size(), 2) << query;
+    EXPECT_EQ(board["items"][1]["cells"][0]["value"], 0.5);
+    EXPECT_EQ(board["items"][1]["cells"][0]["notes"], notes);
+  }
+  EXPECT_EQ(of_run("")["scores"][0]["muster_acc"]["value"], 0.5);
+
+  const auto compared = [&](const char* other, const char* more) {
+    return get(std::string("/compare?a=") + kFirst + ".1&b=" + other + ".1" + more).json();
+  };
+  EXPECT_EQ(compared(kSecond, "")["counts"]["both_wrong"], 2);
+  const Json by_own = compared(kSecond, "&by=muster&only=only_b");
+  EXPECT_EQ(by_own["a"]["score"]["metric"], "muster_acc");
+  EXPECT_EQ(by_own["a"]["score"]["notes"], notes);
+  ASSERT_EQ(by_own["items"].size(), 1) << by_own;
+  EXPECT_EQ(by_own["items"][0]["number"], 1);
+  EXPECT_EQ(by_own["items"][0]["b"]["right"], true);
+  EXPECT_EQ(by_own["items"][0]["b"]["answer"], "18");
+  const Json apart = compared(kThird, "&by=muster");
+  EXPECT_THAT(apart["sentence"].dump(), HasSubstr("the scorer number and run B used math"));
+  EXPECT_EQ(apart["difference"], nullptr);
+}
+
+TEST_P(PagedRunsTest, ASweepHasASeriesForEachMetricAndItsPointsHaveNotes) {
+  for (const char* job : {kFirst, kSecond}) {
+    pb::JobRow row = done_run(job);
+    const std::string revision = job == kFirst ? "step1" : "step2";
+    row.mutable_model()->set_name("org/swept");
+    row.mutable_model()->set_revision(revision);
+    row.mutable_request()->set_model("org/swept@" + revision);
+    wire::set_notes({wire::make_note(pb::Note::OTHER, revision)}, *row.mutable_result());
+    save(row, {graded_sums({pb::MISS_NONE})});
+  }
+  const Json series = get("/models/org/swept/sweeps").json()["items"];
+  ASSERT_EQ(series.size(), 2) << series;
+  EXPECT_EQ(series[0]["metric"], "exact_match");
+  EXPECT_EQ(series[0]["points"][1]["value"], 0);
+  EXPECT_EQ(series[1]["metric"], "muster_acc");
+  EXPECT_EQ(series[1]["points"][1]["value"], 1);
+  EXPECT_EQ(series[1]["points"][1]["notes"].at(0), "step2");
+}
+
+TEST_P(PagedRunsTest, TheFormTakesOnlyMustersScorersAndWarnsOfAnUnusedTemplate) {
+  pb::JobRow row = done_run(kFirst);
+  row.mutable_model()->set_has_chat_template(true);
+  row.mutable_request()->set_scorer("math");
+  save(row, {graded_sums({pb::MISS_NONE})});
+  EXPECT_EQ(of_run("")["run_settings"]["scorer"], "math");
+  EXPECT_THAT(of_run("")["command"].dump(), HasSubstr(" --scorer math "));
+  add("Ada");
+  const Browser ada = sign_in("Ada");
+  for (const char* scorer : {"grade.py:check", "a_longer_name_of_a_file.py:check", "Number"}) {
+    const Said refused =
+        ask(ada, "POST", "/jobs", {{"model", "org/aa"}, {"tasks", {"gsm8k"}}, {"scorer", scorer}});
+    EXPECT_THAT(refused.status, testing::AnyOf(400, 422));
+    EXPECT_THAT(refused.body, HasSubstr("number, letter, math, contains"));
+  }
+  EXPECT_TRUE(submitted_.empty());
+  while (ask("GET", "/pool", "").status != 200) std::this_thread::yield();
+  const auto estimate = [&](const char* model, const char* task, const Json& more) {
+    Json body{{"model", model}, {"tasks", {task}}};
+    body.update(more);
+    return ask(ada, "POST", "/estimates", body).json();
+  };
+  const Json math{{"scorer", "math"}}, plain = Json::object();
+  EXPECT_EQ(estimate("org/aa", "gsm8k", math)["same"]["job"], kFirst);
+  EXPECT_EQ(estimate("org/aa", "gsm8k", plain)["same"], nullptr);
+  const auto warning = [&](const char* model, const char* task, const Json& more) {
+    return estimate(model, task, more)["template_warning"].get<std::string>();
+  };
+  EXPECT_THAT(warning("org/aa", "gsm8k", plain), HasSubstr("has a chat template"));
+  EXPECT_THAT(warning("org/New-Instruct", "gsm8k", plain), HasSubstr("name suggests"));
+  EXPECT_EQ(warning("org/aa", "gsm8k", {{"apply_chat_template", true}}), "");
+  EXPECT_EQ(warning("org/aa", "wikitext", plain), "");
+  EXPECT_EQ(warning("org/new-iter", "gsm8k", plain), "");
 }
 
 TEST_P(PagedRunsTest, ChoicesMayHaveTheirOwnContextOrBeTrueTogether) {
@@ -263,7 +432,6 @@ TEST_P(PagedRunsTest, AGroupHasAColumnAndStandsForItsTasks) {
   }
   group.set_group("mmlu_stem");
   group.set_items(group.children_size());
-  group.set_documents(group.items());
   group.add_metrics()->set_name("acc");
   group.mutable_metrics(0)->set_value(1);
   save(row, tasks);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -7,7 +8,7 @@
 #include "web/request/body.h"
 #include "wire/pb.h"
 
-// The fields of a submission for chat, thinking, generation and repeats.
+// The fields of a submission for chat, thinking, generation, repeats and the scorer.
 namespace muster::web {
 
 // Whether a coordinator that is online has lm-eval.
@@ -22,5 +23,9 @@ void read_settings(Body& body, pb::JobRequest& request);
 
 // Refuses, in `body`, the settings that contradict each other or that the pool cannot apply.
 void check_settings(const pb::JobRequest& request, Body& body);
+
+// Warns of the note on an unused chat template that the run would get. Empty if it would get none.
+// `model` is null before the model's first run in this pool, and its name is then the only hint.
+std::string template_warning(const pb::JobRequest& request, const pb::ModelPin* model);
 
 }  // namespace muster::web

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "results/step_series.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
@@ -49,10 +50,10 @@ Json step_point_json(int64_t step, const results::StepSeries::Point& point) {
           {"run", point.run->run()},
           {"value", finite(metric.value())},
           {"stderr", metric.has_stderr() ? finite(metric.stderr()) : Json(nullptr)},
-          {"interval", interval_json(interval_of(wire::traits_of(task.task(), metric), metric,
-                                                 wire::document_count(task)))},
+          {"interval", interval_json(interval_of(task, metric))},
           {"votes", task.least_votes()},
-          {"votes_wanted", task.wanted_votes()}};
+          {"votes_wanted", task.wanted_votes()},
+          {"notes", results::score_notes(*point.run, task)}};
 }
 
 Json step_series_json(const results::StepSeries& series) {

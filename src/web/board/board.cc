@@ -1,13 +1,13 @@
 #include "web/board/board.h"
 
+#include <algorithm>
 #include <cmath>
 
-#include "eval/statistics/coverage.h"
-#include "eval/statistics/normal_interval.h"
-#include "eval/statistics/wilson_interval.h"
+#include "eval/tasks/published_sizes.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "web/board/catalog.h"
 #include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
@@ -19,9 +19,6 @@
 
 namespace muster::web {
 namespace {
-
-// A coordinator says how many items there were; of more a double has not all digits.
-constexpr int64_t kMostCounted = int64_t{1} << 53;
 
 // Orders runs by their items, then by their votes, and only then by time.
 auto strength_of(const Cell& cell) {
@@ -35,8 +32,7 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
             .run = row.run(),
             .ended_ms = row.ended_at_ms(),
             .value = metric.value(),
-            .interval = interval_of(wire::traits_of(task.task(), metric), metric,
-                                    wire::document_count(task)),
+            .interval = interval_of(task, metric),
             .items = wire::document_count(task),
             .documents = task.documents(),
             .items_below = task.items_below(),
@@ -65,24 +61,13 @@ std::string why_not_ranked(const pb::JobRow& run, const pb::TaskResult& task) {
   if (task.items_revoked() > 0 && task.least_votes() == 0) {
     return "Some answers came only from machines that were later quarantined or removed.";
   }
+  const int64_t published =
+      std::max(catalog_documents(task.task()), eval::lm_eval_documents(task.task()));
+  if (published > 0 && task.documents() > 0 && task.documents() != published) {
+    return "The run's data has " + std::to_string(task.documents()) +
+           " documents instead of the published " + std::to_string(published) + ".";
+  }
   return results::why_not_default(run.request(), task);
-}
-
-std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits, const pb::Metric& value,
-                                         int64_t items) {
-  const double score = value.value();
-  if (!std::isfinite(score)) return std::nullopt;
-  const bool is_counted = items > 0 && items <= kMostCounted;
-  if (traits.is_proportion() && is_counted && score >= 0 && score <= 1) {
-    const int64_t right = std::llround(score * static_cast<double>(items));
-    return ScoreInterval{eval::wilson_interval(right, items, eval::kCoverage95.z),
-                         eval::wilson_interval(right, items, eval::kCoverage50.z), true};
-  }
-  if (!value.has_stderr() || !std::isfinite(value.stderr()) || value.stderr() < 0) {
-    return std::nullopt;
-  }
-  return ScoreInterval{eval::normal_interval(score, value.stderr(), eval::kCoverage95.z),
-                       eval::normal_interval(score, value.stderr(), eval::kCoverage50.z), false};
 }
 
 std::string Board::Row::label() const {
@@ -101,13 +86,19 @@ void Board::add(const pb::JobRow& job) {
     const Json settings = results::score_settings(job.request(), task);
     const std::string id = results::settings_id(settings);
     if (!settings_labels_.contains(id)) settings_labels_[id] = results::describe_settings(settings);
-    if (!wire::route_of(job).is_built_in() && first_task_of(task.task()) == nullptr)
-      other_tasks_[task.task()].documents = task.documents();
+    if (!wire::route_of(job).is_built_in() && first_task_of(task.task()) == nullptr) {
+      int64_t& documents = other_tasks_[task.task()].documents;
+      documents = std::max(documents, task.documents());
+    }
+    const auto notes =
+        std::make_shared<const std::vector<std::string>>(results::score_notes(job, task));
     for (const pb::Metric& metric : task.metrics()) {
       if (!std::isfinite(metric.value())) continue;
       const ColumnKey column{task.task(), metric.name(), task.num_fewshot(), id};
       traits_[column] = wire::traits_of(task.task(), metric);
-      put(row, column, cell_of(job, task, metric));
+      Cell cell = cell_of(job, task, metric);
+      cell.notes = notes;
+      put(row, column, std::move(cell));
     }
   };
   for (const pb::TaskResult& task : job.result().tasks()) add_scores(task);
@@ -149,7 +140,22 @@ pb::MetricTraits Board::traits(const ColumnKey& column) const {
   return traits;
 }
 
+int64_t Board::grow_to(const ColumnKey& column, int64_t documents) {
+  int64_t& known = documents_.try_emplace(column, documents).first->second;
+  if (documents <= known) return known;
+  known = documents;
+  for (auto& [model, row] : rows_) {
+    if (auto cell = row.full.extract(column)) row.partial.insert(std::move(cell));
+    if (row.partial.contains(column)) row.partial.at(column).documents = documents;
+  }
+  columns_.erase(column);
+  ranks_.erase(column);
+  ++revision_;
+  return documents;
+}
+
 void Board::put(Row& row, const ColumnKey& column, Cell cell) {
+  cell.documents = grow_to(column, cell.documents);
   const bool is_partial = cell.is_partial();
   if (is_partial && row.full.contains(column)) return;
   if (!row.full.contains(column) && !row.partial.contains(column)) ++all_columns_[column];

@@ -9,17 +9,10 @@
 #include <vector>
 
 #include "eval/statistics/rank_range.h"
+#include "web/board/score_interval.h"
 #include "wire/pb.h"
 
 namespace muster::web {
-
-// Two-sided intervals of a value, and where they come from.
-struct ScoreInterval {
-  eval::Interval wide, narrow;  // That hold the true value in 95 % and in 50 % of all samples.
-  bool is_wilson = false;       // Else value -+ z * stderr.
-
-  bool operator==(const ScoreInterval&) const = default;
-};
 
 // What is comparable: values of one metric of a task, with the same shots and settings.
 struct ColumnKey {
@@ -56,14 +49,11 @@ struct Cell {
   std::vector<std::string> classes;
   std::string note;
   int64_t samples = 0;  // `items` counts each document once, and this each of its samples.
+  std::shared_ptr<const std::vector<std::string>> notes;  // results::score_notes(). May be null.
 
   // Of a part of the benchmark only: it is shown apart, and has no rank.
   [[nodiscard]] bool is_partial() const { return items < documents; }
 };
-
-// Wilson's interval for a proportion, else the normal one if the value has a standard error.
-[[nodiscard]] std::optional<ScoreInterval> interval_of(const pb::MetricTraits& traits,
-                                                       const pb::Metric& value, int64_t items);
 
 // Whether the run's scores can be its model's. Those of an upload cannot, whatever its tasks are
 // called, and neither can those of a model with options such as an adapter.
@@ -139,10 +129,13 @@ class Board {
  private:
   const Ranks& ranks(const ColumnKey& column);
   void put(Row& row, const ColumnKey& column, Cell cell);
+  // Returns the column's number of documents, which is the largest that any of its runs had. When
+  // that grows, the values that were full become partial.
+  int64_t grow_to(const ColumnKey& column, int64_t documents);
 
   uint64_t revision_ = 0;
   std::map<ModelKey, Row> rows_;
-  std::map<ColumnKey, int64_t> columns_, all_columns_;
+  std::map<ColumnKey, int64_t> columns_, all_columns_, documents_;
   std::map<std::string, OtherTask> other_tasks_;
   std::map<std::string, std::string> parents_;          // Of the children of `other_tasks_`.
   std::map<std::string, std::string> settings_labels_;  // By id.

@@ -196,23 +196,24 @@ TEST(BoardTest, WhatIsNoNumberIsNotThere) {
   EXPECT_THAT(board.columns(), IsEmpty());
 }
 
-pb::MetricTraits proportion() {
-  pb::MetricTraits traits;
-  traits.set_is_proportion(true);
-  return traits;
+std::optional<ScoreInterval> interval_over(int64_t items, pb::Metric metric, bool is_proportion) {
+  pb::TaskResult task;
+  task.set_items(items);
+  metric.mutable_traits()->set_is_proportion(is_proportion);
+  return interval_of(task, metric);
 }
 
 TEST(BoardTest, SharesOfItemsHaveWilsonsInterval) {
   pb::Metric metric;
   metric.set_value(0.16);
-  const auto interval = *interval_of(proportion(), metric, 100);
+  const auto interval = *interval_over(100, metric, true);
   EXPECT_TRUE(interval.is_wilson);
   EXPECT_NEAR(interval.wide.low, 0.101, 5e-4);
   EXPECT_NEAR(interval.wide.high, 0.244, 5e-4);
   EXPECT_GT(interval.narrow.low, interval.wide.low);
-  EXPECT_FALSE(interval_of({}, metric, 100));
+  EXPECT_FALSE(interval_over(100, metric, false));
   metric.set_stderr(0.01);
-  EXPECT_FALSE(interval_of({}, metric, 100)->is_wilson);
+  EXPECT_FALSE(interval_over(100, metric, false)->is_wilson);
 }
 
 // As a coordinator may say it: of 2^53 + 3 items as many as a double has would be one more.
@@ -220,7 +221,7 @@ TEST(BoardTest, OfItemsThatNobodyCanCountThereIsNoInterval) {
   pb::Metric metric;
   metric.set_value(1);
   for (const int64_t items : {(int64_t{1} << 53) + 3, INT64_MAX, int64_t{0}, int64_t{-1}}) {
-    EXPECT_FALSE(interval_of(proportion(), metric, items)) << items;
+    EXPECT_FALSE(interval_over(items, metric, true)) << items;
   }
 }
 

@@ -6,6 +6,7 @@
 #include "base/lower_case.h"
 #include "eval/tasks/task.h"
 #include "web/board/catalog.h"
+#include "wire/results/grades.h"
 
 namespace muster::web {
 namespace {
@@ -101,9 +102,26 @@ ColumnKey main_column(const Board& board, const std::string& task,
     const std::pair of_column(
         column.settings.empty() ? column.metric == own.metric : board.traits(column).is_main(),
         models);
-    if (of_column <= most) continue;
+    if (of_column <= most || board.traits(column).is_of_scorer()) continue;
     most = of_column;
     found = column;
+  }
+  return found;
+}
+
+std::optional<ColumnKey> scorer_column(const Board& board, const ColumnKey& main) {
+  const std::string name = wire::kScorerMetric;
+  std::optional<ColumnKey> found;
+  for (const bool with_partial : {false, true}) {
+    int64_t most = 0;
+    for (const auto& [column, models] : columns_of(board, main.task, with_partial)) {
+      const bool is_mean =
+          column.metric.starts_with(name + ",") || column.metric.starts_with(name + "_avg@");
+      if (!is_mean || column.shots != main.shots || column.settings != main.settings) continue;
+      if (models > most) found = column;
+      most = std::max(most, models);
+    }
+    if (found) break;
   }
   return found;
 }

@@ -40,6 +40,9 @@ std::map<ColumnKey, int64_t> columns_of(const Board& board, const std::string& t
 // else with the shots and settings that most models have. `settings`, if given, fixes those.
 ColumnKey main_column(const Board& board, const std::string& task,
                       const std::optional<std::string>& settings = std::nullopt);
+// The column of muster's metric with the shots and settings of `main`. Each scorer has its own, and
+// this is the one that most models have. None if there is none.
+std::optional<ColumnKey> scorer_column(const Board& board, const ColumnKey& main);
 // The tasks and groups that most models have run, followed by the bundled tasks.
 std::vector<std::string> usual_tasks(const Board& board, size_t most);
 // Whether the pool runs it, or has.

@@ -1,5 +1,7 @@
 #include "web/items/stored_task.h"
 
+#include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -13,6 +15,11 @@ namespace muster::web {
 namespace {
 
 constexpr size_t kMaxComparedValues = 10'000, kMaxComparedBytes = 32u << 20;
+constexpr size_t kMaxSearchedChunks = 256, kMaxSearchedBytes = size_t{16} << 20U;
+
+struct ReadBudget {
+  size_t values = kMaxComparedValues, bytes = kMaxComparedBytes;
+};
 
 // A page has a shared context once, but in memory each request has its own copy.
 size_t bytes_in_memory(const std::string& unpacked) {
@@ -45,6 +52,25 @@ Result<eval::TaskData> read_stored_task(io::Archive& archive, const pb::JobRow& 
   return wire::read_run_items(run, task, count, /*digest=*/"", read);
 }
 
+Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb::JobRow& run,
+                                                 const pb::TaskResult& task, uint32_t index,
+                                                 size_t count, ReadBudget& budget) {
+  const Error too_many{Code::kUnsupported, "only 'muster compare' tests this many items"};
+  // The limit on values is for the bootstrap, which values of 0 and 1 do not need.
+  const bool is_proportion = std::ranges::any_of(task.metrics(), [&](const pb::Metric& metric) {
+    return metric.traits().value_index() == index && metric.traits().is_proportion();
+  });
+  if (!is_proportion && count > budget.values) return fail(too_many);
+  if (!is_proportion) budget.values -= count;
+  const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
+    if (budget.bytes == 0) return fail(too_many);
+    auto chunk = read_chunk(archive, run, task.task(), item);
+    if (chunk) budget.bytes -= std::min(budget.bytes, chunk->ByteSizeLong());
+    return chunk;
+  };
+  return results::read_document_values(read, task, index, count);
+}
+
 }  // namespace
 
 Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
@@ -54,30 +80,47 @@ Result<pb::ItemChunk> read_chunk(io::Archive& archive, const pb::JobRow& run,
   return std::move(chunks.front().chunk);
 }
 
-results::CompareSources compare_sources(io::Archive& archive) {
-  const auto values_left = std::make_shared<size_t>(kMaxComparedValues);
-  const auto bytes_left = std::make_shared<size_t>(kMaxComparedBytes);
-  return {.values = [&archive, values_left, bytes_left](
-                        const results::RunItems& run, const pb::TaskResult& task, uint32_t index,
-                        size_t count) -> Result<std::vector<double>> {
-            const Error too_many{Code::kUnsupported, "only 'muster compare' tests this many items"};
-            if (count > *values_left) return fail(too_many);
-            *values_left -= count;
-            const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
-              if (*bytes_left == 0) return fail(too_many);
-              auto chunk = read_chunk(archive, run.row, task.task(), item);
-              if (chunk) *bytes_left -= std::min(*bytes_left, chunk->ByteSizeLong());
-              return chunk;
-            };
-            return results::read_document_values(read, task, index, count);
-          },
-          .first_documents = [&archive, bytes_left](const results::RunItems& run,
-                                                    const pb::TaskResult& task,
-                                                    size_t count) -> std::string {
-            const auto data = read_stored_task(archive, run.row, task.task(), count, *bytes_left);
+results::CompareSources compare_sources(io::Archive& archive, const std::string& shown) {
+  const auto budgets = std::make_shared<std::array<ReadBudget, 2>>();
+  const auto budget_of = [budgets, shown](const pb::TaskResult& task) -> ReadBudget& {
+    return budgets->at(task.task() == shown ? 0 : 1);
+  };
+  return {.values =
+              [&archive, budget_of](const results::RunItems& run, const pb::TaskResult& task,
+                                    uint32_t index, size_t count) {
+                return read_compared_values(archive, run.row, task, index, count, budget_of(task));
+              },
+          .first_documents = [&archive, budget_of](const results::RunItems& run,
+                                                   const pb::TaskResult& task,
+                                                   size_t count) -> std::string {
+            const auto data =
+                read_stored_task(archive, run.row, task.task(), count, budget_of(task).bytes);
             return data ? std::string(results::first_documents_digest(task, data->items).view())
                         : "";
           }};
+}
+
+Result<FoundMisses> find_misses(io::Archive& archive, const pb::JobRow& run,
+                                const pb::TaskResult& task, pb::Miss miss, size_t from,
+                                size_t most) {
+  FoundMisses found{.numbers = {}, .end = from};
+  size_t chunks = 0, bytes = 0;
+  while (std::cmp_less(found.end, task.items()) && found.numbers.size() <= most &&
+         ++chunks <= kMaxSearchedChunks && bytes < kMaxSearchedBytes) {
+    const auto chunk = read_chunk(archive, run, task.task(), static_cast<uint32_t>(found.end));
+    if (!chunk && chunk.error().code != Code::kNotFound) return fail(chunk.error());
+    const size_t begin = found.end++;
+    if (!chunk) continue;
+    bytes += chunk->ByteSizeLong();
+    size_t number = chunk->first();
+    for (const pb::ItemResult& item : chunk->results()) {
+      if (number >= begin && item.has_grade() && item.grade().miss() == miss)
+        found.numbers.insert(number);
+      ++number;
+    }
+    found.end = std::max(found.end, number);
+  }
+  return found;
 }
 
 }  // namespace muster::web

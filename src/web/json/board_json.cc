@@ -78,6 +78,12 @@ void add_cell(const Cell& cell, JsonText& text) {
   text.add("run", int64_t{cell.run});
   text.add("ended_at_ms", cell.ended_ms);
   text.add("note", cell.note);
+  if (cell.notes && !cell.notes->empty()) {
+    text.name("notes");
+    text.open('[');
+    for (const std::string& note : *cell.notes) text.add(note);
+    text.close(']');
+  }
   text.close('}');
 }
 
@@ -157,6 +163,7 @@ Json column_json(Board& board, const ColumnKey& column, const std::vector<BoardR
             {"best", interval_json(board.best(column))},
             {"ranked", board.ranked(column)}};
   add_column_settings(board, column, json);
+  if (scorer_column(board, column)) json["has_muster_acc"] = true;
   return json;
 }
 

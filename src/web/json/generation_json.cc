@@ -17,21 +17,19 @@ const pb::Response* generation_in(const ItemView& item) {
 
 // Without the question, only a text that finished thinking shows that it thought.
 bool has_thinking(const ItemView& item, const pb::Response& response) {
-  return item.question ? item.question->generation.thinks() : response.has_answer_offset();
+  return item.question ? eval::separates_thinking(item.question->generation) : response.has_answer_offset();
 }
 
-eval::ThinkingAndAnswer parts_of(const ItemView& item, const pb::Response& response) {
-  return eval::split_thinking(has_thinking(item, response),
-                              wire::to_responses(item.result->responses()).front());
+eval::ThinkingAndAnswer parts_of(const ItemView& item) {
+  const eval::Response response = wire::to_responses(item.result->responses()).front();
+  return item.question ? eval::split_thinking(item.question->generation, response)
+                       : eval::split_thinking(response);
 }
 
-// The text that is scored. None if the item is not settled or is private.
-std::optional<std::string> generated_text(const ItemView& item) {
-  const pb::Response* response = generation_in(item);
-  if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
-  std::string text = parts_of(item, *response).answer;
-  if (!item.question) return text;
-  return eval::cut_at_stops(text, item.question->generation.until);
+bool has_finished_thinking(const ItemView& item) {
+  return !item.question ||
+         !eval::has_unfinished_thinking(item.question->generation,
+                                        wire::to_responses(item.result->responses()).front());
 }
 
 // One entry per filter that extracts an answer, judged by the main metric's counterpart.
@@ -55,6 +53,14 @@ Json filters_json(const ItemView& item, const std::string& text) {
 
 }  // namespace
 
+std::optional<std::string> generated_text(const ItemView& item) {
+  const pb::Response* response = generation_in(item);
+  if (response == nullptr || item.text == TextStatus::kPrivate) return std::nullopt;
+  std::string text = parts_of(item).answer;
+  if (!item.question) return text;
+  return eval::cut_at_stops(text, item.question->generation.until);
+}
+
 std::optional<std::string> extracted_answer(const ItemView& item) {
   auto text = generated_text(item);
   // Without the question the stop strings are unknown, and the filter might take other text.
@@ -74,7 +80,7 @@ Json ending_json(const ItemView& item) {
   if (response->ending() == pb::ENDING_END_TOKEN) json["ending"] = "end_token";
   if (response->ending() == pb::ENDING_STOP_STRING) json["ending"] = "stop_string";
   if (response->ending() == pb::ENDING_LIMIT) json["ending"] = "limit";
-  if (has_thinking(item, *response)) json["finished_thinking"] = response->has_answer_offset();
+  if (has_thinking(item, *response)) json["finished_thinking"] = has_finished_thinking(item);
   return json;
 }
 
@@ -83,13 +89,14 @@ Json generation_json(const ItemView& item) {
   if (response == nullptr) return nullptr;
   const auto text = generated_text(item);
   Json json{{"text", text ? Json(*text) : Json(nullptr)},
-            {"cut_off", text ? parts_of(item, *response).answer.substr(text->size()) : ""},
+            {"cut_off", text ? parts_of(item).answer.substr(text->size()) : ""},
             {"loglikelihood", finite(response->loglikelihood())},
             {"max_tokens", nullptr},
             {"until", Json::array()},
             {"filters", Json::array()}};
   json.update(ending_json(item));
-  if (text && has_thinking(item, *response)) json["thinking"] = parts_of(item, *response).thinking;
+  if (std::string thinking = text ? parts_of(item).thinking : ""; !thinking.empty())
+    json["thinking"] = std::move(thinking);
   if (!text || !item.question) return json;
   json["max_tokens"] = item.question->generation.max_tokens;
   json["until"] = item.question->generation.until;

@@ -8,6 +8,9 @@
 
 namespace muster::web {
 
+// The text that is scored: eval::answer_text(). None if the item is not settled or is private.
+std::optional<std::string> generated_text(const ItemView& item);
+
 // What the main metric's filter takes from the text after the thinking, or that text itself if
 // no filter is known. None if the item is not settled or is private.
 std::optional<std::string> extracted_answer(const ItemView& item);

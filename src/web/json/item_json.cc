@@ -9,6 +9,7 @@
 #include "eval/tasks/evaluate.h"
 #include "results/item_scores.h"
 #include "web/json/generation_json.h"
+#include "web/json/grade_json.h"
 #include "web/json/score_json.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
@@ -192,8 +193,8 @@ Json vote_json(const pb::ItemResult& result, const pb::ItemVote& vote) {
 std::vector<double> metric_values(const ItemView& item) {
   if (item.result == nullptr) return {};
   const auto& stored = item.result->values();
-  if (static_cast<size_t>(stored.size()) == item.scoring->metrics.size()) {
-    return {stored.begin(), stored.end()};
+  if (const auto count = std::ssize(item.scoring->metrics); stored.size() >= count) {
+    return {stored.begin(), stored.begin() + count};  // Those of muster's metric follow.
   }
   // Runs of release 1 stored no values. Their items are multiple choice, from the bundle.
   if (!item.question || !item.question->digest) return {};
@@ -274,21 +275,20 @@ std::string choice_label(size_t index) {
 
 std::vector<ItemMetric> item_metrics(const ItemView& item) {
   std::vector<ItemMetric> metrics;
-  if (item.result != nullptr && results::has_stored_metrics(*item.scoring, *item.task)) {
-    for (const pb::Metric& metric : item.task->metrics()) {
-      const auto value = results::stored_value(metric, *item.result);
-      const bool is_perplexity = metric.traits().lower_is_better() && !metric.traits().is_mean();
-      if (!value || is_perplexity) continue;
-      const wire::MetricName name = wire::split_metric_name(metric.name());
-      metrics.push_back({name.metric, name.filter, *value, metric.traits().is_main()});
-    }
-    return metrics;
-  }
-  const std::vector<double> values = metric_values(item);
+  if (item.result == nullptr) return metrics;
+  const bool are_all_stored = results::has_stored_metrics(*item.scoring, *item.task);
+  const std::vector<double> values = are_all_stored ? std::vector<double>() : metric_values(item);
   for (size_t i = 0; i < values.size(); ++i) {
     const eval::Metric& metric = item.scoring->metrics[i];
     if (metric.aggregation != eval::Aggregation::kMean) continue;
     metrics.push_back({metric.name, metric.filter.name, values[i], metric.is_main});
+  }
+  for (const pb::Metric& metric : item.task->metrics()) {
+    const auto value = results::stored_value(metric, *item.result);
+    const bool is_perplexity = metric.traits().lower_is_better() && !metric.traits().is_mean();
+    if (!value || is_perplexity || !(are_all_stored || metric.traits().is_of_scorer())) continue;
+    const wire::MetricName name = wire::split_metric_name(metric.name());
+    metrics.push_back({name.metric, name.filter, *value, metric.traits().is_main()});
   }
   return metrics;
 }
@@ -357,6 +357,7 @@ Json item_row_json(const ItemView& item) {
   add_sample_place(item, json);
   if (item.failure) json["failure"] = *item.failure;
   if (item.kind == eval::Kind::kGenerate) json.update(ending_json(item));
+  if (Json grade = grade_json(item, false); !grade.is_null()) json["grade"] = std::move(grade);
   return json;
 }
 
@@ -378,6 +379,7 @@ Json item_json(const ItemView& item, bool whole) {
   if (item.scoring->external) json["scored_by"] = item.task->reported() ? "submitter" : "lm_eval";
   add_prompt(item, whole, json);
   add_requests(item, json);
+  if (Json grade = grade_json(item, true); !grade.is_null()) json["grade"] = std::move(grade);
   json["votes"] = Json::array();
   if (item.result == nullptr) return json;
   for (const pb::ItemVote& vote : item.result->votes()) {

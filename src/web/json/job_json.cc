@@ -7,6 +7,8 @@
 #include "eval/tasks/task.h"
 #include "results/partial_json.h"
 #include "results/run_settings.h"
+#include "results/score_notes.h"
+#include "web/json/grade_json.h"
 #include "web/json/model_options.h"
 #include "web/json/score_json.h"
 #include "web/json/task_facts.h"
@@ -20,6 +22,7 @@
 #include "wire/results/job_phase.h"
 #include "wire/results/partial_result.h"
 #include "wire/results/seconds_taken.h"
+#include "wire/results/task_notes.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
@@ -162,6 +165,8 @@ Json job_task_json(const pb::JobRow& row, const TaskItems& kept) {
     json["cut_texts"] = result->cut_texts();
     json["unfinished_thinking"] = result->unfinished_thinking();
   }
+  if (!task.result.misses().empty()) json["misses"] = misses_json(task.result);
+  if (result != nullptr) json["notes"] = results::score_notes(row, *result);
   if (result != nullptr && std::isfinite(result->tolerance()) && result->tolerance() > 0) {
     json["tolerance"] = result->tolerance();
   }
@@ -315,7 +320,7 @@ std::string fewshot_flag(pb::JobRequest request) {
   return text.empty() ? "" : " --num_fewshot " + shell_word(text);
 }
 
-// The flags of `muster run` for seeds, generation settings and metadata, each after a space.
+// The flags of `muster run` for seeds, generation, metadata and the scorer, each after a space.
 std::string setting_flags(const pb::JobRequest& request) {
   std::string flags;
   if (request.has_fewshot_seed() || request.has_sampling_seed()) {
@@ -328,6 +333,7 @@ std::string setting_flags(const pb::JobRequest& request) {
   if (!request.gen_kwargs().empty()) flags += " --gen_kwargs " + shell_word(request.gen_kwargs());
   const std::string& metadata = request.lm_eval().metadata();
   if (!metadata.empty()) flags += " --metadata " + shell_word(metadata);
+  if (!request.scorer().empty()) flags += " --scorer " + shell_word(request.scorer());
   return flags;
 }
 
@@ -406,6 +412,7 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   for (const TaskItems& task : items) json["task_details"].push_back(job_task_json(row, task));
   json["groups"] = groups_json(row, row.result());
   if (wire::partially_scored_tasks(row) > 0) json["partial"] = partial_result_json(row);
+  json["notes"] = is_over(row) ? results::run_notes(row) : wire::result_notes(row.partial());
   json["report"] = nullptr;
   const pb::JobRequest& request = row.request();
   json["is_readable"] = std::none_of(
@@ -413,6 +420,7 @@ Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,
   json["run_settings"] = results::run_settings(request);
   if (request.has_fewshot_seed()) json["run_settings"]["fewshot_seed"] = request.fewshot_seed();
   if (request.has_sampling_seed()) json["run_settings"]["sampling_seed"] = request.sampling_seed();
+  if (!request.scorer().empty()) json["run_settings"]["scorer"] = request.scorer();
   json["settings"] = setting_flags(request).erase(0, 1);
   const auto shots = shots_to_repeat(request);
   json["shots_to_repeat"] = shots ? Json(*shots) : Json(nullptr);

@@ -7,8 +7,10 @@
 #include "eval/metric.h"
 #include "results/run_comparison.h"
 #include "results/run_settings.h"
+#include "results/score_notes.h"
 #include "web/json/task_facts.h"
 #include "wire/results/document_count.h"
+#include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
@@ -17,16 +19,13 @@
 namespace muster::web {
 namespace {
 
-// The index of the main metric, or 0 if the task has none.
-int main_index(const pb::TaskResult& task) {
-  for (int metric = 0; metric < task.metrics_size(); ++metric) {
-    if (&task.metrics(metric) == wire::main_metric(task)) return metric;
-  }
-  return 0;
+// The main metric, or else the first. The task has metrics.
+const pb::Metric& leading_metric(const pb::TaskResult& task) {
+  const pb::Metric* main = wire::main_metric(task);
+  return main != nullptr ? *main : task.metrics(0);
 }
 
-Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
-  const pb::Metric& value = task.metrics(metric);
+Json score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Metric& value) {
   const pb::MetricTraits traits = wire::traits_of(task.task(), value);
   const wire::MetricName name = wire::split_metric_name(value.name());
   const wire::Route route = wire::route_of(run.request(), task);
@@ -34,12 +33,12 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
              {"metric", name.metric},
              {"filter", name.filter},
              {"shots", task.num_fewshot()},
-             {"main", metric == main_index(task)},
+             {"main", value.name() == leading_metric(task).name()},
              {"higher_is_better", !traits.lower_is_better()},
              {"is_proportion", traits.is_proportion()},
              {"value", finite(value.value())},
              {"stderr", value.has_stderr() ? finite(value.stderr()) : Json(nullptr)},
-             {"interval", interval_json(interval_of(traits, value, wire::document_count(task)))},
+             {"interval", interval_json(interval_of(task, value))},
              {"chance", route.is_upload() ? Json(nullptr) : chance_json(task.task(), traits)},
              {"n", wire::document_count(task)},
              {"documents", task.documents()},
@@ -59,6 +58,22 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, int metric) {
   if (run.has_partial() && !run.has_result()) score["not_ranked"] = "The run is not done.";
   if (const std::string why = why_not_ranked(run, task); !why.empty()) score["not_ranked"] = why;
   return score;
+}
+
+Json first_documents_json(const pb::JobRow& run, pb::TaskResult task, pb::Metric metric,
+                          std::string_view marks, const std::vector<double>& values) {
+  const int64_t items = std::ssize(values) * wire::items_per_document(task);
+  const int64_t below = std::ranges::count_if(
+      marks.substr(0, static_cast<size_t>(items)),
+      [](char one) { return (wire::marks_of(one) & wire::item_mark::kBelow) != 0; });
+  metric.set_value(eval::mean(values));
+  metric.clear_stderr();
+  if (const auto error = eval::mean_stderr(values)) metric.set_stderr(*error);
+  task.set_items(items);
+  task.set_evaluated_documents(std::ssize(values));
+  task.set_items_below(below);
+  if (below == 0) task.set_least_votes(std::max(task.least_votes(), task.wanted_votes()));
+  return score_json(run, task, metric);
 }
 
 }  // namespace
@@ -104,35 +119,28 @@ Json chance_json(const std::string& task, const pb::MetricTraits& traits) {
 
 Json scores_json(const pb::JobRow& run, const pb::TaskResult& task) {
   Json scores = Json::array();
-  for (int metric = 0; metric < task.metrics_size(); ++metric) {
-    scores.push_back(score_json(run, task, metric));
-  }
+  for (const pb::Metric& metric : task.metrics()) scores.push_back(score_json(run, task, metric));
   return scores;
 }
 
 Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
-  return task.metrics_size() > 0 ? score_json(run, task, main_index(task)) : Json(nullptr);
+  return task.metrics().empty() ? Json(nullptr) : noted_score_json(run, task, leading_metric(task));
 }
 
-Json main_score_json(const pb::JobRow& run, pb::TaskResult task, const std::string& marks,
+Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task, const std::string& marks,
                      size_t documents) {
   auto values = results::values_from_marks(task, marks).value_or(std::vector<double>());
   if (documents == 0 || values.size() < documents) return nullptr;
   values.resize(documents);
-  const int metric = main_index(task);
-  const int64_t items = std::ssize(values) * wire::items_per_document(task);
-  const int64_t below = std::count_if(marks.begin(), marks.begin() + items, [](char one) {
-    return (wire::marks_of(one) & wire::item_mark::kBelow) != 0;
-  });
-  pb::Metric& value = *task.mutable_metrics(metric);
-  value.set_value(eval::mean(values));
-  value.clear_stderr();
-  if (const auto error = eval::mean_stderr(values)) value.set_stderr(*error);
-  task.set_items(items);
-  task.set_evaluated_documents(std::ssize(values));
-  task.set_items_below(below);
-  if (below == 0) task.set_least_votes(std::max(task.least_votes(), task.wanted_votes()));
-  return score_json(run, task, metric);
+  return noted_score_json(run, task, leading_metric(task), marks, values);
+}
+
+Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Metric& metric,
+                      const std::string& marks, const std::vector<double>& values) {
+  Json score = values.empty() ? score_json(run, task, metric)
+                              : first_documents_json(run, task, metric, marks, values);
+  if (const auto notes = results::score_notes(run, task); !notes.empty()) score["notes"] = notes;
+  return score;
 }
 
 Json main_scores_json(const pb::JobRow& run) {
@@ -140,6 +148,11 @@ Json main_scores_json(const pb::JobRow& run) {
   if (!wire::route_of(run).is_rankable) return scores;
   for (const pb::TaskResult& task : wire::outermost_scores(run.result())) {
     scores.push_back(main_score_json(run, task));
+    if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
+      const wire::MetricName name = wire::split_metric_name(own->name());
+      scores.back()["muster_acc"] = {
+          {"metric", name.metric}, {"filter", name.filter}, {"value", finite(own->value())}};
+    }
   }
   return scores;
 }

@@ -38,7 +38,12 @@ class ChatViews(PagesTest):
             self.assertEqual(self.repeat(page["command"]), job)
             score = page["task_details"][0]["scores"][0]
             self.assertEqual((score["n"], "not_ranked" in score), (2, job == reported))
-            self.assertEqual("Reported scores" in self.muster("results", job).stdout, job == reported)
+            table = self.muster("results", job).stdout
+            self.assertEqual("Reported scores" in table, job == reported)
+            self.assertIn("\n\n" + "\n".join(page["notes"]) + "\n", table)
+            self.assertEqual(page["task_details"][0]["notes"], page["notes"])
+            for one in page["task_details"][0]["scores"]:
+                self.assertTrue(0 <= one["interval"]["low"] < one["interval"]["high"] <= 1, one)
 
         samples = next(Path(self.path("out")).rglob("samples_*")).read_text()
         self.assertEqual(self.ask(f"/api/v1/jobs/{scored}/runs/1/files/samples/quiz.jsonl"), (200, samples))

@@ -1,0 +1,65 @@
+#include "web/board/score_interval.h"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/lower_case.h"
+#include "eval/statistics/coverage.h"
+#include "eval/statistics/normal_interval.h"
+#include "eval/statistics/wilson_interval.h"
+#include "eval/text.h"
+#include "wire/results/document_count.h"
+#include "wire/results/metric_traits.h"
+
+namespace muster::web {
+namespace {
+
+// A coordinator says how many items there were; of more a double has not all digits.
+constexpr int64_t kMostCounted = int64_t{1} << 53;
+
+// Results do not record a metric's range, and its value does not show it: a BLEU of 0.5 is out of
+// 100. These parts of a name denote a share.
+constexpr auto kShareWords =
+    std::to_array<std::string_view>({"_acc_", "_accuracy_", "_exact_match_", "_em_", "_f1_",
+                                     "_precision_", "_recall_", "_pass@", "_maj@"});
+
+bool is_share_metric(const pb::TaskResult& task, const pb::Metric& metric) {
+  const std::string name = lower("_" + wire::split_metric_name(metric.name()).metric + "_");
+  const auto is_in_name = [&](std::string_view word) {
+    return name.find(word) != std::string::npos;
+  };
+  if (std::ranges::any_of(kShareWords, is_in_name)) return true;
+  // Only a proportion has pass@K beside its avg@K.
+  const std::string pass = eval::replace_all(metric.name(), "avg@", "pass@");
+  return pass != metric.name() && wire::find_metric(task.metrics(), pass) != nullptr;
+}
+
+}  // namespace
+
+std::optional<ScoreInterval> interval_of(const pb::TaskResult& task, const pb::Metric& metric) {
+  const double score = metric.value();
+  if (!std::isfinite(score)) return std::nullopt;
+  const int64_t count = wire::document_count(task);
+  const bool may_be_share = count > 0 && count <= kMostCounted && score >= 0 && score <= 1;
+  if (may_be_share && wire::traits_of(task.task(), metric).is_proportion()) {
+    const int64_t right = std::llround(score * static_cast<double>(count));
+    return ScoreInterval{eval::wilson_interval(right, count, eval::kCoverage95.z),
+                         eval::wilson_interval(right, count, eval::kCoverage50.z), true};
+  }
+  const double error = metric.stderr();
+  if (!metric.has_stderr() || !std::isfinite(error) || error < 0) return std::nullopt;
+  if (may_be_share && is_share_metric(task, metric)) {
+    const eval::MeanShare share{score, error, count, task.items()};
+    return ScoreInterval{eval::wilson_interval(share, eval::kCoverage95.z),
+                         eval::wilson_interval(share, eval::kCoverage50.z), true};
+  }
+  if (error == 0) return std::nullopt;  // Equal values do not make their mean certain.
+  return ScoreInterval{eval::normal_interval(score, error, eval::kCoverage95.z),
+                       eval::normal_interval(score, error, eval::kCoverage50.z), false};
+}
+
+}  // namespace muster::web

@@ -1,0 +1,82 @@
+#include "web/json/grade_json.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "web/json/generation_json.h"
+#include "wire/results/grades.h"
+#include "wire/results/metric_traits.h"
+
+namespace muster::web {
+namespace {
+
+constexpr size_t kExcerptBytesBefore = 80, kExcerptBytesMarked = 80, kExcerptBytesAfter = 40;
+
+void add_grading_metric(const pb::TaskResult& task, Json& json) {
+  const pb::Metric* metric = wire::scorer_metric(task.metrics());
+  if (metric == nullptr) return;
+  json["scorer"] = wire::split_metric_name(metric->name()).filter;
+}
+
+bool begins_a_character(std::string_view text, size_t at) {
+  return at == text.size() || (static_cast<unsigned char>(text[at]) & 0xC0U) != 0x80U;
+}
+
+// The offsets are another process's, so they may lie anywhere.
+bool has_span_in(const pb::Grade& grade, std::string_view text) {
+  return grade.begin() < grade.end() && grade.end() <= text.size() &&
+         begins_a_character(text, grade.begin()) && begins_a_character(text, grade.end());
+}
+
+std::string first_bytes_of(std::string_view text, size_t most) {
+  if (text.size() <= most) return std::string(text);
+  while (most > 0 && !begins_a_character(text, most)) --most;
+  return std::string(text.substr(0, most)) + "…";
+}
+
+std::string last_bytes_of(std::string_view text, size_t most) {
+  if (text.size() <= most) return std::string(text);
+  size_t from = text.size() - most;
+  while (!begins_a_character(text, from)) ++from;
+  return "…" + std::string(text.substr(from));
+}
+
+// Three pieces spare a client from converting offsets to its own encoding.
+Json marked_text_json(const pb::Grade& grade, std::string_view text, bool whole) {
+  const bool has_span = has_span_in(grade, text);
+  const size_t begin = has_span ? grade.begin() : text.size(),
+               end = has_span ? grade.end() : text.size();
+  const std::string_view before = text.substr(0, begin), answer = text.substr(begin, end - begin),
+                         after = text.substr(end);
+  if (whole) return {{"before", before}, {"answer", answer}, {"after", after}};
+  return {{"before", last_bytes_of(before, kExcerptBytesBefore)},
+          {"answer", first_bytes_of(answer, kExcerptBytesMarked)},
+          {"after", first_bytes_of(after, kExcerptBytesAfter)}};
+}
+
+}  // namespace
+
+Json misses_json(const pb::TaskResult& task) {
+  Json json{{"right", wire::count_of(pb::MISS_NONE, task)}};
+  for (const pb::Miss miss : wire::kMisses)
+    json[std::string(wire::miss_name(miss))] = wire::count_of(miss, task);
+  add_grading_metric(task, json);
+  return json;
+}
+
+Json grade_json(const ItemView& item, bool whole) {
+  if (item.result == nullptr || !item.result->has_grade()) return nullptr;
+  const pb::Grade& grade = item.result->grade();
+  Json json{{"cause", wire::miss_name(grade.miss())}};
+  add_grading_metric(*item.task, json);
+  const auto text = generated_text(item);
+  if (!text) return json;
+  json["answer"] = grade.answer();
+  json["reason"] = grade.reason();
+  json["marked"] = marked_text_json(grade, *text, whole);
+  if (whole && !grade.program().empty()) json["program"] = grade.program();
+  return json;
+}
+
+}  // namespace muster::web
