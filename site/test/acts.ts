@@ -655,6 +655,45 @@ await test('kinds: generated text stays text, beside its filters and its target'
   assert.match((await page.getByRole('region', { name: 'Target', exact: true }).textContent())!, /#### 27/);
   assert.match((await page.locator('#votes-title').textContent())!, /reused from an earlier job/);
 });
+await test('grades: a cause leads to its texts, and an item explains two verdicts that differ', '', async (page) => {
+  await shown(page, run(kWithGroups));
+  await page.getByRole('note', { name: 'Notes' }).getByText('the model has a chat template').waitFor();
+  await page.getByRole('list', { name: 'Misses by cause' }).getByRole('link', { name: /^Wrong answer/ }).click();
+  await page.getByRole('navigation', { name: 'Filter by cause' }).locator('[aria-current]', { hasText: 'Wrong answer' }).waitFor();
+  await page.locator('#list mark').first().waitFor();
+  assert.equal(await page.locator('#list').getByText('no answer found', { exact: true }).count(), 0);
+  await page.getByRole('navigation', { name: 'Filter items' }).getByRole('link', { name: /^Wrong/ }).click();
+  await page.locator('#list tbody tr', { hasText: ', correct' }).first().getByRole('link').click();
+  await page.getByText('The task’s main metric counts this answer as wrong.').waitFor();
+  await page.getByText('muster_acc counts it as correct').waitFor();
+  await page.getByText('The main metric accepts only the task’s answer format').waitFor();
+  assert.match((await page.locator('pre mark').textContent())!, /^\d+$/);
+});
+await test('grades: the leaderboard and a comparison switch between the two metrics, and have the notes', '', async (page) => {
+  const choose = (name: string) => page.getByRole('navigation', { name: 'Metric' }).getByRole('link', { name }).click();
+  await shown(page, '/leaderboard?task=gsm8k');
+  await choose('muster_acc');
+  await page.getByRole('columnheader').filter({ hasText: 'muster_acc, number' }).waitFor();
+  assert.match((await page.getByRole('link', { name: 'CSV', exact: true }).getAttribute('href'))!, /by=muster/);
+  await page.getByRole('button', { name: /^1 note/ }).first().click();
+  await page.locator(':popover-open', { hasText: 'the model has a chat template' }).waitFor();
+  await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k`);
+  await choose('muster_acc');
+  await page.getByRole('heading', { name: 'gsm8k muster_acc, number' }).waitFor();
+  await page.getByRole('note', { name: 'Notes on B' }).waitFor();
+});
+await test('grades: the form warns of an unused template, and sends the scorer', 'user=lender', async (page) => {
+  await shown(page, '/submit?model=org/small-instruct&tasks=gsm8k');
+  const warning = page.getByRole('status').getByText('has a chat template');
+  await warning.waitFor();
+  await page.getByLabel('Apply the chat template').check();
+  await warning.waitFor({ state: 'detached' });
+  await page.getByText('Generation settings', { exact: true }).click();
+  await page.getByLabel('Scorer').selectOption('math');
+  const sent = page.waitForRequest((request) => request.method() === 'POST' && request.url().endsWith('/jobs'));
+  await page.getByRole('button', { name: 'Run', exact: true }).click();
+  assert.partialDeepStrictEqual((await sent).postDataJSON(), { scorer: 'math' });
+}, true);
 await test('chat: thinking is rendered on request, as text', '', async (page) => {
   await shown(page, `${run(kWithGroups)}/items/gsm8k/${kChatItem}`);
   await page.getByRole('cell', { name: 'token limit, still thinking' }).waitFor();

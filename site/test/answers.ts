@@ -93,7 +93,7 @@ const kAnswers: Record<string, Ask> = {
     const marks = fx.marks_of(job, task);
     const all = numbers.filter((i) => {
       const bits = marks.charCodeAt(i) - 48, settled = (bits & 32) !== 0;
-      const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : (bits & bit!) !== 0));
+      const passes = !only || (only === 'open' ? !settled : settled && (only === 'wrong' ? (bits & 1) === 0 : bit === undefined ? only === fx.cause_of(job, task, i) : (bits & bit) !== 0));
       return passes && (!text || task.row(i).question.toLowerCase().includes(text));
     });
     const page = paged(all, q, 100);
@@ -116,11 +116,12 @@ const kAnswers: Record<string, Ask> = {
     return { status: is_there ? 200 : 201, body: { job: job.job, run: job.run, attached: is_there, state: job.state, ...warning }, headers: { Location: `/jobs/${job.job}/runs/${job.run}` } };
   },
   estimate: (_p, _q, b, s) => {
-    const wanted = b as { model: string; tasks: string[]; limit?: number | null };
+    const wanted = b as { model: string; tasks: string[]; limit?: number | null; apply_chat_template?: boolean };
     const i = fx.model_at(wanted.model), tasks = wanted.tasks.map((name) => fx.task_of(name)), machines = fx.machines_in(s).length;
     const items = tasks.reduce((sum, task) => sum + Math.min(task?.items ?? 0, wanted.limit ?? Infinity), 0);
     return ok({
       model: i < 0 ? null : fx.model(i), bytes: i < 0 ? null : (fx.model(i).parameters ?? 0) * 4, fits: i < 0 ? null : i !== 4, problems: tasks.flatMap((task, t) => (task ? [] : [{ pointer: `/tasks/${t}`, detail: 'This pool has no such task.' }])),
+      template_warning: /instruct/i.test(wanted.model) && !wanted.apply_chat_template ? 'This model has a chat template, which this run would not use.' : '',
       items: items === 0 ? null : items, requests: items === 0 ? null : items * 4, machines: Math.max(0, machines - 1), idle: Math.max(0, Math.floor(machines / 6)), seconds: i < 0 || items === 0 || machines < 2 ? null : { low: items * 0.4, high: items * 0.4 * (1 + fx.jobs_in(s).filter((job) => job.ended === null).length) },
       command: `muster run --llm_name ${wanted.model === '' ? 'ORG/NAME' : wanted.model} --tasks ${wanted.tasks.join(',') || 'TASK'}${wanted.limit ? ` --limit ${wanted.limit}` : ''}`, same: i === 0 ? { job: fx.kJobs[5]!.job, run: 2, state: 'done', accepted_at_ms: fx.kJobs[5]!.accepted } : null });
   },

@@ -12,6 +12,7 @@ function cell(index: number, value: number, task: fx.TaskFixture, partial: boole
   const below = index % 13 === 3;
   return {
     value: index === 8 && task.task === 'wikitext' ? null : clean, stderr: is_share ? Math.sqrt((clean * (1 - clean)) / (n - 1)) : null, interval: is_share ? fx.interval(clean, n) : null, n, partial, votes: below ? 1 : 2, votes_wanted: 2, items_below: below ? 4 : 0,
+    ...(task.kind === 'generate' && index % 2 === 0 ? { notes: [fx.kTemplateNote] } : {}),
     classes: [fx.kClass], job: fx.kJobs[5]!.job, run: 2, ended_at_ms: fx.kNow - index * 3_600_000, note: index === 8 && task.task === 'wikitext' ? 'It came to no number (NaN).' : '' };
 }
 const bounds = (cell: Schemas['Cell'], higher: boolean): [number, number] => {
@@ -45,7 +46,11 @@ export function leaderboard(query: URLSearchParams, scenario: fx.Scenario, every
     const low = Math.min(...values), high = Math.max(...values), pad = (high - low || 1) * 0.05;
     return { task: task.task, metric: task.metric, filter: (t === 0 && query.get('filter')) || fx.filter_of(task), is_tested: fx.is_judged(task) && !fx.kGroups.some(({ group }) => group === task.task), shots: fx.shots_of(task), higher_is_better: task.task !== 'wikitext', is_proportion: task.task !== 'wikitext', documents: task.items, chance: Number.isNaN(task.chance) ? null : task.chance, axis: values.length === 0 ? null : { low: low - pad, high: high + pad }, best: cells[0]?.interval ?? null, ranked: ranked.length };
   });
+  for (const [t, column] of columns.entries()) {
+    if (tasks[t]!.kind === 'generate') Object.assign(column, { has_muster_acc: true }, query.get('by') === 'muster' && { metric: 'muster_acc', filter: 'number', is_tested: false });
+  }
   const variants = (first.kind === 'generate' ? ['flexible-extract', 'strict-match'] : ['none']).map((filter) => ({ metric: first.metric, filter, shots: columns[0]!.shots, models: ranked.length }));
+  if (first.kind === 'generate') variants.push({ ...variants[0]!, metric: 'muster_acc', filter: 'number' });
   return ok({ revision: 812, variants, columns, items, next: page.next, first: 1 + Number(query.get('cursor') ?? 0), matching: rows.length, models: all.length, pinned: pin === null ? null : { job: pin.split('.')[0], run: Number(pin.split('.')[1]), model: items[0]?.model.name ?? 'org/model', tasks: [first.task] } });
 }
 
@@ -88,7 +93,7 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   if (!a || !b) return not_found('no job is called so');
   if (a.state !== 'done' || b.state !== 'done') return problem(409, 'conflict', 'Not as it is now', `job ${(a.state !== 'done' ? a : b).job.slice(0, 8)} is ${(a.state !== 'done' ? a : b).state}: it has no scores yet`);
   const tasks = a.tasks.filter((task) => b.tasks.includes(task)), task = query.has('task') ? tasks.find((one) => one.task === query.get('task')) : tasks[0];
-  const side = (job: fx.JobFixture) => ({ job: job.job, run: job.run, model: fx.model(job.model), score: task ? fx.score_of(job, task).find((one) => one.main)! : null });
+  const side = (job: fx.JobFixture) => ({ job: job.job, run: job.run, model: fx.model(job.model), score: task ? { ...fx.score_of(job, task).find((one) => (query.get('by') === 'muster' ? one.metric === 'muster_acc' : one.main))!, ...(task.kind === 'generate' && { notes: [fx.kTemplateNote] }) } : null });
   if (!task) return ok({ a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: null, same_items: false, items_a: 100, items_b: 100, common: 0, counts: { both_right: 0, only_a: 0, only_b: 0, both_wrong: 0 }, difference: null, p: null, p_adjusted: null, test: null, sentence: null, items: [], next: null });
   const n_a = fx.marks_of(a, task).length, n_b = fx.marks_of(b, task).length, n = Math.min(n_a, n_b);
   const pairs = Array.from({ length: n }, (_, i) => ({ i, a: fx.answered(a.seed, fx.skill_of(a, task), task, i), b: fx.answered(b.seed, fx.skill_of(b, task), task, i) }));
@@ -101,6 +106,6 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`}, B answers ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} correctly than A; that ${p_adjusted < 0.05 ? 'is unlikely to be' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;
   const said = (x: (typeof pairs)[0]['a']) => ({ chosen: 'ABCD'[x.chosen]!, right: x.right, loglikelihood: x.values[x.chosen]!, margin: fx.margin_of(x), disagreed: x.disagree > 0 });
   return ok({
-    a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, counts, difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
+    a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, has_muster_acc: task.kind === 'generate', same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, counts, difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
     items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, a: said(pair.a), b: said(pair.b) })), next: page.next });
 }

@@ -206,6 +206,17 @@ const items_of = (job: JobFixture, task: TaskFixture) => (job.limit === null ? t
 const settled_of = (job: JobFixture, task: TaskFixture) => Math.floor(items_of(job, task) * job.share);
 export const skill_of = (job: JobFixture, task: TaskFixture) => ability(job.model, task.task);
 
+export const kTemplateNote = 'the model has a chat template, which this run does not use; for an instruct model, add --apply_chat_template';
+// muster's scorer accepts some texts that the main metric rejects.
+export function cause_of(job: JobFixture, task: TaskFixture, n: number): Schemas['Cause'] {
+  return answered(job.seed, skill_of(job, task), task, n).right ? 'right' : (['right', 'wrong_answer', 'no_answer'] as const)[n % 3]!;
+}
+function misses_of(job: JobFixture, task: TaskFixture): Schemas['Misses'] {
+  const misses = { right: 0, wrong_answer: 0, no_answer: 0, cut_at_limit: 0, unfinished_thinking: 0, does_not_compile: 0, scorer: 'number' };
+  for (let n = 0; n < items_of(job, task); ++n) ++misses[cause_of(job, task, n)];
+  return misses;
+}
+
 export function score_of(job: JobFixture, task: TaskFixture): Schemas['Score'][] {
   const n = items_of(job, task), { below } = counts_in(job, task);
   if (task.metric === '') return [];
@@ -219,7 +230,10 @@ export function score_of(job: JobFixture, task: TaskFixture): Schemas['Score'][]
   const p = right / n;
   const value = { ...base, metric: task.metric, main: true, higher_is_better: true, is_proportion: true, value: p, stderr: n > 1 ? Math.sqrt((p * (1 - p)) / (n - 1)) : null, interval: interval(p, n), chance: Number.isNaN(task.chance) ? null : task.chance, rank: n < task.items ? null : { best: 4, worst: 22, of: 50 } };
   if (!task.public) return [{ ...value, chance: null, rank: null, uploaded: true, not_ranked: 'The submitter uploaded this task.' }];
-  if (task.kind === 'generate') return [value, { ...value, filter: 'flexible-extract', main: false }];
+  if (task.kind === 'generate') {
+    const own = misses_of(job, task).right / n;
+    return [{ ...value, muster_acc: { metric: 'muster_acc', filter: 'number', value: own } }, { ...value, filter: 'flexible-extract', main: false }, { ...value, metric: 'muster_acc', filter: 'number', main: false, value: own, interval: interval(own, n) }];
+  }
   if (task.kind === 'loglikelihood') return [{ ...value, metric: 'perplexity', main: false, higher_is_better: false, is_proportion: false, value: 5_412_870.3, stderr: 512_300, interval: { low: 4_408_762, high: 6_416_978, low_50: 5_067_324, high_50: 5_758_416, method: 'normal' } }, value];
   if (!kTasks.includes(task)) return [value];
   const other = { ...value, metric: task.metric === 'acc' ? 'acc_norm_raw' : 'acc', main: false, value: Math.min(1, p + 0.01), interval: interval(Math.min(1, p + 0.01), n) };
@@ -260,6 +274,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
     report: fixture.tasks[0] !== kUnscored ? null : { source: 'lm-eval 0.4.13', at_ms: fixture.ended!, metrics: [
       { task: 'tinyMMLU', metric: 'acc_norm', filter: 'none', value: 0.99, stderr: null, higher_is_better: true },
       { task: kHostile.markup, metric: 'ter', filter: 'take_first', value: 81.25, stderr: 2.5, higher_is_better: false }] },
+    notes: fixture.tasks.some((task) => task.kind === 'generate') ? [kTemplateNote, 'gsm8k: 1 of 60 items were reused from earlier jobs; --force computes them again'] : [],
     ...(fixture === kJobs[5] ? { timeline: timeline_of(fixture) } : {}),
     command: is_upload(fixture) ? '' : `muster run --llm_name ${job.model.name} --tasks ${job.selection!.join(',')}${fixture.limit ? ` --limit ${fixture.limit}` : ''}`,
     runs: Array.from({ length: fixture.run }, (_, i) => ({ run: fixture.run - i, state: i === 0 ? fixture.state : 'cancelled', accepted_at_ms: fixture.accepted - i * kHour })),
@@ -270,6 +285,7 @@ export function detail_of(fixture: JobFixture, scenario: Scenario): Schemas['Job
         task: task.task, version: '0', shots: shots_of(task), items: items_of(fixture, task), documents: task.items, requests: items_of(fixture, task) * 4, digest: fixture.begun ? hex(task.task.length, 64) : null, is_public: task.public, output_type: output_of(task),
         has_right_answers: is_judged(task), reused: fixture.state !== 'done' ? null : task.kind === 'generate' ? 1 : 0,
         counts: { settled: right + wrong, right: is_over && is_judged(task) ? right : null, wrong: is_over && is_judged(task) ? wrong : null, disagreed, below, ties, trusted: 0 },
+        ...(fixture.state === 'done' && task.kind === 'generate' ? { misses: misses_of(fixture, task), notes: [kTemplateNote] } : {}),
         subjects: task.subjects, scores: fixture.state === 'done' ? score_of(fixture, task) : [] };
     }),
   };

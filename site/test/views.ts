@@ -73,6 +73,8 @@ export const kViews: View[] = [
   { name: 'leaderboard-perplexity', url: '/leaderboard?task=wikitext,tinyMMLU' },
   { name: 'leaderboard-group', url: '/leaderboard?task=exams_stem,exams' },
   { name: 'leaderboard-group-subject', url: '/leaderboard?task=exams_history_and_philosophy_of_navigation,exams_advanced_evening_school_economics,exams_introductory_chemistry,gsm8k' },
+  { name: 'leaderboard-muster-acc', url: '/leaderboard?task=gsm8k,tinyMMLU&by=muster', does: (page) => page.getByRole('button', { name: /^1 note/ }).first().click() },
+  { name: 'job-misses', url: `${run(kWithGroups)}?task=gsm8k&only=wrong_answer` },
   { name: 'leaderboard-filter', url: '/leaderboard?task=gsm8k,exams_introductory_chemistry' },
   { name: 'leaderboard-menu', url: '/leaderboard', does: async (page) => { const columns = page.getByRole('button', { name: /^Columns/ }); if (await columns.isVisible()) await columns.click(); } },
   { name: 'leaderboard-none-found', url: '/leaderboard?q=zzzz' },

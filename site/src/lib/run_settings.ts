@@ -7,11 +7,12 @@ export const kGenerationFields = [
 ] as const;
 // The options that add text to the prompts. `name` is the one in the URL, and `key` the one in the API.
 export const kPromptTexts = [{ name: 'system', key: 'system_instruction', label: 'System prompt' }] as const;
+export const kScorers: readonly Schemas['Scorer'][] = ['number', 'letter', 'math', 'contains'];
 const kGenerationNames = kGenerationFields.map(([name]) => name);
-const kNames = ['chat', ...kPromptTexts.map(({ name }) => name), 'single_turn', 'thinking', 'think_end', 'repeats', ...kGenerationNames] as const;
+const kNames = ['chat', ...kPromptTexts.map(({ name }) => name), 'single_turn', 'thinking', 'think_end', 'repeats', 'scorer', ...kGenerationNames] as const;
 
 export type Settings = Record<(typeof kNames)[number], string>;
-type Fields = Pick<Schemas['SubmitRequest'], 'apply_chat_template' | (typeof kPromptTexts)[number]['key'] | 'fewshot_as_multiturn' | 'enable_thinking' | 'think_end_token' | 'gen_kwargs' | 'repeats'>;
+type Fields = Pick<Schemas['SubmitRequest'], 'apply_chat_template' | (typeof kPromptTexts)[number]['key'] | 'fewshot_as_multiturn' | 'enable_thinking' | 'think_end_token' | 'gen_kwargs' | 'repeats' | 'scorer'>;
 
 export function settings_from(query: URLSearchParams): Settings {
   return Object.fromEntries(kNames.map((name) => [name, query.get(name) ?? ''])) as Settings;
@@ -52,6 +53,8 @@ export function request_fields(settings: Settings): Fields {
   if (settings.think_end !== '') fields.think_end_token = settings.think_end;
   if (Object.keys(gen_kwargs).length > 0) fields.gen_kwargs = gen_kwargs;
   if (Number(settings.repeats) > 1 && !setting_problems(settings).repeats) fields.repeats = Number(settings.repeats);
+  const scorer = kScorers.find((name) => name === settings.scorer);
+  if (scorer) fields.scorer = scorer;
   return fields;
 }
 
@@ -62,7 +65,7 @@ export function settings_of_run(run: Schemas['RunSettings']): Settings | null {
   const settings: Settings = {
     ...settings_from(new URLSearchParams(kGenerationNames.map((name) => [name, text(generation[name])]))),
     chat: run.apply_chat_template ? '1' : '', single_turn: run.apply_chat_template && !run.fewshot_as_multiturn ? '1' : '',
-    thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: text(run.repeats),
+    thinking: text(enable_thinking), think_end: run.think_end_token ?? '', repeats: text(run.repeats), scorer: run.scorer ?? '',
   };
   for (const { name, key } of kPromptTexts) settings[name] = run[key] ?? '';
   const repeated = generation_arguments(settings);

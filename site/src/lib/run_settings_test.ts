@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { add_to_query, request_fields, setting_problems, settings_from, settings_of_run, shot_fields, shots_text } from './run_settings.ts';
 
 test('a link to the form repeats the settings of a run', () => {
-  const shared = { apply_chat_template: true, system_instruction: 'A & B\n', think_end_token: '</think>', repeats: 8, gen_kwargs: { do_sample: true, temperature: 0.6, min_p: 0 } };
+  const shared = { apply_chat_template: true, system_instruction: 'A & B\n', think_end_token: '</think>', repeats: 8, scorer: 'math' as const, gen_kwargs: { do_sample: true, temperature: 0.6, min_p: 0 } };
   const query = new URLSearchParams(), settings = settings_of_run({ ...shared, chat_template_args: { enable_thinking: false } });
   if (settings) add_to_query(settings, query);
   expect(request_fields(settings_from(query))).toEqual({ ...shared, enable_thinking: false, fewshot_as_multiturn: false });
@@ -13,7 +13,7 @@ test('a run with settings that the form lacks gets no link', () => {
 });
 
 test('invalid and inactive values are not sent', () => {
-  const settings = settings_from(new URLSearchParams('temperature=0,6&repeats=2.5&thinking=true'));
+  const settings = settings_from(new URLSearchParams('temperature=0,6&repeats=2.5&thinking=true&scorer=grade.py:check'));
   expect(Object.keys(setting_problems(settings))).toEqual(['temperature', 'repeats']);
   expect(request_fields(settings)).toEqual({});
 });

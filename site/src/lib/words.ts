@@ -81,6 +81,10 @@ export function is_by_length(item: Pick<Schemas['Item'], 'choices'>): boolean {
 export function metric(name: string, filter = 'none'): string {
   return name.replace(/_raw$/, ' (raw)') + (filter === 'none' ? '' : `, ${filter}`);
 }
+// Whether it is muster_acc or derives from it.
+export function is_of_scorer(of: { metric: string }): boolean {
+  return of.metric.startsWith('muster_acc');
+}
 type ColumnName = Pick<Schemas['Column'], 'metric' | 'shots' | 'settings'> & { filter?: string };
 // What a score is of, beside its task: "acc, 5-shot".
 export function metric_and_shots(of: ColumnName): string {

@@ -6,7 +6,9 @@
   import Fourfold from '../parts/scores/Fourfold.svelte';
   import Interval from '../parts/scores/Interval.svelte';
   import IntervalKey from '../parts/scores/IntervalKey.svelte';
+  import MetricChoice from '../parts/scores/MetricChoice.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
+  import Notes from '../parts/scores/Notes.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import RunPicker from '../parts/jobs/RunPicker.svelte';
   import Shown from '../parts/display/Shown.svelte';
@@ -24,7 +26,8 @@
   const side = (name: string) => (kRun.test(place.query.get(name) ?? '') ? place.query.get(name)! : null);
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
-  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, only, cursor: place.query.get('cursor') ?? undefined });
+  const by = $derived(place.query.get('by') === 'muster' ? ('muster' as const) : undefined);
+  const query = $derived({ a: a ?? '', b: b ?? '', task: place.query.get('task') ?? undefined, by, only, cursor: place.query.get('cursor') ?? undefined });
   const comparison = resource((signal) => GET('/compare', { params: { query }, signal }), { when: () => a !== null && b !== null, identity: () => `${a}|${b}` });
   const data = $derived(a !== null && b !== null ? comparison.data : null);
   // The one that was chosen stays among them, though these two may have no item of it in common.
@@ -59,9 +62,10 @@
           <p class="row"><label for="task">Task</label><select id="task" value={task} onchange={(event) => go(with_query({ task: event.currentTarget.value }))}>{#each tasks as one (one)}<option value={one}>{one}</option>{/each}</select></p>
         {/if}
       {/snippet}
+      {#if data.has_muster_acc || by}<MetricChoice by_muster={by !== undefined} path={(other) => with_query({ by: other, task: data.task })} />{/if}
       {#if data.task === null}
         {@render task_picker()}
-        <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
+        <Empty says="These runs have no {tasks.length > 1 ? `${task} ` : ''}items in common{by ? ' that have muster_acc' : ''}, so they cannot be compared."><a class="button" href={with_query({ b: null })}>Change run B</a></Empty>
       {:else}
         <p class="sentence">{unbroken(data.sentence ?? '')}</p>
         {@render task_picker()}
@@ -69,7 +73,7 @@
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
         {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
-        <section class="card stack">
+        {#if by === undefined || data.test}<section class="card stack">
           <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '', data.a.score?.filter)}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
@@ -84,7 +88,9 @@
           {/if}
           <IntervalKey chance={data.a.score?.chance != null} zero={data.difference !== null} />
           {#if data.test}<p class="caption">The runs are compared {unit} by {unit} with {data.test === 'mcnemar' ? 'McNemar’s exact test' : `a paired bootstrap${data.by_loglikelihood ? ' of the items’ log-likelihoods. B − A is their mean difference in nats' : ''}`}{data.tasks.length > 1 ? `. The p-value is Holm-corrected for ${data.tasks.length} tasks` : ''}.</p>{/if}
-        </section>
+          <Notes notes={data.a.score?.notes} title="Notes on A" />
+          <Notes notes={data.b.score?.notes} title="Notes on B" />
+        </section>{/if}
         {#if data.test === 'mcnemar' || (data.test && data.has_samples)}
           <section class="card stack">
             <h2>{data.has_samples ? 'Correct samples by document' : 'Items'}</h2>

@@ -16,6 +16,7 @@
   import Shown from '../parts/display/Shown.svelte';
   import VoteList from '../parts/items/VoteList.svelte';
   import When from '../parts/display/When.svelte';
+  import { disagreement, grade_sentence } from '../parts/items/grades.ts';
   import { GET } from '../lib/api.ts';
   import { counted, margin } from '../lib/format.ts';
   import { kNoText, verdict } from '../lib/item_words.ts';
@@ -53,6 +54,12 @@
       <h1><bdi>{data.task}</bdi> item {data.number}</h1>
       <p class="second small-text facts"><span>{counted(data.items, 'item')}, numbered from 0</span>{#if data.sample}<span>document {data.sample.document}, sample {data.sample.index + 1} of {data.sample.count}</span>{/if}{#if data.uploaded}<span><Definition term="upload" text="uploaded" /></span>{/if}{#if data.subject !== ''}<span>{data.subject.replaceAll('_', ' ')}</span>{/if}<span class="model"><ModelLink model={data.model} href={run_path(job, run)} /></span>{#if data.settled_at_ms !== null}<span>settled <When ms={data.settled_at_ms} /></span>{/if}</p>
       <p class="row baseline"><span class="verdict">{#if data.settled}<Cell look={look_by(data.right)} size={16} />{:else if data.failure !== undefined}<Cell look="failed" size={16} />{/if}{verdict(data)}</span>{#if data.settled && data.margin !== null}<span class="second small-text"><Definition term="margin" text="Margin" /> {margin(data.margin)} nats{is_by_length(data) ? ' per character' : ''}{#if data.tie}, <Definition term="tie" text="a tie" />{/if}</span>{/if}</p>
+      {#if data.grade}
+        {@const sentence = grade_sentence(data.grade)}
+        {@const why = disagreement(data.grade, data.right)}
+        {#if sentence !== ''}<p class="verdict">{#if data.grade.scorer !== undefined}<Cell look={look_by(data.grade.cause === 'right')} size={16} />{/if}{sentence}</p>{/if}
+        {#if why !== ''}<p class="second small-text">{why}</p>{/if}
+      {/if}
     </header>
     {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
     {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
@@ -60,7 +67,8 @@
       <Conversation messages={data.messages} />
       <details><summary class="second small-text">The exact prompt, with the chat template</summary><Prompt item={data} show_all={() => (whole = true)} {raw} /></details>
     {:else if data.prompt !== ''}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
-    {#if data.generation}<Generated generation={data.generation} />{/if}
+    {#if data.generation}<Generated generation={data.generation} grade={data.grade} />{/if}
+    {#if data.grade?.program}<section class="card" aria-labelledby="program-title"><h2 id="program-title">Program that was run</h2><LongText text={data.grade.program} /></section>{/if}
     {#if data.continuations?.length}<Continuations item={data} />{/if}
     {#if data.choices.length > 0}<Choices item={data} />{/if}
     {#if data.target !== undefined}<section class="card" aria-labelledby="target-title"><h2 id="target-title">Target</h2><LongText text={data.target} /></section>{/if}

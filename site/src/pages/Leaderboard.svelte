@@ -11,8 +11,10 @@
   import Interval from '../parts/scores/Interval.svelte';
   import IntervalKey from '../parts/scores/IntervalKey.svelte';
   import LmEvalNote from '../parts/scores/LmEvalNote.svelte';
+  import MetricChoice from '../parts/scores/MetricChoice.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
   import NewRows from '../parts/controls/NewRows.svelte';
+  import NotesButton from '../parts/scores/NotesButton.svelte';
   import Pager from '../parts/controls/Pager.svelte';
   import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
@@ -25,13 +27,14 @@
   import { session } from '../lib/session.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { catalog_rows, other_rows } from '../lib/task_tree.ts';
-  import { metric_and_shots, rank, run_path, run_word } from '../lib/words.ts';
+  import { is_of_scorer, metric_and_shots, rank, run_path, run_word } from '../lib/words.ts';
   import { go, place, with_query } from '../lib/router.svelte.ts';
 
   const view = $derived({
     task: place.query.get('task')?.split(',').filter((name) => name !== '').slice(0, 4),
     metric: place.query.get('metric') ?? undefined, filter: place.query.get('filter') ?? undefined, shots: place.query.has('shots') ? Number(place.query.get('shots')) : undefined, q: place.query.get('q') ?? undefined,
     show: place.query.get('show') === 'all' ? ('all' as const) : undefined, pin: place.query.get('pin') ?? undefined, settings: place.query.get('settings') ?? undefined,
+    by: place.query.get('by') === 'muster' ? ('muster' as const) : undefined,
   });
   const cursor = $derived(place.query.get('cursor') ?? undefined);
   const board = resource((signal) => GET('/leaderboard', { params: { query: { ...view, cursor, limit: 50 } }, signal }));
@@ -80,6 +83,9 @@
     : versus.verdict === 'other_metric' ? 'not tested for this column'
     : versus.verdict === 'unclear' ? `no significant difference (${p_value(versus.p!)})`
     : `${versus.verdict} by ${score(Math.abs(versus.difference!))} (${p_value(versus.p!)})`;
+  // A metric that is named for the first column would override `by`.
+  const by_path = (by: string | null) => with_query({ by, metric: null, filter: null, pin: null });
+  const by_muster = $derived(board.data?.columns.some(is_of_scorer) ?? false);
   const is_group = $derived(catalog.some((row) => row.name === shown_tasks[0] && row.children.length > 0));
   const has_partial = $derived(board.data?.items.some((row) => row.cells[0]?.partial) ?? false);
   const has_unknown = $derived(board.data?.items.some((row) => row.cells[0] && row.cells[0].value !== null && !row.cells[0].interval) ?? false);
@@ -104,6 +110,7 @@
     <option value="all">Include partial runs</option>
   </select>
 </div>
+{#if board.data?.columns.some((column) => column.has_muster_acc)}<MetricChoice {by_muster} path={by_path} />{/if}
 <BoardGroup rows={catalog} task={shown_tasks[0] ?? ''} path={sorted_by} />
 <NewRows count={fresh} what={fresh === 1 ? 'new result' : 'new results'} again={() => void board.load()} />
 
@@ -158,6 +165,7 @@
                   <span class="about second">
                     <span class="mono">@{row.model.commit.slice(0, 4)}</span><span>{row.model.dtype}</span>
                     {#if cell}<span>{#if cell.items_below > 0}<a href="{run_path(cell.job, cell.run)}{is_group ? '' : `?task=${encodeURIComponent(first.task)}&only=below`}">{cell.votes} of {cell.votes_wanted} votes</a>{:else}{counted(cell.votes_wanted, 'vote')}{/if}</span>{/if}
+                    <NotesButton notes={cell?.notes} about={row.model.label ?? row.model.name} />
                     {#if cell && !row.versus && first.is_tested !== false && !session.lacks('pins')}<a class="second no-print" href={with_query({ pin: run_word(cell.job, cell.run) }, true)} title="Compare the other rows with this model, item by item">set as baseline<span class="visually-hidden">: {row.model.label ?? row.model.name}</span></a>{/if}
                   </span>
                 </td>

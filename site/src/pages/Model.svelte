@@ -8,6 +8,8 @@
   import JobRows from '../parts/jobs/JobRows.svelte';
   import LmEvalNote from '../parts/scores/LmEvalNote.svelte';
   import Missing from '../parts/display/Missing.svelte';
+  import NotesButton from '../parts/scores/NotesButton.svelte';
+  import ScorerNote from '../parts/scores/ScorerNote.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import Sweeps from '../parts/scores/Sweeps.svelte';
   import Underscored from '../parts/display/Underscored.svelte';
@@ -18,7 +20,7 @@
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { axis_of } from '../lib/scale.ts';
-  import { board_path, is_share, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
+  import { board_path, is_of_scorer, is_share, metric_and_shots, model_path, rank, run_path, run_word, split_once } from '../lib/words.ts';
   let { params }: { params: Record<string, string> } = $props();
 
   // svelte-ignore state_referenced_locally
@@ -37,6 +39,8 @@
   const ends = (cell: Schemas['Cell']) => (cell.value === null ? [] : [cell.value, ...(cell.interval ? [cell.interval.low, cell.interval.high] : [])]);
   // Those of default runs come first, and the others under their settings.
   const scores = $derived([...(detail.data?.scores ?? [])].sort((a, b) => (a.column.settings?.label ?? '').localeCompare(b.column.settings?.label ?? '')));
+  // The Compare page tests tasks, and no groups.
+  const is_compared_by_scorer = (column: Schemas['Column']) => column.metric === 'muster_acc' && (detail.data?.jobs.some((job) => job.tasks.includes(column.task)) ?? false);
   // One axis for all proportions. Other values share no scale, so their intervals are written out.
   const shares = $derived(detail.data?.scores.filter((one) => is_share(one.column, one.cell.value)) ?? []);
   const axis = $derived(axis_of(shares.flatMap((one) => [...ends(one.cell), ...(one.column.chance === null ? [] : [one.column.chance])])));
@@ -82,7 +86,7 @@
             {#each scores as one, at (board_path(one.column))}
               {#if one.column.settings && one.column.settings.id !== scores[at - 1]?.column.settings?.id}<tr><td colspan="8" class="settings strong" dir="auto">With {one.column.settings.label}</td></tr>{/if}
               <tr>
-                <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a><span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
+                <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a> {#if one.cell.job !== scores[at - 1]?.cell.job || one.column.task !== scores[at - 1]?.column.task}<NotesButton notes={one.cell.notes} about={one.column.task} />{/if}<span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
                 <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
                 <td class="right strong">{score(one.cell.value)}</td>
                 <td class="plot">
@@ -95,11 +99,12 @@
                 <td class="right wide">{count(one.cell.n)}</td>
                 <td class="wide">{one.cell.votes} of {one.cell.votes_wanted}</td>
                 <td><a href={board_path(one.column)}>{rank(one.rank)}</a></td>
-                <td class="wide">{#if one.neighbour && one.column.is_tested !== false}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}">compare<span class="visually-hidden"> with {one.neighbour.model.label ?? one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
+                <td class="wide">{#if one.neighbour && (one.column.is_tested !== false || is_compared_by_scorer(one.column))}<a href="/compare?a={run_word(one.cell.job, one.cell.run)}&b={run_word(one.neighbour.job, one.neighbour.run)}&task={encodeURIComponent(one.column.task)}{is_of_scorer(one.column) ? '&by=muster' : ''}">compare<span class="visually-hidden"> with {one.neighbour.model.label ?? one.neighbour.model.name}</span></a>{:else}<span class="second">{kNone}</span>{/if}</td>
               </tr>
             {/each}
           </tbody>
         </table>
+        {#if scores.some((one) => is_of_scorer(one.column))}<ScorerNote />{/if}
         <LmEvalNote />
       {/if}
     </section>
@@ -115,7 +120,7 @@
             <div class="stack tight">
               <h3 class="small-text">{history.column.task} <span class="second">{metric_and_shots(history.column)}{history.column.settings ? `, ${history.column.settings.label}` : ''}</span></h3>
               {#each history.points as point (point.commit)}
-                <div class="point small-text"><a class="mono" href={model_path({ ...data.model, commit: point.commit }, true)}>{point.commit.slice(0, 8)}</a><span>{score(point.cell.value)}</span><Interval axis={own} value={point.cell.value} interval={point.cell.interval} hollow={point.cell.partial} /></div>
+                <div class="point small-text"><a class="mono" href={model_path({ ...data.model, commit: point.commit }, true)}>{point.commit.slice(0, 8)}</a><span>{score(point.cell.value)} <NotesButton notes={point.cell.notes} about={point.commit.slice(0, 8)} /></span><Interval axis={own} value={point.cell.value} interval={point.cell.interval} hollow={point.cell.partial} /></div>
               {/each}
               <div class="point"><span></span><span></span><AxisLine axis={own} /></div>
             </div>

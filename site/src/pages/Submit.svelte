@@ -123,7 +123,7 @@
           <Field label="Shots" bind:value={shots} placeholder="lm-eval’s default" problem={wrong.Shots} />
           <div class="votes"><label for="votes">Votes</label><select id="votes" bind:value={votes}>{#each kVotes as [value, text] (value)}<option {value}>{text}</option>{/each}</select></div>
         </div>
-        {#if known.data}<SettingFields bind:settings has_lm_eval={known.data.has_lm_eval ?? false} {refused} />{/if}
+        {#if known.data}<SettingFields bind:settings has_lm_eval={known.data.has_lm_eval ?? false} template_warning={estimate?.template_warning ?? ''} {refused} />{/if}
         <div>
           <label class="option"><input type="checkbox" bind:checked={is_private} aria-describedby="private-hint" /> Private run</label>
           <p id="private-hint" class="second small-text">Only you and the operators see the run, and it is not on the leaderboard. The machines that compute it still see the model and the prompts.</p>
@@ -134,6 +134,7 @@
       <p class="row">
         <button class="primary" disabled={form.is_busy}>Run</button>
         {#if all_wrong !== ''}<span class="small-text">{all_wrong}</span>
+        {:else if estimate?.template_warning && settings.chat === '' && !estimate.same}<span class="small-text">The chat template is not applied.</span>
         {:else if estimate?.same}<span class="second">{same_run_sentence(estimate.same, local(estimate.same.accepted_at_ms).slice(0, 10))} <a href={run_path(estimate.same.job, estimate.same.run)}>View run</a></span>{/if}
       </p>
     </div>

@@ -2,35 +2,14 @@
   // A word, and on asking what it means: the text of /docs/scores.
   import { kDefinitions, type Term } from '../../lib/definitions.ts';
   import Marked from './Marked.svelte';
+  import Popover from './Popover.svelte';
   let { term, text }: { term: Term; text?: string } = $props();
-  const id = $props.id();
   const definition = $derived(kDefinitions[term]);
-  let button = $state<HTMLElement>();
-  let box = $state<HTMLElement>();
-
-  // Under its word, within the window. By style properties set from here: the policy has no objection to those.
-  function placed(event: ToggleEvent) {
-    if (event.newState !== 'open' || !button || !box) return;
-    const at = button.getBoundingClientRect();
-    const width = Math.min(340, innerWidth - 16);
-    box.style.width = `${width}px`;
-    box.style.left = `${Math.max(8, Math.min(at.left, innerWidth - width - 8))}px`;
-    box.style.top = at.bottom + 200 > innerHeight && at.top > 220 ? '' : `${at.bottom + 6}px`;
-    box.style.bottom = box.style.top === '' ? `${innerHeight - at.top + 6}px` : '';
-  }
 </script>
 
-<button bind:this={button} class="defined" type="button" popovertarget={id}>{text ?? definition[0].toLowerCase()}</button><span class="box" {id} popover bind:this={box} onbeforetoggle={placed}>
+<Popover>
+  {#snippet word()}{text ?? definition[0].toLowerCase()}{/snippet}
   <strong>{definition[0]}</strong>
   <span><Marked text={definition[1]} /></span>
   <a href="/docs/scores#{term}">More</a>
-</span>
-
-<style>
-  /* High enough for a finger, and yet in line with the words beside it. */
-  button { all: unset; cursor: help; font: inherit; color: inherit; text-decoration: underline dotted; text-decoration-thickness: 1px; text-underline-offset: 0.25em; text-decoration-color: var(--control); min-height: 1.5rem; margin-block: calc((1.45em - 1.5rem) / 2); white-space: nowrap }
-  button:hover { color: var(--text) }
-  button:focus-visible { outline: 2px solid var(--link); outline-offset: 2px; border-radius: 3px }
-  .box { inset: auto; position: fixed; padding: 0.75rem 1rem; font-size: var(--size-13); font-weight: 400; text-align: left; white-space: normal; color: var(--text); line-height: 1.45 }
-  .box:popover-open { display: flex; flex-direction: column; gap: 0.35rem }
-</style>
+</Popover>

@@ -8,10 +8,12 @@
   import ItemMap from './ItemMap.svelte';
   import ItemTable from './ItemTable.svelte';
   import NewRows from '../controls/NewRows.svelte';
+  import NotesButton from '../scores/NotesButton.svelte';
   import Pager from '../controls/Pager.svelte';
   import ProblemBox from '../display/ProblemBox.svelte';
   import Search from '../controls/Search.svelte';
   import Shown from '../display/Shown.svelte';
+  import { causes_in, grading_metric, kMisses } from './grades.ts';
   import { GET, type Schemas } from '../../lib/api.ts';
   import { with_marks_event } from '../../lib/events.ts';
   import { count } from '../../lib/format.ts';
@@ -31,6 +33,7 @@
   const task = $derived(detail.task_details.find((one) => one.task === place.query.get('task')) ?? detail.task_details[0]!);
   const name = $derived(task.task);
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
+  const miss = $derived(kMisses.find((word) => word === place.query.get('only')));
   const is_readable = $derived(task.is_public || (detail.is_readable ?? true));
   const q = $derived(is_readable ? (place.query.get('q') ?? undefined) : undefined);
   const cursor = $derived(place.query.get('cursor') ?? undefined);
@@ -38,7 +41,7 @@
 
   // Both once more when the run is over: who cancels it hears that before the last marks, and a filter may let others through.
   const marks = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/marks', { params: { path: { job, run }, query: { task: name } }, signal })), { identity: () => `${job}.${run}.${name}` });
-  const items = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path: { job, run, task: name }, query: only || q || cursor ? { only, q, cursor, limit: kPage } : { from, limit: kPage } }, signal })), { identity: () => `${job}.${run}.${name}` });
+  const items = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path: { job, run, task: name }, query: only || miss || q || cursor ? { only: only ?? miss, q, cursor, limit: kPage } : { from, limit: kPage } }, signal })), { identity: () => `${job}.${run}.${name}` });
 
   listen(() => (is_over ? [] : [`job:${job}`]), {
     marks: (event) => marks.change((data) => with_marks_event(data, event)),
@@ -76,22 +79,25 @@
   const listed = $derived((void items.at_ms, untrack(() => ({ only, matching: items.data?.matching ?? null }))));
   const fresh = $derived(only === listed.only && only && only !== 'open' && listed.matching !== null && items.data && counts ? counts[only] - listed.matching : 0);
   const choices = $derived(q ? all_choices.map((choice) => ({ ...choice, count: null })) : all_choices);  // Of what is searched for nobody has counted them.
+  const causes = $derived(causes_in(task.misses).map((cause) => (q ? { ...cause, count: null } : cause)));
+  const has_scorer = $derived(task.misses?.scorer !== undefined);
   function what_is_missing(): string {
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';
     if (q && cursor) return `No further prompts contain “${q}”.`;
-    if (q) return only ? `No prompts in this filter contain “${q}”.` : `No prompts contain “${q}”.`;
+    if (miss && !q) return cursor ? 'No further texts have this cause.' : 'No texts have this cause.';
+    if (q) return only || miss ? `No prompts in this filter contain “${q}”.` : `No prompts contain “${q}”.`;
     return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));
-  const in_order = $derived(!only && !q && !cursor);
+  const in_order = $derived(!only && !miss && !q && !cursor);
   // A page of very long items is shorter than was asked for.
   const last = $derived(items.data?.next && items.data.items[0]?.number === from ? from + items.data.items.length : Math.min(task.items, from + kPage));
 </script>
 
 <section class="card stack" aria-labelledby="items-title">
   <div class="row apart">
-    <h2 id="items-title">Items</h2>
+    <div class="row baseline"><h2 id="items-title">Items</h2>{#if detail.task_details.length > 1}<NotesButton notes={task.notes} about={name} />{/if}</div>
     {#if detail.task_details.length > kMaxTaskLinks}
       <select aria-label="Task" value={name} onchange={(event) => go(task_path(event.currentTarget.value))}>
         {#each detail.task_details as one (one.task)}<option value={one.task}>{one.task} ({count(one.items)})</option>{/each}
@@ -107,6 +113,7 @@
     <div class={['stack', 'tight', !marks.data && 'coming']}>
       <div class={['legend', !counts && 'unknown']}><ItemLegend counts={counts ?? room} {is_over} {is_judged} /></div>
       <ItemMap marks={marks.data?.marks ?? '0'.repeat(task.items)} subjects={task.subjects} task={name} {is_judged} open={(number) => item_path(job, run, name, number)} />
+      {#if has_scorer && is_judged}<p class="caption">The map follows the task’s main metric, not muster_acc.</p>{/if}
     </div>
   {/if}
   {#if marks.problem}<ProblemBox problem={marks.problem} what="The item map" again={() => void marks.load()} />{/if}
@@ -117,9 +124,10 @@
 <section class="card stack" id="list" aria-labelledby="list-title">
   <h2 id="list-title" class="visually-hidden">List of items</h2>
   <div class="row apart">
-    <Filters name="only" {choices} label="Filter items" />
+    <div class="row">{#if has_scorer && is_judged}<span class="second small-text">By the main metric:</span>{/if}<Filters name="only" {choices} label="Filter items" /></div>
     {#if is_readable && text_status === 'shown'}<Search label="Search prompts" />{/if}
   </div>
+  {#if task.misses && causes.length > 0}<div class="row"><span class="second small-text">Misses by {grading_metric(task.misses)}:</span><Filters name="only" choices={causes} label="Filter by cause" /></div>{/if}
   {#if text_status !== 'shown'}<p class="second small-text">{kNoText[text_status]}</p>{/if}
   <NewRows count={fresh} again={() => void items.load()} />
   <Shown of={items} what="The list of items" bars={8}>

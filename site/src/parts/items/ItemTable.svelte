@@ -8,6 +8,9 @@
   import Definition from '../display/Definition.svelte';
   import Pips from './Pips.svelte';
   import Cell from './Cell.svelte';
+  import { kCauseWords } from './grades.ts';
+  import MarkedAnswer from './MarkedAnswer.svelte';
+  import ScorerVerdict from './ScorerVerdict.svelte';
   let { items, job, run, task }: { items: Schemas['ItemRow'][]; job: string; run: number; task: string } = $props();
   const kind = $derived(items[0]?.kind ?? 'multiple_choice');
   const has_target = $derived(kind === 'multiple_choice' || items.some((item) => item.target));
@@ -15,10 +18,12 @@
   const expected = (item: Schemas['ItemRow']) => item.gold ?? item.target ?? kNone;
   // An item with several requests, or with private text, has no single answer to show.
   const has_answers = $derived(kind === 'multiple_choice' || items.some((item) => ((kind === 'generate' ? item.answer : item.loglikelihood) ?? null) !== null));
+  const has_scorer = $derived(items.some((item) => item.grade?.scorer !== undefined));
   const said = (item: Schemas['ItemRow']) => (has_answers ? (item.chosen ?? item.answer ?? nats(item.loglikelihood ?? null)) : 'settled');
   const remarks = (item: Schemas['ItemRow']) => [
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
     ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
+    ...(item.grade?.cause === 'does_not_compile' ? [kCauseWords.does_not_compile.toLowerCase()] : []),
     ...(item.failure ? [item.failure] : []),
   ].join(' · ');
   function in_short(item: Schemas['ItemRow']): string {
@@ -27,12 +32,13 @@
   }
 </script>
 
-<table class={['table', kind !== 'multiple_choice' && 'texts']}>
+<table class={['table', kind !== 'multiple_choice' && 'texts', has_scorer && 'scored']}>
   <thead>
     <tr>
       <th>Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
       {#if has_target}<th class="answer">{#if kind === 'multiple_choice'}<Definition term="gold" text="Correct" />{:else}Target{/if}</th>{/if}
-      <th class="answer">{has_answers ? kHeads[kind] : 'Status'}</th>
+      <th class="answer">{has_scorer ? 'Main metric' : has_answers ? kHeads[kind] : 'Status'}</th>
+      {#if has_scorer}<th class="answer"><Definition term="muster_acc" text="muster_acc" /></th>{/if}
       {#if kind === 'multiple_choice'}<th class="right answer"><Definition term="margin" text="Margin" /></th>{/if}
       <th class="votes"><Definition term="votes" text="Votes" /></th>
     </tr>
@@ -43,13 +49,16 @@
         <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
         <td class="question">
           <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
+          {#if item.grade?.marked}<span class="excerpt second" dir="auto"><MarkedAnswer text={item.grade.marked} /></span>{/if}
           {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
           <span class="phone second">
             {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
           </span>
+          {#if has_scorer && item.grade}<span class="phone second">muster_acc: <ScorerVerdict grade={item.grade} /></span>{/if}
         </td>
         {#if has_target}<td class="answer cut" dir="auto" title={item.target}>{expected(item)}</td>{/if}
         <td class="answer">{#if item.settled}<span class="said"><Cell look={look_by(item.right)} /><span class="cut" dir="auto" title={item.answer}>{said(item)}</span>{#if item.right !== null}<span class="visually-hidden">{item.right ? ', correct' : ', wrong'}</span>{/if}</span>{:else if item.failure !== undefined}<span class="said"><Cell look="failed" />failed</span>{:else}<span class="second">pending</span>{/if}</td>
+        {#if has_scorer}<td class="answer">{#if item.grade}<ScorerVerdict grade={item.grade} />{/if}</td>{/if}
         {#if kind === 'multiple_choice'}<td class="right answer">{margin(item.margin)}{item.tie ? ' tie' : ''}</td>{/if}
         <td class="votes"><Pips votes={item.votes} /></td>
       </tr>
@@ -62,7 +71,9 @@
   th:first-child { width: 4rem }
   .answer { width: 5.5rem }
   .texts .answer { width: 18% }
+  .scored .answer { width: 13% }
   .votes { width: 11rem }
+  .excerpt { display: block; font-family: var(--mono); font-size: var(--size-12); unicode-bidi: plaintext; text-align: left }
   .text { display: block }
   .said { display: inline-flex; align-items: center; gap: 0.4rem; max-width: 100% }
   .short { max-width: calc(100% - 1.25rem) }

@@ -10,6 +10,7 @@
   import Progress from '../display/Progress.svelte';
   import Shape from '../display/Shape.svelte';
   import When from '../display/When.svelte';
+  import NotesButton from '../scores/NotesButton.svelte';
   // `of_one`: all are of the same model, and are told apart by their tasks and its commits.
   let { jobs, brief = false, of_one = false }: { jobs: Schemas['Job'][]; brief?: boolean; of_one?: boolean } = $props();
 
@@ -51,7 +52,8 @@
           <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
           <span class="scores small-text">
-            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{/each}
+            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{#if value.muster_acc}<span class="no-wrap" title={metric(value.muster_acc.metric, value.muster_acc.filter)}><span class="second">{value.muster_acc.metric}</span> <strong>{score(value.muster_acc.value)}</strong></span>{/if}{/each}
+            <NotesButton notes={[...new Set(job.scores.slice(0, 2).flatMap((value) => value.notes ?? []))]} about={checkpoint_label(job.model)} />
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
         {:else}

@@ -1,12 +1,14 @@
 <script lang="ts">
   // The scores that a run has so far, each group above its parts. The tasks within a group's score are shown on request.
   import type { Schemas } from '../../lib/api.ts';
-  import { count, counted } from '../../lib/format.ts';
+  import { count } from '../../lib/format.ts';
   import { by_task, task_tree } from '../../lib/task_tree.ts';
   import LmEvalNote from '../scores/LmEvalNote.svelte';
+  import Notes from '../scores/Notes.svelte';
   import ScoreTable from '../scores/ScoreTable.svelte';
   import ByTask from './ByTask.svelte';
   import IncompleteScores from './IncompleteScores.svelte';
+  import Misses from './Misses.svelte';
   let { detail }: { detail: Schemas['JobDetail'] } = $props();
 
   let shows_all = $state(false);
@@ -16,7 +18,6 @@
   const outer = $derived(rows.filter((row) => row.depth === 0 || row.children.length > 0));
   const scores = $derived((shows_all ? rows : outer).flatMap((row) => scores_of.get(row.name) ?? []));
   const incomplete = $derived(detail.partial?.incomplete ?? []);
-  const reused = $derived(detail.task_details.reduce((sum, task) => sum + (task.reused ?? 0), 0));
   const reasons = $derived([...new Set(scores.flatMap((value) => value.not_ranked ?? []))]);
 </script>
 
@@ -26,8 +27,7 @@
 {#if outer.length < rows.length}
   <p class="no-print"><button class="small" aria-expanded={shows_all} onclick={() => (shows_all = !shows_all)}>{shows_all ? 'Hide' : 'Show'} the {count(rows.length - outer.length)} tasks of the groups</button></p>
 {/if}
-{#if scores.some((value) => value.provisional)}<p class="second small-text">Provisional scores include answers that later checks may replace.</p>{/if}
-{#if reused > 0}<p class="second small-text">{counted(reused, 'item')} reused the answers of earlier jobs.</p>{/if}
+<Notes notes={detail.notes} />
 {#if detail.reported}
   <p class="second small-text"><strong>Reported scores.</strong> The pool computed the model’s answers, and the submitter scored {#if detail.report?.source}them with <bdi>{detail.report.source}</bdi>{:else}them{/if}. Such scores are not checked and never ranked.</p>
 {:else if detail.uploaded}
@@ -36,4 +36,5 @@
   {#each reasons as reason (reason)}<p class="second small-text">Not ranked: {reason}</p>{/each}
   {#if !detail.run_settings?.lm_eval_version}<LmEvalNote has_tiny_tasks={detail.tasks.some((task) => task.startsWith('tiny'))} />{/if}
 {/if}
+<Misses tasks={detail.task_details} />
 {#if incomplete.length > 0}<IncompleteScores {detail} {incomplete} />{/if}

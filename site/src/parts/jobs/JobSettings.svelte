@@ -14,6 +14,7 @@
     'Generation': pairs(settings.gen_kwargs),
     'Metadata': pairs(settings.metadata),
     'Samples per document': settings.repeats,
+    'Scorer': settings.scorer,
     'Few-shot seed': settings.fewshot_seed,
     'Sampling seed': settings.sampling_seed,
     'lm-eval': settings.lm_eval_version,

@@ -1,12 +1,12 @@
 <script lang="ts">
   // The part of the submission form for chat, thinking and generation. `refused` gives the server's objection to a field.
   import { untrack } from 'svelte';
-  import { kGenerationFields, kPromptTexts, setting_problems, type Settings } from '../../lib/run_settings.ts';
+  import { kGenerationFields, kPromptTexts, kScorers, setting_problems, type Settings } from '../../lib/run_settings.ts';
   import Field from '../controls/Field.svelte';
-  let { settings = $bindable(), has_lm_eval, refused }: { settings: Settings; has_lm_eval: boolean; refused: (field: string) => string } = $props();
+  let { settings = $bindable(), has_lm_eval, template_warning, refused }: { settings: Settings; has_lm_eval: boolean; template_warning: string; refused: (field: string) => string } = $props();
 
   const problems = $derived(setting_problems(settings));
-  let shows_generation = $state(untrack(() => settings.repeats !== '' || settings.think_end !== '' || kGenerationFields.some(([name]) => settings[name] !== '')));
+  let shows_generation = $state(untrack(() => settings.repeats !== '' || settings.scorer !== '' || settings.think_end !== '' || kGenerationFields.some(([name]) => settings[name] !== '')));
   function on_thinking(value: string): void {
     if (value === 'true') {
       settings.think_end ||= '</think>';
@@ -20,6 +20,7 @@
 <div class="stack tight">
   <label class="option"><input type="checkbox" checked={settings.chat !== ''} disabled={!has_lm_eval && settings.chat === ''} onchange={(event) => (settings.chat = event.currentTarget.checked ? '1' : '')} aria-describedby="chat-hint" /> Apply the chat template</label>
   <p id="chat-hint" class="second small-text">{has_lm_eval ? 'Use it for instruct and reasoning models.' : 'No online coordinator has lm-eval. For chat templates and further tasks, use muster run.'}</p>
+  <div role="status">{#if settings.chat === '' && template_warning !== ''}<p class="warning small-text"><strong>Warning.</strong> {template_warning}</p>{/if}</div>
   {#if settings.chat !== ''}
     <label class="option"><input type="checkbox" checked={settings.single_turn === ''} onchange={(event) => (settings.single_turn = event.currentTarget.checked ? '' : '1')} /> Give examples as turns of the conversation</label>
     <p class="row">
@@ -42,10 +43,17 @@
     <Field label="End of thinking" bind:value={settings.think_end} placeholder="none" autocapitalize="none" spellcheck="false" problem={refused('think_end_token')} />
     {#each kGenerationFields as [name, label] (name)}<Field {label} bind:value={settings[name]} placeholder="default" problem={problems[name] ?? ''} />{/each}
   </div>
+  <p class="row scorer">
+    <label for="scorer">Scorer</label>
+    <select id="scorer" bind:value={settings.scorer} aria-describedby="scorer-hint"><option value="">Automatic</option>{#each kScorers as name (name)}<option value={name}>{name}</option>{/each}</select>
+    <span id="scorer-hint" class="second small-text grow">Reads the answers for muster_acc. By default, each task’s targets decide. The main metric does not change.</span>
+  </p>
 </details>
 
 <style>
   summary { cursor: pointer; padding-block: 0.25rem }
+  .warning { border-left: 3px solid var(--waiting); padding-left: 0.75rem }
+  .scorer { margin-top: 0.75rem }
   textarea { resize: vertical }
   .fields { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(100%, 8.5rem), 1fr)); gap: 0.75rem 1rem; margin-top: 0.75rem }
 </style>

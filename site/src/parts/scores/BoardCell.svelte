@@ -4,12 +4,14 @@
   import { kNone, score } from '../../lib/format.ts';
   import { run_path } from '../../lib/words.ts';
   import Interval from './Interval.svelte';
+  import NotesButton from './NotesButton.svelte';
   let { cell, column }: { cell: Schemas['Cell'] | null; column: Schemas['Column'] } = $props();
 </script>
 
 {#if cell}
   <a href={run_path(cell.job, cell.run)} title={cell.note || `n ${cell.n}`}>{score(cell.value)}</a>
   {#if column.axis && cell.interval}<span class="plot"><Interval axis={column.axis} value={cell.value} interval={cell.interval} hollow={cell.partial} height={12} /></span>{/if}
+  <NotesButton notes={cell.notes} about={column.task} />
 {:else}<span class="second" title="Not evaluated">{kNone}</span>{/if}
 
 <style>

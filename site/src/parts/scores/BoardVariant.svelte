@@ -2,7 +2,7 @@
   // Selects the settings, the metric and the shots by which the leaderboard is sorted, if its task has results for several.
   import type { Schemas } from '../../lib/api.ts';
   import { counted } from '../../lib/format.ts';
-  import { metric } from '../../lib/words.ts';
+  import { is_of_scorer, metric } from '../../lib/words.ts';
   import { go, with_query } from '../../lib/router.svelte.ts';
   let { board }: { board: Schemas['Leaderboard'] } = $props();
 
@@ -14,7 +14,7 @@
   const current = $derived(variants.findIndex((one) => one.metric === first.metric && one.filter === first.filter && one.shots === first.shots));
   function choose(index: number) {
     const { metric, filter, shots } = variants[index]!;
-    go(with_query({ task, settings: first.settings?.id ?? null, metric, filter: filter === 'none' ? null : filter, shots: String(shots) }));
+    go(with_query({ task, settings: first.settings?.id ?? null, metric, filter: filter === 'none' ? null : filter, shots: String(shots), by: is_of_scorer({ metric }) ? 'muster' : null }));
   }
 </script>
 

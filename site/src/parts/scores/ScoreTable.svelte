@@ -3,7 +3,7 @@
   import type { Schemas } from '../../lib/api.ts';
   import { count, counted, kNone, range, score } from '../../lib/format.ts';
   import { axis_of } from '../../lib/scale.ts';
-  import { board_path, is_share, metric, rank } from '../../lib/words.ts';
+  import { board_path, is_of_scorer, is_share, metric, rank } from '../../lib/words.ts';
   import AxisLine from './AxisLine.svelte';
   import Definition from '../display/Definition.svelte';
   import Interval from './Interval.svelte';
@@ -12,6 +12,7 @@
 
   const proportions = $derived(scores.filter((value) => is_share(value, value.value) && value.value !== null));
   const axis = $derived(axis_of(proportions.flatMap((value) => [value.value!, value.interval?.low ?? value.value!, value.interval?.high ?? value.value!, ...(value.chance === null ? [] : [value.chance])])));
+  const with_scorer = $derived(new Set(scores.filter(is_of_scorer).map((value) => value.task)));
   const board = (value: Schemas['Score']) => board_path(value) + (model ? `&q=${encodeURIComponent(model)}` : '');
 </script>
 
@@ -24,11 +25,11 @@
     </tr>
   </thead>
   <tbody>
-    {#each scores as value, at (value.task + value.metric + value.filter)}
+    {#each scores as value (value.task + value.metric + value.filter)}
       <tr>
         <td class="task" style:--depth={depths.get(value.task) ?? 0}><Underscored text={value.task} /><span class="phone second"><Underscored text={metric(value.metric, value.filter)} />{value.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(value.n)}</span></td>
         <td class="wide">{value.shots}</td>
-        <td class="wide">{metric(value.metric, value.filter)}{#if !value.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
+        <td class="wide">{metric(value.metric, value.filter)}{#if value.main && with_scorer.has(value.task)}<span class="second">&nbsp;(main)</span>{/if}{#if !value.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
         <td class="right strong">{score(value.value)}</td>
         <td class="plot">
           {#if value.value !== null && !is_share(value, value.value) && !value.interval}<span class="second">no interval</span>
@@ -43,7 +44,6 @@
         <td class="wide">{value.votes} of {value.votes_wanted}{value.items_below > 0 ? ` on ${counted(value.items_below, 'item')}` : ''}</td>
         <td class="whole-words">{#if value.rank}<a href={board(value)}>{rank(value.rank)}</a>{:else if value.not_ranked}<span class="second" title={value.not_ranked}>{value.provisional ? 'provisional' : value.reported ? 'reported' : 'not ranked'}</span>{:else if value.n < value.documents}<span class="second">partial run</span>{:else}<span class="second" title={value.interval ? 'Another run of this model has more votes or is newer.' : 'A score without an interval has no rank.'}>{kNone}</span>{/if}</td>
       </tr>
-      {#if value.note !== '' && value.value !== null && value.note !== scores[at + 1]?.note}<tr class="note"><td colspan="9" class="second">{value.note}</td></tr>{/if}
     {/each}
   </tbody>
 </table>

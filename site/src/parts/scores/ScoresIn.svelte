@@ -5,6 +5,7 @@
   import { with_options } from '../../lib/model_options.ts';
   import { metric, run_path } from '../../lib/words.ts';
   import When from '../display/When.svelte';
+  import NotesButton from './NotesButton.svelte';
   let { jobs }: { jobs: Schemas['Job'][] } = $props();
 </script>
 
@@ -15,8 +16,10 @@
       {#if job.settings_label}<span class="caption cut" dir="auto" title={job.settings_label}>{job.settings_label}</span>{/if}
       {#each job.scores.slice(0, 3) as value (value.task + value.metric)}
         <span class="score"><span class="cut second">{value.task} {metric(value.metric)}{value.higher_is_better ? '' : ' ↓'}</span> <span class="no-wrap"><strong>{score(value.value)}</strong>{#if value.interval}{' '}<span class="second">({range(value.interval.low, value.interval.high)})</span>{/if}</span></span>
+        {#if value.muster_acc}<span class="score"><span class="cut second">{value.task} {metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong class="no-wrap">{score(value.muster_acc.value)}</strong></span>{/if}
         {#if value.n < value.documents}<span class="caption caveat">partial run: {count(value.n)} of {counted(value.documents, 'item')}</span>{/if}
         {#if value.votes < 2}<span class="caption caveat">{value.items_below > 0 && value.items_below < value.n ? 'partly' : 'not'} cross-checked</span>{/if}
+        {#if value.notes}<span class="caveat"><NotesButton notes={value.notes} about={value.task} /></span>{/if}
       {/each}
       {#if job.ended_at_ms !== null}<span class="caption"><When ms={job.ended_at_ms} /></span>{/if}
     </li>

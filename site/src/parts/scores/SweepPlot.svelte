@@ -3,6 +3,7 @@
   import { count, range, score } from '../../lib/format.ts';
   import { type Series, score_scale, step_scale } from '../../lib/sweep.ts';
   import { capital, metric } from '../../lib/words.ts';
+  import Notes from './Notes.svelte';
   let { series, marked }: { series: Series; marked: number | null } = $props();
 
   const kLeft = 48, kRight = 8, kTop = 8, kBottom = 44, kTickWidth = 56;  // Pixels.
@@ -63,6 +64,7 @@
     {#if scores.is_log}The score axis is logarithmic.{/if}
   </figcaption>
 </figure>
+{#if shown}<Notes notes={shown.notes} title="Notes on {shown.name}" />{/if}
 
 <style>
   figure { margin: 0; min-width: 0 }

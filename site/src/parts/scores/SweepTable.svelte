@@ -3,6 +3,7 @@
   import { count, kNone, range, score } from '../../lib/format.ts';
   import type { Series } from '../../lib/sweep.ts';
   import { capital, run_path } from '../../lib/words.ts';
+  import NotesButton from './NotesButton.svelte';
   let { series, marked }: { series: Series; marked: number | null } = $props();
 </script>
 
@@ -16,7 +17,7 @@
       <tr class={[point.step === marked && 'chosen']}>
         <td class="right"><a href={run_path(point.job, point.run)}>{count(point.step)}</a></td>
         <td class="wide"><bdi>{point.name}</bdi></td>
-        <td class="right strong">{score(point.value)}</td>
+        <td class="right strong"><NotesButton notes={point.notes} about={point.name} /> {score(point.value)}</td>
         <td class="right interval">{point.interval ? range(point.interval.low, point.interval.high) : kNone}</td>
         <td class="right wide">{point.stderr === null ? 'N/A' : score(point.stderr)}</td>
         <td class="right">{point.votes} of {point.votes_wanted}</td>

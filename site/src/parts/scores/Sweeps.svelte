@@ -6,8 +6,9 @@
   import { listen } from '../../lib/live.svelte.ts';
   import { resource } from '../../lib/resource.svelte.ts';
   import { items_text, model_parameters, series_names } from '../../lib/sweep.ts';
-  import { metric_and_shots } from '../../lib/words.ts';
+  import { is_of_scorer, metric_and_shots } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
+  import ScorerNote from './ScorerNote.svelte';
   import SweepPlot from './SweepPlot.svelte';
   import SweepTable from './SweepTable.svelte';
   let { model }: { model: Schemas['ModelRef'] } = $props();
@@ -33,7 +34,7 @@
   <section class="card stack tight" id="steps" aria-labelledby="steps-title" {@attach scroll_if_linked}>
     <div class="row apart">
       <h2 id="steps-title">Scores over training</h2>
-      <label class="row choice">Task
+      <label class="row choice">{all.some(is_of_scorer) ? 'Task and metric' : 'Task'}
         <select value={series.id} onchange={(event) => go(with_query({ sweep: event.currentTarget.value }), { replace: true })}>
           {#each all as one, i (one.id)}<option value={one.id}>{names[i]}</option>{/each}
         </select>
@@ -45,6 +46,7 @@
       {series.note}
       {#if unchecked > 0}{counted(unchecked, 'score was', 'scores were')} not fully cross-checked.{/if}
     </p>
+    {#if all.some((one) => one.task === series.task && is_of_scorer(one))}<ScorerNote />{/if}
     <SweepPlot {series} {marked} />
     <details>
       <summary class="small-text">Show as a table</summary>

@@ -1,0 +1,11 @@
+<script lang="ts">
+  // A generated text with its extracted answer marked.
+  import type { Schemas } from '../../lib/api.ts';
+  let { text }: { text: Schemas['MarkedText'] } = $props();
+</script>
+
+{text.before}{#if text.answer !== ''}<mark>{text.answer}</mark>{/if}{text.after}
+
+<style>
+  mark { background: var(--selected); color: var(--text); font-weight: 600; border-bottom: 2px solid var(--link); padding-inline: 0.1em }
+</style>
