@@ -11,10 +11,18 @@ namespace {
 // A long prompt has its question at the end.
 constexpr size_t kMaxQuestionBytes = size_t{8} << 10;
 
+// The context of a file's conversation is its transcript, in which earlier turns may have answers.
+std::string_view last_user_turn(std::string_view text) {
+  constexpr std::string_view kFirstTurn = "user: ", kLaterTurn = "\n\nuser: ";
+  if (const size_t at = text.rfind(kLaterTurn); at != std::string_view::npos)
+    return text.substr(at + kLaterTurn.size());
+  return text.substr(text.starts_with(kFirstTurn) ? kFirstTurn.size() : 0);
+}
+
 std::string question_in(const Json& doc, std::string_view prompt) {
   for (const char* key : {"question", "Question", "problem", "Problem", "input", "context"}) {
     if (const auto* text = get_or_null(doc, key).get_ptr<const std::string*>()) {
-      prompt = *text;
+      prompt = last_user_turn(*text);
       break;
     }
   }

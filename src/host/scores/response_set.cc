@@ -131,6 +131,8 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
     graded.scorer = function_label(grading.function);
     const auto name_of = [&](size_t text) { return set.name + ", " + set.place(text); };
     MUSTER_TRY(graded.readings, grade_with_function(grading.function, samples, name_of));
+    graded.has_votes = std::ranges::any_of(
+        graded.readings, [](const eval::answers::Reading& one) { return !one.vote.empty(); });
   }
   for (size_t i = 0; i < samples.size(); ++i) {
     const pb::Miss obstacle =
@@ -146,14 +148,12 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
 }
 
 ScorerMetrics scorer_metrics(const ResponseSet& set, const GradedSet& graded) {
-  const bool has_votes = std::ranges::any_of(
-      graded.readings, [](const eval::answers::Reading& one) { return !one.vote.empty(); });
   TaskScores scores;
   std::vector<double> values;
   for (const eval::answers::Reading& reading : graded.readings) {
     values.push_back(reading.score);
     eval::Verdict& verdict = scores.verdicts.emplace_back(eval::Verdict{.values = {reading.score}});
-    if (has_votes) verdict.metric_answers[0] = reading.vote;
+    if (graded.has_votes) verdict.metric_answers[0] = reading.vote;
   }
   pb::Metric& mean = *scores.result.add_metrics();
   mean.set_name(wire::kScorerMetric + ("," + graded.scorer));

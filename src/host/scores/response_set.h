@@ -50,6 +50,7 @@ struct GradedSet {
   std::string scorer;  // The filter in the metric's key.
   Readings readings;   // One per text, like `grades`.
   std::vector<pb::Grade> grades;
+  bool has_votes = true;  // A function need not return the answers that a majority compares.
 };
 
 // kUnsupported, with the first example, if the scorer cannot use most of the targets.

@@ -94,6 +94,14 @@ TEST(TaskGrades, SamplesVoteByTheirAnswersInAnyForm) {
   EXPECT_EQ(wire::find_metric(metrics, "muster_acc_maj@5,number")->value(), 1);
 }
 
+TEST(TaskGrades, WithoutAnyAnswerTheMajorityIsWrong) {
+  const auto job = score_job(job_that_says({"No.", "No."}, 2), built_in_scorer({})).value();
+  const auto* majority =
+      wire::find_metric(job.result.tasks(0).metrics(), "muster_acc_maj@2,number");
+  ASSERT_NE(majority, nullptr);
+  EXPECT_EQ(majority->value(), 0);
+}
+
 TEST(TaskGrades, OnlyALargeDifferenceGetsANote) {
   std::vector<std::string> texts(21, "#### 70");
   const auto note = [&] {
@@ -158,6 +166,12 @@ TEST(TaskGrades, AGroupPoolsItsTasksOnlyIfAllHaveTheMetric) {
   result.mutable_tasks(1)->clear_metrics();
   add_group_grades(result);
   EXPECT_EQ(group.metrics_size(), 1);
+}
+
+TEST(Problems, TheQuestionIsTheLastTurnOfTheUser) {
+  const Json doc{{"context", "user: 1 + 1?\n\nassistant: 2\n\nuser: And 4 - 2?"}};
+  EXPECT_EQ(problem_of(doc, "2", "the prompt").question, "And 4 - 2?");
+  EXPECT_EQ(problem_of(Json::object(), "2", "the prompt").question, "the prompt");
 }
 
 TEST(Problems, OnlyAListOfStringsHasSeveralTargets) {
