@@ -2858,6 +2858,8 @@ export interface components {
             /** @description Whether rows can be tested against a pinned run. That requires a task, not a group, and a main metric that is a proportion. */
             is_tested?: boolean;
             settings?: components["schemas"]["ScoreSettings"];
+            /** @description Whether it is the task's main metric. */
+            main?: boolean;
             /** @description True if the task has results for muster_acc with these shots and settings. */
             has_muster_acc?: boolean;
         };

@@ -72,7 +72,7 @@
         {#if data.settings_difference}<p class="card" dir="auto">{data.settings_difference}</p>{/if}
         {#if data.a.score?.reported || data.b.score?.reported}<p class="second">This comparison uses scores that a submitter reported. The pool has not checked them.</p>
         {:else if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
-        {#if !data.same_items}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
+        {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
         {#if by === undefined || data.test}<section class="card stack">
           <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '', data.a.score?.filter)}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}

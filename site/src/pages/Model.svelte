@@ -87,7 +87,7 @@
               {#if one.column.settings && one.column.settings.id !== scores[at - 1]?.column.settings?.id}<tr><td colspan="8" class="settings strong" dir="auto">With {one.column.settings.label}</td></tr>{/if}
               <tr>
                 <td class="whole-words"><a href={run_path(one.cell.job, one.cell.run)}><Underscored text={one.column.task} /></a> {#if one.cell.job !== scores[at - 1]?.cell.job || one.column.task !== scores[at - 1]?.column.task}<NotesButton notes={one.cell.notes} about={one.column.task} />{/if}<span class="phone second"><Underscored text={metric_and_shots(one.column)} />{one.column.higher_is_better ? '' : ' ↓'}, n&nbsp;=&nbsp;{count(one.cell.n)}, {one.cell.votes} of {counted(one.cell.votes_wanted, 'vote')}</span></td>
-                <td class="wide">{metric_and_shots(one.column)}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
+                <td class="wide">{metric_and_shots(one.column)}{#if one.column.main && one.column.has_muster_acc}<span class="second">&nbsp;(main)</span>{/if}{#if !one.column.higher_is_better}{" "}<span class="second" title="Lower is better">↓</span>{/if}</td>
                 <td class="right strong">{score(one.cell.value)}</td>
                 <td class="plot">
                   {#if one.cell.value !== null && !is_share(one.column, one.cell.value)}<span class="second">{one.cell.interval ? range(one.cell.interval.low, one.cell.interval.high) : 'no interval'}</span>

@@ -297,6 +297,7 @@ TEST_P(PagedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart)
   EXPECT_EQ(notes.at(0), "no template");
   const Json main = board_of(3, "task=gsm8k");
   EXPECT_EQ(main["columns"][0]["metric"], "exact_match");
+  EXPECT_EQ(main["columns"][0]["main"], true);
   EXPECT_EQ(main["columns"][0]["has_muster_acc"], true);
   for (const char* query : {"task=gsm8k,tinyMMLU&by=muster", "task=gsm8k&metric=muster_acc"}) {
     const Json board = board_of(3, query);

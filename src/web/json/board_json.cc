@@ -156,6 +156,7 @@ Json column_json(Board& board, const ColumnKey& column, const std::vector<BoardR
             {"shots", column.shots},
             {"higher_is_better", !traits.lower_is_better()},
             {"is_proportion", traits.is_proportion()},
+            {"main", traits.is_main()},
             {"is_tested", is_tested},
             {"documents", documents_of(column, shown, index)},
             {"chance", chance},

@@ -52,7 +52,7 @@
           <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
           <span class="scores small-text">
-            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{#if value.muster_acc}<span class="no-wrap" title={metric(value.muster_acc.metric, value.muster_acc.filter)}><span class="second">{value.muster_acc.metric}</span> <strong>{score(value.muster_acc.value)}</strong></span>{/if}{/each}
+            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{#if value.muster_acc}<span><span class="second">{metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong>{score(value.muster_acc.value)}</strong></span>{/if}{/each}
             <NotesButton notes={[...new Set(job.scores.slice(0, 2).flatMap((value) => value.notes ?? []))]} about={checkpoint_label(job.model)} />
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
