@@ -10,12 +10,12 @@ namespace {
 
 constexpr size_t kMinReasoningWords = 12;
 
-const Phrases kAdmissions = {"made a mistake",   "made an error", "my mistake",  "i was wrong",
-                             "that's wrong",     "that is wrong", "oops",        "i meant",
-                             "i mean",           "correction:",   "wait, no",    "no, wait",
-                             "no wait",          "actually, it",  "actually it", "wait, it",
-                             "scratch that",     "or actually",   "or rather",   "sorry, it",
-                             "on second thought"};
+const Phrases kAdmissions = {
+    "made a mistake",    "made an error", "my mistake",  "i was wrong",  "that's wrong",
+    "that is wrong",     "oops",          "i meant",     "i mean",       "correction:",
+    "wait, no",          "no, wait",      "no wait",     "actually, it", "actually it",
+    "wait, it",          "scratch that",  "or actually", "or rather",    "sorry, it",
+    "on second thought", "actually, no",  "actually no"};
 
 bool has_correction(std::string_view text) {
   return mentions(text, kAdmissions) ||
@@ -50,15 +50,19 @@ bool is_same_answer(const Finding& a, const Finding& b) {
   return a.outcome == b.outcome && is_restated_value(a.answer, b.answer);
 }
 
-// Takes into account what follows the last mark: "\boxed{70} or 80", or "Oops, it is 80".
+// Takes into account what follows the last mark: "or 80", "It might be 80" or "Oops, it is 80".
 Finding with_afterthought(Finding found, const Mark& mark, std::string_view rest,
                           const AnswerReader& reader) {
   std::string_view next = skip_markup(rest);
   take(next, {", ", "(", ". "});
-  if (mark.is_enclosed() && opens_with(next, {"or"})) {
-    const Finding other = reader.unmarked(first_sentence(next.substr(0, 200)));
-    if (other && !is_same_answer(found, other) &&
-        offers_alternative(between(next.substr(0, 0), other.where))) {
+  next = first_sentence(next.substr(0, 200));
+  const bool follows_or = mark.is_enclosed() && opens_with(next, {"or"});
+  if (follows_or || mentions(next, {"be"})) {
+    const Finding other = reader.unmarked(next);
+    std::string_view gap = other ? between(next.substr(0, 0), other.where) : "";
+    take_last(gap, {"\\(", "(", "$"});
+    if (offers_alternative(gap) && (follows_or || closes_with(gap, {"be"})) &&
+        !mentions(gap, {"if"}) && !is_same_answer(found, other)) {
       return hedge_between(found, other);
     }
   }

@@ -143,9 +143,10 @@ Finding find_statement(std::string_view question, std::string_view reply) {
   const auto marked = [&](const Mark& mark) {
     const bool is_introduction =
         mark.kind == MarkKind::kOpening && count_words(mark.content) > kMaxOpeningWords;
-    const bool is_comment = !mark.is_enclosed() &&
-                            opens_with(mark.content, {"not clear", "not known", "unclear", "a bit",
-                                                      "complicated", "based on", "correct"});
+    const bool is_comment =
+        !mark.is_enclosed() &&
+        opens_with(mark.content, {"not clear", "not known", "unclear", "a bit", "complicated",
+                                  "simple.", "based on", "correct"});
     return is_introduction || is_comment ? Finding() : statement(mark.content, true);
   };
   return find_conclusion(reply,

@@ -220,10 +220,16 @@ Finding formula_under_mark(std::string_view question, const Mark& mark, std::str
 }
 
 Finding unmarked_formula(std::string_view question, std::string_view reply) {
-  for (const std::string_view sentence : last_sentences(reply, 2)) {
+  const auto sentences = last_sentences(reply, 2);
+  for (const std::string_view sentence : sentences) {
     if (sentence.ends_with('?')) continue;
     Finding found = formula_in_sentence(question, sentence, false);
     if (!found) continue;
+    if (ends_with_denial(between(sentence.substr(0, 0), found.where))) return {};
+    if (std::ranges::all_of(sentences, is_tentative)) {
+      const Finding other = formula_in_sentence(question, sentences.back(), false);
+      if (other && other.answer != found.answer) return hedge_between(other, found);
+    }
     // An equation that ends the reasoning gives its right side.
     if (const size_t at = found.answer.rfind('=');
         at != std::string::npos && found.outcome == Outcome::kAnswer && !has(found.answer, ",") &&

@@ -1,6 +1,8 @@
 #include "eval/answers/letter.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "eval/answers/text.h"
@@ -33,7 +35,7 @@ bool ends_clause(std::string_view tail) {
 // The article "A", the pronoun "I", or a small letter within a sentence.
 bool is_ordinary_word(char letter, std::string_view tail) {
   return (letter == 'A' || letter == 'I' || is_lower(letter)) && tail.starts_with(' ') &&
-         is_alnum(char_at(tail, 1)) &&
+         is_alnum(char_at(tail, 1)) && std::ranges::any_of(tail, is_lower) &&
          !opens_with(tail.substr(1), {"is", "or", "and", "because", "since", "as"});
 }
 
@@ -44,7 +46,7 @@ bool is_called_choice(std::string_view lead, std::string_view tail) {
                      "is the right", "is also", "could also", "might also"}) ||
          closes_with(lead, {"choose", "pick", "select", "go with", "going with", "either"}) ||
          (ends_clause(tail) &&
-          closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,"}));
+          closes_with(lead, {"is", "be", "it's", "say", ":", "so", "so,", "therefore,", "but"}));
 }
 
 // Any letter may be a variable, so one counts only if it is announced, set off, or comes first.
@@ -194,6 +196,27 @@ Finding approved_line(const LabelledLines& lines) {
   return approved;
 }
 
+// Whether the reply has nothing but a line for each of several options, in any order.
+bool only_lists(const LabelledLines& lines, std::string_view reply) {
+  std::set<std::string> letters;
+  for (const LabelledLine& line : lines) letters.insert(line.label.answer);
+  return letters.size() > 2 &&
+         std::cmp_equal(letters.size(), std::ranges::count(reply, '\n') + 1) &&
+         !mentions(reply, kRejections) && !approved_line(lines);
+}
+
+// "It could be A. It could be B." or "A is correct. B is also correct."
+Finding final_hedge(const Options& options, const std::vector<std::string_view>& sentences) {
+  if (sentences.size() < 2 || mentions(sentences[0], kRejections)) return {};
+  if (!(is_tentative(sentences[0]) && is_tentative(sentences[1])) &&
+      !mentions(sentences[0], {"also be", "also correct", "also possible"})) {
+    return {};
+  }
+  const Finding a = letter_in(options, sentences[1], false),
+                b = letter_in(options, sentences[0], false);
+  return a && b && a.answer != b.answer ? hedge_between(a, b) : Finding();
+}
+
 Finding option_by_text(const Options& options, std::string_view first, std::string_view last) {
   if (Finding option = whole_option(options, first)) {
     const Finding other = whole_option(options, last);
@@ -208,14 +231,24 @@ Finding unmarked_letter(const Options& options, std::string_view reply) {
   if (reply.size() < kMaxSentenceBytes && count_words(reply) > 1) {
     if (Finding option = whole_option(options, reply)) return option;
   }
-  const LabelledLines lines = labelled_lines(options, reply);
+  LabelledLines lines = labelled_lines(options, reply);
+  if (only_lists(lines, reply)) return hedge_between(lines[0].label, lines[1].label);
+  // Before another option or a sentence, a lone "A:" is the reply to "Q:".
+  if (lines.size() == 1 && reply.starts_with("A: ")) {
+    const char named = options.letter_of(lines[0].text);
+    if (named == 0 ? count_words(lines[0].text) > 3 : named != 'A') {
+      reply = trimmed(reply.substr(2));
+      lines = labelled_lines(options, reply);
+    }
+  }
+  const auto sentences = last_sentences(reply, kSentencesWithLetter);
+  if (Finding hedge = final_hedge(options, sentences)) return hedge;
   const std::string_view first = first_sentence(reply.substr(0, kMaxSentenceBytes));
   Finding opening = opening_letter(options, lines, first);
   if (opening && count_words(before(first, opening.where)) == 0 &&
       !mentions(after(reply, first), {"wait", "actually", "mistake"})) {
     return opening;
   }
-  const auto sentences = last_sentences(reply, kSentencesWithLetter);
   for (const std::string_view sentence : sentences) {
     if (is_in_list(lines, sentence) || sentence.ends_with('?')) continue;
     Finding letter = letter_in(options, sentence, false);

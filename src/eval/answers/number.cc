@@ -23,7 +23,7 @@ bool is_bare_number(std::string_view text) {
 
 // Two such sentences in a row offer alternatives.
 bool is_guess(std::string_view sentence) {
-  return is_bare_number(sentence) || mentions(sentence, {"might", "could be", "maybe", "perhaps"});
+  return is_bare_number(sentence) || is_tentative(sentence);
 }
 
 bool introduces_explanation(std::string_view text) {
@@ -39,7 +39,8 @@ Finding number_under_mark(const NumberChooser& chooser, const Mark& mark, std::s
       !introduces_explanation(rest)) {
     return {};
   }
-  if (const auto chosen = chooser.choose(mark.content, true); chosen.finding) {
+  const bool is_factorial = mark.whole.starts_with('\\') && mark.content.ends_with('!');
+  if (const auto chosen = chooser.choose(mark.content, true); chosen.finding && !is_factorial) {
     return chosen.is_incidental && !mark.is_enclosed() ? Finding() : chosen.finding;
   }
   const bool is_formula = (has_digit(mark.content) || has(mark.content, "\\pi")) &&
@@ -77,7 +78,7 @@ Finding unmarked_number(const NumberChooser& chooser, std::string_view reply) {
         opens_with(skip_markup(sentence),
                    {"note", "(", "check", "to check", "to verify", "verification", "let me know"});
     if (chosen.is_incidental || is_remark) {
-      if (!fallback) fallback = chosen.finding;
+      if (!fallback && !mentions(sentence, {"how many", "how much"})) fallback = chosen.finding;
       continue;
     }
     if (i + 1 < sentences.size() && is_guess(sentence) && is_guess(sentences[i + 1])) {

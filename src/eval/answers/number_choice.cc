@@ -57,7 +57,7 @@ bool is_operand(const Candidate& candidate) {
   const char previous = char_at(lead, lead.size() - 1);
   if (is_alpha(previous) || previous == '^' ||
       (previous == '_' && is_alnum(char_at(lead, lead.size() - 2))) ||
-      (is_any(char_at(tail, 0), "xyzni") && !is_alpha(char_at(tail, 1))) ||
+      (is_any(char_at(tail, 0), "xyznik") && !is_alpha(char_at(tail, 1))) ||
       (tail.starts_with('_') && is_any(char_at(tail, 1), "{0123456789")) ||
       (tail.starts_with('^') && !opens_with(tail, {"^\\circ", "^{\\circ"})) ||
       opens_with(tail, {"²", "³", "}{", "(", "\\overline", ".\\overline"}) ||
@@ -67,7 +67,7 @@ bool is_operand(const Candidate& candidate) {
   while (take(tail, {" ", ")", "\\,"})) {
   }
   if (opens_with(tail, {"\\sqrt", "√", "sqrt", "\\pi", "π", "pi", "\\frac", "\\ln", "\\log",
-                        "\\sin", "\\cos", "\\pm", "\\choose"}) ||
+                        "\\sin", "\\cos", "\\pm", "±", "\\choose"}) ||
       (!tail.starts_with("**") &&
        take(tail, {"+", "-", "−", "*", "/", "×", "÷", "·", "x ", "\\times", "\\cdot", "\\div"}) &&
        starts_operand(tail))) {
@@ -85,15 +85,17 @@ bool is_operand(const Candidate& candidate) {
     return is_any(char_at(lead, lead.size() - 1), "0123456789)}%") ||
            (is_lower(char_at(lead, lead.size() - 1)) && !is_alpha(char_at(lead, lead.size() - 2)));
   }
-  return closes_with(lead, {"+", "/", "×", "÷", "·", "^", "\\times", "\\cdot", "\\div", "\\sqrt",
-                            "√", "sqrt", "frac", "\\pm", "ln", "log", "sin", "cos", "tan"}) ||
+  return closes_with(
+             lead, {"+", "/",    "×",    "÷",    "·", "^",  "\\times", "\\cdot", "\\div", "\\sqrt",
+                    "√", "sqrt", "frac", "\\pm", "±", "ln", "log",     "sin",    "cos",   "tan"}) ||
          candidate.lead.ends_with("_{");
 }
 
-// A position, an ordinal or something denied, as in "Step 2", "the 19th" or "not 70".
+// A position, an ordinal, a bound or a denial, as in "Step 2", "the 19th" or "not 70".
 bool is_no_quantity(const Candidate& candidate) {
   return opens_with(candidate.tail, {"st", "nd", "rd", "th"}) ||
-         closes_with(candidate.lead, {"step", "figure", "equation", "#"}) ||
+         closes_with(candidate.lead,
+                     {"step", "figure", "equation", "#", "more than", "less than"}) ||
          ends_with_denial(candidate.lead);
 }
 
@@ -101,6 +103,7 @@ bool is_no_quantity(const Candidate& candidate) {
 bool is_circumstance(const Candidate& candidate) {
   std::string_view lead = without_number_prefix(candidate.lead);
   return (candidate.tail.starts_with('-') && is_alpha(char_at(candidate.tail, 1))) ||
+         closes_with(candidate.lead, {"for"}) ||  // But "for $70" is a price.
          closes_with(lead, {"after", "in",    "per",    "over",  "during", "within", "than",
                             "every", "each",  "all",    "first", "last",   "next",   "the",
                             "those", "these", "out of", "on",    "from",   "if",     "since",

@@ -90,6 +90,12 @@ size_t match_size(std::span<const Word> said, std::span<const Word> target, bool
   return i;
 }
 
+// A name such as "US", "The Who" or "As" is not the everyday word in small letters.
+bool is_everyday_word(const Word& said, const Word& name) {
+  return is_upper(name.text[0]) && is_lower(said.text[0]) && said.plain.size() <= 3 &&
+         has(" a am an as at be he in is it me of on or so to us we who ", " " + said.plain + " ");
+}
+
 bool is_month(const Word& word) {
   return opens_with(word.plain, {"january", "february", "march", "april", "may", "june", "july",
                                  "august", "september", "october", "november", "december"});
@@ -107,6 +113,10 @@ bool PhraseMatcher::is_asked(std::span<const Word> words) const {
 bool PhraseMatcher::is_stated(size_t begin, size_t end) const {
   const std::span<const Word> words = words_;
   if (ends_with_denial(before(text_, words[begin].text))) return false;
+  const bool is_scaled =
+      end < words.size() && is_digit(words[end - 1].plain.back()) &&
+      opens_with(after(text_, words[end - 1].text), {" thousand", " million", " billion"});
+  if (is_scaled && !has_run(question_, words[end].plain)) return false;
   if (!is_asked(words.subspan(begin, end - begin))) return true;
   // A question with "or" names its own answer. The loser of a comparison follows "than".
   if (has_run(question_, " or ")) {
@@ -131,6 +141,7 @@ std::optional<std::string_view> PhraseMatcher::find_words(std::span<const Word> 
     if (words[at].plain[0] != target[0].plain[0]) continue;
     const size_t size = match_size(words.subspan(at), target, is_name);
     if (size == 0) continue;
+    if (target.size() == 1 && words.size() > 1 && is_everyday_word(words[at], target[0])) continue;
     if (is_stated(at, at + size)) return extent(words.subspan(at, size));
     ++refusals;
   }
@@ -165,6 +176,7 @@ std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word
   const auto is_part_of_name = [&](size_t word, size_t gap) {
     return gap + 1 < words_.size() && is_upper(words_[word].text[0]) &&
            (between(words_[gap].text, words_[gap + 1].text) == " " ||
+            between(words_[gap].text, words_[gap + 1].text) == "-" ||
             (word == gap && words_[word].plain.size() == 1));
   };
   std::optional<std::string_view> found;
@@ -176,7 +188,9 @@ std::optional<std::string_view> PhraseMatcher::find_surname(std::span<const Word
     const bool is_other = first < at && words_[first].plain != name[0].plain.substr(0, 1) &&
                           !(first + 1 == at && words_[first].plain == name[0].plain);
     if (is_other || is_part_of_name(at + 1, at)) return std::nullopt;
-    if (!found && is_stated(at, at + 1)) found = words_[at].text;
+    // Without a first name or an initial, only the question shows that a person is meant.
+    const bool is_person = first < at || has_run(question_, " who ");
+    if (!found && is_person && is_stated(at, at + 1)) found = words_[at].text;
   }
   return found;
 }
@@ -205,7 +219,9 @@ std::optional<std::string_view> PhraseMatcher::find(std::string_view target) con
   if (words.size() > 1 && words.size() <= kMaxNameWords && is_alpha(words.back().plain[0]) &&
       is_asked(words.last(1)) && !is_asked(words.first(words.size() - 1)) &&
       words[words.size() - 2].plain.size() > 2) {
-    if (const auto where = find_words(words.first(words.size() - 1))) return where;
+    // Before another word, as in "red algae" for "Red Sea", the rest describes something else.
+    const auto where = find_words(words.first(words.size() - 1));
+    if (where && count_words(first_line(after(text_, *where)).substr(0, 2)) == 0) return where;
   }
   // "5 March" is "March 5".
   if (words.size() >= 2 && words.size() <= 3 && is_month(words[0]) != is_month(words[1]) &&
@@ -213,9 +229,7 @@ std::optional<std::string_view> PhraseMatcher::find(std::string_view target) con
     std::swap(words[0], words[1]);
     return find_words(words);
   }
-  const bool is_person =
-      is_personal_name(words) && !has(target, "The ") && has_run(question_, " who ");
-  return is_person ? find_surname(words) : find_parts(words);
+  return is_personal_name(words) && !has(target, "The ") ? find_surname(words) : find_parts(words);
 }
 
 }  // namespace muster::eval::answers

@@ -71,6 +71,15 @@ bool is_target(Scorer scorer, const Problem& problem, const Finding& found) {
   });
 }
 
+// Without the question, only the form shows a repetition. A short answer is more often followed by
+// an invented question than given in the real one, and a title may itself ask.
+bool seems_to_be_question(Scorer scorer, const Problem& problem, std::string_view reply) {
+  if (!problem.question.empty() || !only_asks(reply)) return false;
+  const auto asks = [](const std::string& target) { return target.ends_with('?'); };
+  return scorer != Scorer::kContains || (first_sentence(reply).size() == reply.size() &&
+                                         std::ranges::none_of(problem.targets, asks));
+}
+
 // Sets the score, the answer and the reason. Returns the place of the answer.
 std::string_view judge_statement(const Problem& problem, const Finding& found, Reading& reading) {
   const auto match = find_target(problem, found);
@@ -143,6 +152,8 @@ Reading read_answer(Scorer scorer, const Problem& problem, std::string_view resp
     return {.reason = is_echo ? "the response only repeats the question"
                               : "the response gives no answer"};
   }
+  if (seems_to_be_question(scorer, problem, reply))
+    return {.reason = "the response only asks a question"};
   Finding found = find_answer(scorer, problem, reply);
   // Without the question, a restatement of it looks like a further one.
   if (!found && problem.question.empty() && reply.size() < text.size())

@@ -70,6 +70,11 @@ const Answers kMarkedNumbers = {
     {"\\boxed{\\frac{\\pi}{2}}", ""},
     {"\\boxed{x + 1}", ""},
     {"The answer is not 70.", ""},
+    {"The answer is more than 70.", ""},
+    {"The answer is 70k.", ""},
+    {"The answer is 70 ± 10.", ""},
+    {"\\boxed{70!}", ""},
+    {"The answer is 70!", "70"},
 };
 
 const Answers kUnmarkedNumbers = {
@@ -100,6 +105,10 @@ const Answers kUnmarkedNumbers = {
     {"The chance is 1/2, or 50%.", "0.5"},
     {"The chance is 1/3, or about 33%.", "1/3"},
     {"It is 70<|eot_id|>user And 2+3?", "70"},
+    {"USD 1,250 for 2 years", "1250"},
+    {"She sold 2 bags for $70.", "70"},
+    {"We need to know how much she has after 3 years.", ""},
+    {"She is done in 3 years.", "3"},
     {"It ends at 4:30.", ""},
     {"We have 5 boxes. The side is 2√3.", ""},
     {"This one is hard, and no one knows.", ""},
@@ -115,6 +124,9 @@ const Answers kRevisedNumbers = {
     {"The answer is 60. Oops, I made a mistake: 5 * 14 = 70.", "70"},
     {"The answer is 60, no wait, 70.", "70"},
     {"It is 60, or rather 70.", "70"},
+    {"The answer is 60. Actually, no, it's 70.", "70"},
+    {"The answer is 70. This could be checked with 5 bags.", "70"},
+    {"The answer is 70. If she had more, it could be 84.", "70"},
     {"The answer is 7.065. Rounded to two places, the answer is 7.07.", "7.07"},
     {"One bag has \\boxed{14}. Five bags have \\boxed{70}.", "70"},
     {"The answer is 70. With 6 bags, the answer would be 84.", "70"},
@@ -141,6 +153,8 @@ const Answers kHedgedNumbers = {
     {"The answer is 70. The answer is 80.", ""},
     {"The answer is 70. Alternatively, the answer is 80.", ""},
     {"The answer is 70, or the answer is 80.", ""},
+    {"The answer is 70. Alternatively, it might be 80.", ""},
+    {"The answer is 70 if she saves, otherwise 80.", ""},
     {"60, 70, 80, 90", ""},
     {"It might be 70. It might be 80.", ""},
     {"60\n70\n80", ""},
@@ -238,6 +252,18 @@ const Answers kLetters = {
     {"A. Lyon\nB. Le Havre\nC. E. coli\nD. 42", ""},
     {"Answer:\nA. Lyon\nB. Le Havre\nC. E. coli\nD. 42", ""},
     {"Lyon or Le Havre", ""},
+    {"B A C D", ""},
+    {"B. Le Havre\nA. Lyon\nC. E. coli", ""},
+    {"C. E. coli\nB. Le Havre\nA. Lyon", ""},
+    {"It could be A. It could be B.", ""},
+    {"B is correct. C is also correct.", ""},
+    {"The answer is (B). It could also be (C).", ""},
+    {"The answer is B if rivers count, otherwise C.", ""},
+    {"Not A, but B.", "B"},
+    {"A: I do not know.", ""},
+    {"A: Le Havre", "B"},
+    {"A: Lyon", "A"},
+    {"B\n\nQuestion: Which is red?\nA. x\nB. y\nAnswer: A", "B"},
 };
 
 TEST(LetterScorer, ReadsLettersAndOptions) { expect_answers(Scorer::kLetter, kCities, kLetters); }
@@ -273,6 +299,9 @@ const Answers kFormulas = {
     {"The side is 2√3 meters.", "2√3"},
     {"So $x = \\boxed{2}$ or $x = \\boxed{3}$.", "2, 3"},
     {"The answer is $2$ or $3$.", "2, 3"},
+    {"It might be $2$. It might be $3\\pi$.", "2, 3\\pi"},
+    {"The answer is not $\\frac12$.", ""},
+    {"It is not \\(3\\pi\\).", ""},
     {"I cannot solve this.", ""},
 };
 
@@ -330,6 +359,15 @@ TEST(ContainsScorer, FindsWholeWordsInAnyForm) {
        {"salt and pepper", "Only salt.", false},
        {"Indian Ocean", "The Indian.", true, "Which ocean is warmest?"},
        {"Indian Ocean", "The Indian.", false},
+       {"Red Sea", "The Black Sea, with red algae.", false, "Which sea is it?"},
+       {"Marie Curie", "Irène Joliot-Curie", false, "Who found radium?"},
+       {"Marie Curie", "It was M. Curie.", true},
+       {"Michael Jordan", "It is in Jordan.", false},
+       {"US", "Let us say Canada.", false},
+       {"US", "It is the US.", true},
+       {"The Who", "Queen, who sang it.", false},
+       {"70", "70 million", false},
+       {"70", "70 million", true, "How many millions?"},
        {"Paris", "It is Rome, not Paris.", false},
        {"Paris", "Paris is large. The answer is Rome.", false},
        {"Paris", "Answer: Let me think about it.\nIt is Paris.", true},
@@ -385,6 +423,16 @@ TEST(Scorers, RefuseARepeatedQuestion) {
                              {target, question + " I do not know.", false, question},
                              {target, question + "\nAnswer: " + target, true, question}});
   }
+}
+
+TEST(Scorers, RefuseAQuestionWithoutKnowingIt) {
+  expect_verdicts(Scorer::kNumber, {{"30", "A bus has 30 seats. How many are free?", false},
+                                    {"30", "There are 30 free seats. What else can I do?", true}});
+  expect_verdicts(Scorer::kContains,
+                  {{"Paris", "Which is larger, Paris or Lyon?", false},
+                   {"Paris", "Paris?", true},
+                   {"Who Is It?", "The song is Who Is It?", true},
+                   {"Paris", "The capital is Paris. What is that of Spain?", true}});
 }
 
 TEST(Scorers, FindTheSameAnswerForEveryTarget) {

@@ -58,7 +58,7 @@ bool is_further_question(std::string_view question, std::string_view head, std::
   const Words words = words_of(first_line(skip_markup(rest.substr(0, 1000))));
   const auto is_known = [&](const Word& word) { return has_run(known, joined({&word, 1})); };
   const size_t new_count = words.size() - std::ranges::count_if(words, is_known);
-  if (!marks_in(head).empty()) return new_count > 0 || words.empty();
+  if (count_words(head) == 1 || !marks_in(head).empty()) return new_count > 0 || words.empty();
   return 3 * new_count > words.size() && (!question.empty() || has(rest.substr(0, 1000), "?"));
 }
 
@@ -88,6 +88,15 @@ std::string_view without_echo(std::string_view question, std::string_view respon
     response = trimmed(response);
   }
   return is_excerpt(question, response) ? response.substr(0, 0) : response;
+}
+
+bool only_asks(std::string_view reply) {
+  if (!reply.ends_with('?') || has(reply, "\n") || !marks_in(reply).empty()) return false;
+  const auto last = last_sentences(reply, 1);
+  // A short answer may precede an invented question, and any answer an offer of help.
+  return !last.empty() && count_words(first_sentence(reply)) >= kMinEchoWords &&
+         mentions(last[0], {"how", "what", "which", "who", "when", "where", "or"}) &&
+         !mentions(last[0], {"you", "i", "else"});
 }
 
 std::string_view without_run_on(std::string_view question, std::string_view text) {

@@ -12,4 +12,7 @@ std::string_view without_echo(std::string_view question, std::string_view respon
 // The text up to the end of the model's turn, or to a further question that the model invents.
 std::string_view without_run_on(std::string_view question, std::string_view text);
 
+// Whether the reply reads like a question and not like its answer. For use without the question.
+bool only_asks(std::string_view reply);
+
 }  // namespace muster::eval::answers

@@ -212,7 +212,7 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 }
 
 bool ends_with_denial(std::string_view text) {
-  take_last(text, {"(", "$", "\""});
+  take_last(text, {"\\(", "(", "$", "\""});
   take_last(text, {"option", "choice", "the", "a", "an"});
   take_last(text, {"be", "in"});
   return closes_with(text, {"not", "isn't", "isn’t", "wasn't", "aren't", "can't", "cannot", "never",
@@ -222,7 +222,7 @@ bool ends_with_denial(std::string_view text) {
 bool offers_alternative(std::string_view gap) {
   return gap.size() < 80 && count_words(gap) <= 7 &&
          mentions(gap, {"or", "alternatively", "maybe", "perhaps", "possibly", "also be",
-                        "might be", "could be", "或"}) &&
+                        "might be", "could be", "otherwise", "或"}) &&
          !mentions(gap, {"wait", "actually", "no", "not", "rather", "equivalently", "simply",
                          "approximately", "about", "roughly"});
 }

@@ -73,6 +73,10 @@ std::vector<std::string_view> last_sentences(std::string_view text, size_t count
 
 // Whether the words before a candidate deny it, as "not" and "rather than" do.
 bool ends_with_denial(std::string_view text);
+// Whether the sentence only guesses, as "It might be 70" does.
+inline bool is_tentative(std::string_view sentence) {
+  return mentions(sentence, {"might", "could be", "could also", "maybe", "perhaps"});
+}
 // Whether the few words between two candidates offer them as alternatives.
 bool offers_alternative(std::string_view gap);
 // The same, or only punctuation and "and" are between them.
