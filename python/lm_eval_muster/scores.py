@@ -19,6 +19,7 @@ from muster.scoring_log import ScoringLog
 
 # The limits of src/wire/score_limits.h.
 _MAX_METRICS, _MAX_FILTERS, _MAX_ANSWER_BYTES = 64, 4, 256
+_EDITION = 1  # As kMetricsEdition in src/wire/results/grades.h.
 _NOT_COMPUTED = "bypass"  # The placeholder of --predict_only.
 _NOT_EXTRACTED = ("[invalid]", "")
 # The main metric is the first of these, or else the task's first. Built-in tasks keep theirs.
@@ -80,6 +81,7 @@ def task_scores(task: Any, rounds: list[Results], log: ScoringLog) -> Entry:
     return {
         **describe_task(task),
         "definition": definition_hash(task),
+        "edition": _EDITION,
         **({"note": "; ".join(filter(None, notes))} if any(notes) else {}),
         "metrics": metrics,
         "filters": filters,

@@ -9,6 +9,7 @@ import pytest
 from worker import ENVIRONMENT
 
 EQUAL = [
+    ("0.00000001", r"\frac{1}{10^{8}}"),
     (r"\frac{\pi + 2}{8}", r"\frac{\pi}{8} + \frac14"),
     ("(4 * sqrt(7)) / 7", r"\frac{4}{\sqrt{7}}"),
     ("1 + 2√3", r"2\sqrt{3} + 1"),
@@ -20,6 +21,8 @@ EQUAL = [
     (r"\frac{\sqrt2}{2}, \frac{1}{\sqrt2}", r"\sqrt{0.5}"),
 ]
 DIFFERENT = [
+    ("0.0000004", r"\frac{1}{10^{8}}"),
+    ("12, 13", "(12,13)"),
     ("70, 80", "80"),
     ("2t", "2"),
     ("(1, 2]", "(1, 2)"),

@@ -31,8 +31,8 @@ bool is_scored_generation(const pb::TaskResult& task) {
   return task.output_type() == eval::to_string(eval::Output::kGenerate) && !task.metrics().empty();
 }
 
-bool lacks_scorer_metric(const pb::TaskResult& task) {
-  return is_scored_generation(task) && wire::scorer_metric(task.metrics()) == nullptr;
+bool has_scorer_metric(const pb::TaskResult& task) {
+  return wire::scorer_metric(task.metrics()) != nullptr;
 }
 
 Error why_left_out(const pb::TaskResult& task) {
@@ -109,15 +109,19 @@ Result<ScoredRun> regrade_run(PoolClient& pool, pb::JobRow row, const host::Grad
     MUSTER_TRY(const eval::TaskData task, read_run_task(pool, row, result));
     MUSTER_TRY_STATUS(grade_stored_task(run, task, row.request().repeats(), grading, result,
                                         scored.item_scores.emplace_back()));
-    if (lacks_scorer_metric(result)) return fail(why_left_out(result));
+  }
+  const auto& tasks = scored.row.result().tasks();
+  if (std::ranges::none_of(tasks, has_scorer_metric)) {
+    const auto first = std::ranges::find_if(tasks, is_scored_generation);
+    if (first != tasks.end()) return fail(why_left_out(*first));
   }
   host::add_group_grades(*scored.row.mutable_result());
   return scored;
 }
 
-bool lacks_requested_scorer(const pb::JobRow& row) {
-  return !row.request().scorer().empty() &&
-         std::ranges::any_of(row.result().tasks(), lacks_scorer_metric);
+bool lacks_requested_math(const pb::JobRow& row) {
+  return eval::answers::to_scorer(row.request().scorer()) == eval::answers::Scorer::kMath &&
+         std::ranges::none_of(row.result().tasks(), has_scorer_metric);
 }
 
 }  // namespace muster::client

@@ -35,11 +35,11 @@ Status grade_stored_task(const EndedRun& run, const eval::TaskData& task, uint32
                          const host::Grading& grading, pb::TaskResult& result,
                          pb::ItemScores& scores);
 
-// The run, which is done, with muster_acc from `grading`. The pool keeps its own scores. It fails
-// if a task that generates text gets no such metric.
+// The run, which is done, with muster_acc from `grading`. The pool keeps its own scores. A task
+// that the scorer does not suit gets a note, and it is an error if that applies to all.
 Result<ScoredRun> regrade_run(PoolClient& pool, pb::JobRow row, const host::Grading& grading);
 
-// Whether the job asks for a scorer that its coordinator could not apply to some task.
-bool lacks_requested_scorer(const pb::JobRow& row);
+// Whether the job asks for the scorer math, and its coordinator could not apply that.
+bool lacks_requested_math(const pb::JobRow& row);
 
 }  // namespace muster::client

@@ -8,6 +8,8 @@
 #include "client/benchmark_file.h"
 #include "eval/files/list_literal.h"
 #include "eval/files/table.h"
+#include "eval/files/targets.h"
+#include "eval/thinking.h"
 #include "host/scores/problems.h"
 #include "wire/results/grades.h"
 
@@ -64,11 +66,18 @@ Result<std::vector<std::string>> choices_in_cell(const std::string& text) {
   return fail(Code::kDataLoss, R"(write the choices as a list, such as ["red", "green"])");
 }
 
+bool looks_like_number_list(const std::vector<std::string>& targets) {
+  const std::string& text = targets.front();
+  return text.starts_with('[') && text.ends_with(']') &&
+         text.find_first_not_of("[]0123456789.,- ") == std::string::npos;
+}
+
 Status read_response_rows(const Table& table, ResponseFile& file) {
   const NamedColumn response(table, "response"), target(table, "target");
   const NamedColumn question(table, "question"), choices(table, "choices");
   host::ResponseSet& set = file.set;
   set.unit = table.unit();
+  eval::files::RowCount lists;
   for (const Row& row : table.rows()) {
     eval::answers::Problem& problem = set.problems.emplace_back();
     MUSTER_TRY(problem.question, question.text(row));
@@ -76,10 +85,16 @@ Status read_response_rows(const Table& table, ResponseFile& file) {
     MUSTER_TRY(problem.targets, target.list(row, targets_in_cell));
     std::erase_if(problem.targets, eval::files::is_blank);
     if (problem.targets.empty()) return fail(target.error(row, "the target is empty"));
+    if (target[row].is_string() && looks_like_number_list(problem.targets)) lists.add(row.number);
+    auto read = eval::files::read_target(problem.targets, {});
+    if (!read) return fail(target.error(row, read.error().message));
+    problem.targets = std::move(read->accepted);
     MUSTER_TRY(std::string text, response.text(row));
     set.texts.push_back({.problem = set.numbers.size(), .text = std::move(text)});
     set.numbers.push_back(static_cast<int64_t>(row.number));
   }
+  table.report(lists, R"(the target counts as one answer; write several as ["70", "71"])",
+               file.notes);
   return {};
 }
 
@@ -118,12 +133,29 @@ class SampleReader {
       if (name.is_string() && name != "bypass") file_.metrics.push_back(name.get<std::string>());
     }
     file_.scorer = eval::answers::to_scorer(get_string(muster_[first], "scorer").value_or(""));
+    find_open_thinking(prompt_in(arguments_[first]));
     if (file_.grades.size() != file_.set.texts.size()) file_.grades.clear();
     table_.report(unanswered_, "the document has no answer, so it is left out", file_.notes);
     return {};
   }
 
  private:
+  // A file does not say whether the thinking was removed. It was not if some text has its end.
+  void find_open_thinking(const std::string& prompt) {
+    const eval::PromptThinking thinking = eval::thinking_in_prompt(prompt, "");
+    if (!thinking.is_open || thinking.format == nullptr) return;
+    const auto has_end = [&](const host::ResponseSet::Text& one) {
+      return one.text.find(thinking.format->end) != std::string::npos;
+    };
+    if (std::ranges::any_of(file_.set.texts, has_end)) {
+      file_.set.open_thinking = thinking.format;
+    } else if (!table_.find_column("thinking")) {
+      file_.notes.emplace_back(
+          "the prompts begin the thinking, and no text has its end; unless the run removed the "
+          "thinking, unfinished thinking counts as an answer here");
+    }
+  }
+
   Status add_document(const Row& row) {
     const Json& requests = responses_[row];
     const bool is_one_request = requests.is_array() && requests.size() == 1 &&
@@ -150,6 +182,8 @@ class SampleReader {
       if (grades.is_array() && i < grades.size())
         read_stored_grade(grades[i++], set.texts.back(), file_);
     }
+    const std::string own = eval::files::cell_text(exact_match_[row]).value_or("");
+    file_.is_exact_match.push_back(requests.front().size() == 1 && (own == "1" || own == "1.0"));
     const Json& id = id_[row];
     set.numbers.push_back(id.is_number_integer() ? id.get<int64_t>() : std::ssize(set.numbers));
     return {};
@@ -159,7 +193,7 @@ class SampleReader {
   ResponseFile& file_;
   NamedColumn id_{table_, "doc_id"}, doc_{table_, "doc"}, target_{table_, "target"};
   NamedColumn arguments_{table_, "arguments"}, responses_{table_, "resps"};
-  NamedColumn muster_{table_, "muster"};
+  NamedColumn muster_{table_, "muster"}, exact_match_{table_, "exact_match"};
   eval::files::RowCount unanswered_;
 };
 

@@ -18,6 +18,8 @@ struct ResponseFile {
   std::vector<std::string> metrics;             // Of its task.
   std::optional<eval::answers::Scorer> scorer;  // That muster applied.
   std::vector<pb::Grade> grades;                // Those that muster stored: none, or one per text.
+  std::vector<bool>
+      is_exact_match;  // By problem: whether it has one text, which is right by that metric.
 };
 
 // Reads a table with the columns response and target, and optionally question and choices. A

@@ -139,10 +139,12 @@ Status grade_reported_tasks(PoolClient& pool, const pb::JobRow& row,
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
   auto& results = *evaluation.result.mutable_tasks();
   for (pb::ItemScores& scores : evaluation.items) {
-    MUSTER_TRY_STATUS(grade_stored_task(
-        run, *std::ranges::find(tasks, scores.task(), &eval::TaskData::task),
-        row.request().repeats(), {},
-        *std::ranges::find(results, scores.task(), &pb::TaskResult::task), scores));
+    pb::TaskResult& result = *std::ranges::find(results, scores.task(), &pb::TaskResult::task);
+    // No metric is a mean of these items if lm-eval's cover more documents than the job has.
+    const auto is_mean = [](const pb::Metric& metric) { return metric.traits().is_mean(); };
+    if (std::ranges::none_of(result.metrics(), is_mean)) continue;
+    const eval::TaskData& task = *std::ranges::find(tasks, scores.task(), &eval::TaskData::task);
+    MUSTER_TRY_STATUS(grade_stored_task(run, task, row.request().repeats(), {}, result, scores));
   }
   host::add_group_grades(evaluation.result);
   return {};

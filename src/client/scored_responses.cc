@@ -39,6 +39,21 @@ void keep_stored_grades(std::vector<pb::Grade> grades, const std::string& metric
       "these are the stored verdicts of the task's own metric, because no scorer suits the task");
 }
 
+// The file's targets may be something else than answers, such as the indices of choices.
+void note_lost_matches(const std::vector<bool>& is_exact_match, ScoredResponses& scored) {
+  size_t count = 0, first = 0;
+  for (size_t i = 0; !is_exact_match.empty() && i < scored.grades.size(); ++i) {
+    const bool is_lost =
+        is_exact_match[scored.set.texts[i].problem] && !wire::is_right(scored.grades[i]);
+    if (is_lost && count++ == 0) first = i;
+  }
+  if (count == 0) return;
+  scored.notes.push_back("the scorer counts " + std::to_string(count) + " of " +
+                         std::to_string(scored.grades.size()) +
+                         " texts as wrong that the file's exact_match counts as right, such as " +
+                         scored.set.place(first));
+}
+
 // The names of a task, or of a group with everything in it.
 std::set<std::string> names_within(const std::string& name, const pb::JobResult& result) {
   std::set<std::string> names{name};
@@ -101,6 +116,7 @@ Result<ScoredResponses> score_file(const std::string& path, host::Grading gradin
     return scored;
   }
   MUSTER_TRY_STATUS(apply_grading(grading, scored));
+  note_lost_matches(file.is_exact_match, scored);
   return scored;
 }
 

@@ -10,12 +10,14 @@
 namespace muster::eval {
 namespace {
 
-constexpr std::array<ThinkingFormat, 7> kThinkingFormats{{
+constexpr std::array<ThinkingFormat, 9> kThinkingFormats{{
     {"<|channel|>analysis<|message|>", "<|channel|>final<|message|>", "analysis", "assistantfinal"},
     {"[THINK]", "[/THINK]", "", ""},
     {"<|channel>thought", "<channel|>", "thought\n", ""},
     {"<think>", "</think>", "<think>", "</think>"},
     {"<seed:think>", "</seed:think>", "<seed:think>", "</seed:think>"},
+    {"<thinking>", "</thinking>", "<thinking>", "</thinking>"},
+    {"<|begin_of_thought|>", "<|end_of_thought|>", "<|begin_of_thought|>", "<|end_of_thought|>"},
     {"<thought>", "</thought>", "<thought>", "</thought>"},
     {"◁think▷", "◁/think▷", "◁think▷", "◁/think▷"},
 }};
@@ -138,6 +140,8 @@ std::optional<size_t> answer_start(const Generation& generation, const Response&
 }
 
 }  // namespace
+
+std::span<const ThinkingFormat> thinking_formats() { return kThinkingFormats; }
 
 std::optional<uint32_t> think_end_id_of(std::string_view think_end_token) {
   uint32_t id = 0;

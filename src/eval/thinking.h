@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,7 @@ struct ThinkingFormat {
   // What a stored text has of each marker, which may consist of special tokens. Empty: nothing.
   std::string_view opening_in_text, end_in_text;
 };
+std::span<const ThinkingFormat> thinking_formats();
 
 // The id, if a job's think_end_token is one.
 std::optional<uint32_t> think_end_id_of(std::string_view think_end_token);

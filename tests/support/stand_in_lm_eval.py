@@ -40,7 +40,8 @@ def score(task, folder):
     lines = [json.loads(line) for line in (folder / "answers.jsonl").read_text().splitlines()]
     documents = [line["doc_id"] for line in lines if line["task"] == task for _ in line["rounds"]]
     metric = {"metric": "acc", "value": documents.count(0) / len(documents), "is_mean": True, "is_main": True}
-    return {"task": task, "metrics": [metric], "samples": [{"doc_id": n, "values": [1 - n]} for n in documents]}
+    samples = [{"doc_id": n, "values": [1 - n]} for n in documents]
+    return {"task": task, "edition": 1, "metrics": [metric], "samples": samples}
 
 
 def reply_to(step, request, folder):

@@ -28,6 +28,7 @@ _MAX_SLOW_ANSWERS = 4
 _MEMORY_BYTES = 512 << 20
 _MAX_DIGITS = 100_000
 _VOTE_DIGITS = 12
+_SMALL_NUMBER, _RELATIVE_TOLERANCE = 0.01, 1e-4  # Six decimals have this precision at that size.
 _BASE = re.compile(r"\w+_\{?(\d+)\}?")
 
 
@@ -101,8 +102,21 @@ def _compare(answer: str, targets: Sequence[str]) -> Verdict:
     is_equal = any(
         verify(target, parsed) or (len(forms) > 1 and all(verify(target, form) for form in forms))
         for target in map(_parse, targets)
+        # math-verify takes a list for a point or an interval, but "2 or 3" is a list too.
+        if target and not (forms and isinstance(target[0], sympy.Tuple | sympy.Interval))
+        if not _are_different_small_numbers(parsed[0], target[0])
     )
     return {"is_equal": is_equal, "vote": _vote(parsed[0])}
+
+
+def _are_different_small_numbers(first: Any, second: Any) -> bool:
+    """math-verify rounds to six decimals, after which all small numbers are equal."""
+    try:
+        a, b = complex(first.evalf()), complex(second.evalf())
+    except Exception:  # SymPy raises many kinds for what is no number.
+        return False
+    size = max(abs(a), abs(b))
+    return 0 < size < _SMALL_NUMBER and abs(a - b) > _RELATIVE_TOLERANCE * size
 
 
 def _parse(formula: str) -> list[Any]:

@@ -7,6 +7,7 @@
 #include "client/ended_run.h"
 #include "eval/tasks/evaluate.h"
 #include "wire/pages/item_requests.h"
+#include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 
@@ -45,6 +46,7 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
     if (wire::scorer_metric(task.metrics()) == nullptr ||
         std::ranges::count(task.notes(), pb::Note::SCORER, &pb::Note::kind) == 0)
       continue;
+    if (wire::items_per_document(task) != std::max<int64_t>(task.repeats(), 1)) continue;
     const auto ended = client::EndedRun::open(pool, run);
     if (!ended || searched++ == kMaxSearchedTasks) break;
     const auto own = std::ranges::find(scores, task.task(), &pb::ItemScores::task);

@@ -10,6 +10,7 @@
 #include "cli/jobs/joined_runs.h"
 #include "cli/jobs/miss_advice.h"
 #include "cli/local/local_run.h"
+#include "cli/output/plot_link.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "cli/output/table.h"
@@ -254,9 +255,14 @@ Status Sweep::score_locally(SweepJob& job) {
 // After an error, the job keeps the pool's scores.
 Status Sweep::grade_locally(SweepJob& job) {
   host::Grading grading = output_.grading;
-  if (grading.is_automatic() && client::lacks_requested_scorer(job.row))
-    grading.scorer = eval::answers::to_scorer(job.row.request().scorer());
-  if (job.row.state() != pb::JOB_STATE_DONE || grading.is_automatic()) return {};
+  if (grading.is_automatic() && client::lacks_requested_math(job.row))
+    grading.scorer = eval::answers::Scorer::kMath;
+  if (grading.is_automatic()) return {};
+  if (job.row.state() != pb::JOB_STATE_DONE) {
+    view_.say("muster: --scorer was not applied, because job " + job.row.job() +
+              " is not done; 'muster score' also scores the answers of such a job");
+    return {};
+  }
   show_step("scoring the answers");
   auto scored = client::regrade_run(pool_, job.row, grading);
   if (!scored) {
@@ -461,6 +467,11 @@ Status Sweep::print_summary() {
     if (const SweepJob* job = job_with_example(jobs_))
       std::printf("%s, %s\n", printable(job->model).c_str(), job->example.c_str());
     std::fflush(stdout);
+    const auto linked =
+        std::ranges::find_if(jobs_, [](const SweepJob& job) { return !job.page.empty(); });
+    const std::string link =
+        linked == jobs_.end() ? "" : plot_link(linked->page, ended_runs(jobs_));
+    if (!link.empty()) view_.say("plot of the scores over the steps: " + link);
   }
   return written;
 }

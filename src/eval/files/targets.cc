@@ -8,6 +8,7 @@
 #include "eval/files/list_literal.h"
 #include "eval/files/messages.h"
 #include "eval/text.h"
+#include "eval/thinking.h"
 
 namespace muster::eval::files {
 namespace {
@@ -48,20 +49,12 @@ std::string without_trailing_zeros(std::string text) {
   return text;
 }
 
-constexpr std::pair<std::string_view, std::string_view> kThinkingMarkers[] = {
-    {"<think>", "</think>"},
-    {"<thinking>", "</thinking>"},
-    {"[THINK]", "[/THINK]"},
-    {"<seed:think>", "</seed:think>"},
-    {"<|begin_of_thought|>", "<|end_of_thought|>"},
-    {"<|channel|>analysis", "<|channel|>final<|message|>"},
-    {"<|channel>thought", "<channel|>"}};
-
 // The opening marker may be missing, because some templates put it into the prompt.
 Result<std::string> without_thinking(const std::string& answer, const Settings& settings) {
   if (settings.target_format == TargetFormat::kText) return answer;
   const std::string text = strip(answer);
-  for (const auto& [opening, closing] : kThinkingMarkers) {
+  for (const ThinkingFormat& format : thinking_formats()) {
+    const std::string_view opening = format.opening, closing = format.end;
     if (settings.pattern.find(closing) != std::string::npos) continue;
     const size_t end = text.rfind(closing);
     const std::string rest = end == text.npos ? "" : strip(text.substr(end + closing.size()));

@@ -7,6 +7,7 @@
 #include "eval/documents_digest.h"
 #include "eval/tasks/evaluate.h"
 #include "eval/tasks/task_group.h"
+#include "wire/results/grades.h"
 #include "wire/results/metric_traits.h"
 #include "wire/results/notes.h"
 
@@ -66,6 +67,8 @@ Result<TaskScores> score_built_in_task(const AnsweredTask& answered) {
     scores.result.set_definition_digest(std::string(eval::document_hash(definition).view()));
   }
   if (task.scoring.metrics.empty()) return scores;
+  if (task.scoring.output == eval::Output::kGenerate)
+    scores.result.set_metrics_edition(wire::kMetricsEdition);
   for (const std::string& name : eval::extracting_filters(task.scoring))
     scores.result.add_filters(name);
   std::vector<size_t> first_samples;

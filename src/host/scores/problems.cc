@@ -42,7 +42,9 @@ std::vector<std::string> choices_in(const Json& doc) {
 
 std::vector<std::string> targets_in(const std::string& text) {
   std::vector<std::string> targets{text};
-  if (text.starts_with("['") || text.starts_with("[\"")) {
+  const size_t first = text.find_first_not_of("[ \t\n");
+  if (text.starts_with('[') && first != std::string::npos &&
+      (text[first] == '\'' || text[first] == '"')) {
     const auto list = eval::files::parse_list_literal(text);
     if (list) targets = eval::files::texts_of(*list).value_or(targets);
   }

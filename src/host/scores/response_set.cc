@@ -7,7 +7,6 @@
 
 #include "base/printable.h"
 #include "eval/metric.h"
-#include "eval/thinking.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/scores/repeat_metrics.h"
 #include "wire/bounds.h"
@@ -23,12 +22,15 @@ struct AfterThinking {
   bool is_unfinished = false;
 };
 
-AfterThinking after_thinking(const std::string& text) {
-  eval::Generation generation;
-  eval::prepare_to_split("", "</think>", generation);
+// No marker was named, so an opening within the text is only a word.
+AfterThinking after_thinking(const std::string& text, const eval::ThinkingFormat* open) {
+  const eval::ThinkingFormat* format = open != nullptr ? open : eval::format_that_opens(text);
+  eval::Generation generation{.unawaited_think_end = format != nullptr ? format->end : "</think>"};
+  generation.prompt_thinking = {.format = open, .is_open = open != nullptr};
   const eval::Response response{.text = text};
-  return {.offset = text.size() - eval::split_thinking(generation, response).answer.size(),
-          .is_unfinished = eval::has_unfinished_thinking(generation, response)};
+  const bool is_unfinished = eval::has_unfinished_thinking(generation, response);
+  if (is_unfinished && format == nullptr) return {};
+  return {text.size() - eval::split_thinking(generation, response).answer.size(), is_unfinished};
 }
 
 // "grade.py:check". A comma would end the name of a metric.
@@ -118,7 +120,7 @@ Result<GradedSet> grade_responses(const ResponseSet& set, const Grading& grading
   std::vector<AfterThinking> starts;
   std::vector<Sample> samples;
   for (const ResponseSet::Text& one : set.texts) {
-    const size_t offset = starts.emplace_back(after_thinking(one.text)).offset;
+    const size_t offset = starts.emplace_back(after_thinking(one.text, set.open_thinking)).offset;
     samples.push_back({&set.problems[one.problem], std::string_view(one.text).substr(offset)});
   }
   GradedSet graded;

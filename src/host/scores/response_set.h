@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "eval/answers/reading.h"
+#include "eval/thinking.h"
 #include "host/grading/grader.h"
 #include "host/lm_eval/task_process.h"
 #include "wire/pb.h"
@@ -27,6 +28,8 @@ struct ResponseSet {
   std::vector<eval::answers::Problem> problems;
   std::vector<int64_t> numbers;  // One per problem.
   std::vector<Text> texts;
+  // Set if the prompts begin the thinking, and the texts still have it.
+  const eval::ThinkingFormat* open_thinking = nullptr;
 
   // "document 3", or "document 3, sample 2".
   [[nodiscard]] std::string place(size_t text) const;

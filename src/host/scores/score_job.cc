@@ -69,7 +69,7 @@ std::vector<pb::Grade> main_grades(const TaskScores& scores) {
     pb::Grade& grade = grades.emplace_back();
     if (filter < verdict.answers.size())
       grade.set_answer(wire::fit_text(verdict.answers[filter], wire::kMaxAnswerBytes));
-    grade.set_program(wire::fit_text(verdict.program, wire::kMaxProgramBytes));
+    grade.set_program(verdict.program);
     if (verdict.is_right()) continue;
     grade.set_reason(wire::fit_text(verdict.compile_error, wire::kMaxTextBytes));
     const bool has_answer = verdict.reason != eval::VerdictReason::kNoAnswerFound;
@@ -79,13 +79,21 @@ std::vector<pb::Grade> main_grades(const TaskScores& scores) {
   return grades;
 }
 
+// A chunk of items reserves room by their token limits, and the program must fit into its rest.
+void fit_program(const eval::Item& item, pb::Grade& grade) {
+  constexpr size_t kSpareBytes = 1024, kSpareBytesPerToken = 32;
+  const size_t room =
+      kSpareBytes + kSpareBytesPerToken * item.requests.front().generation.max_tokens;
+  grade.set_program(wire::fit_text(grade.program(), std::min(room, wire::kMaxProgramBytes)));
+}
+
 // Completes `scores.result`, and returns what to store with each item.
 Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
                                    TaskScores& scores) {
   MUSTER_TRY(const auto first, first_verdicts(task, scores.verdicts, rounds));
   const bool generates = generates_text(task, scores.result);
   const std::vector<pb::Grade> grades = generates ? main_grades(scores) : std::vector<pb::Grade>();
-  if (generates) scores.result.set_metrics_edition(wire::kMetricsEdition);
+  if (!generates) scores.result.clear_metrics_edition();
   if (rounds > 1) derive_repeat_metrics(rounds, scores);
   pb::ItemScores items;
   items.set_task(task.task);
@@ -94,8 +102,12 @@ Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
     const int64_t doc_id = doc_id_at(task, i);
     const size_t verdict = first.at(doc_id) + i % rounds;
     pb::ItemScore& score = *items.add_items() = item_score_of(scores.verdicts[verdict]);
-    if (!grades.empty()) *score.mutable_grade() = grades[verdict];
     score.set_continues_document(i > 0 && doc_id_at(task, i - 1) == doc_id);
+    // A task that repeats its own requests has one verdict for all texts of a document.
+    if (!grades.empty() && (rounds > 1 || !score.continues_document())) {
+      *score.mutable_grade() = grades[verdict];
+      fit_program(task.items.read(i, eval::Detail::kScoring), *score.mutable_grade());
+    }
     if (!score.continues_document()) documents.push_back(eval::document_digest(task.items[i]));
   }
   pb::TaskResult& result = scores.result;

@@ -89,7 +89,7 @@ Status add_scorer_metrics(const ResponseSet& set, const Grading& grading, pb::Ta
   const int first = items.items(0).values_size();
   if (std::max(first, result.metrics_size()) + own.metrics.size() > wire::kMaxMetrics)
     return fail(Code::kUnsupported, "the task has too many other metrics");
-  const bool can_disagree = items.items(0).has_grade();
+  const bool can_disagree = std::ranges::all_of(items.items(), &pb::ItemScore::has_grade);
   for (size_t i = 0; i < set.texts.size(); ++i) {
     pb::ItemScore& item = *items.mutable_items(static_cast<int>(i));
     item.mutable_values()->Add(own.values[i].begin(), own.values[i].end());
@@ -128,6 +128,10 @@ bool compares_with_target(std::string_view metric) { return metric.starts_with("
 ResponseSet response_set_of(AnsweredTask answered) {
   const eval::TaskData& task = *answered.data;
   ResponseSet set{.name = task.task};
+  const eval::Request first = task.items.read(0, eval::Detail::kRequests).requests.front();
+  if (const auto prompt = eval::thinking_in_prompt(first.context, "");
+      prompt.is_open && !eval::separates_thinking(first.generation))
+    set.open_thinking = prompt.format;
   for (size_t i = 0; i < answered.answers.size(); ++i) {
     const int64_t doc_id = task.items.read(i, eval::Detail::kScoring).doc_id;
     if (set.numbers.empty() || set.numbers.back() != doc_id) {

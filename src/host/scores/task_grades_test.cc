@@ -147,6 +147,17 @@ TEST(TaskGrades, ACodeTaskHasCausesButNoScorer) {
   EXPECT_EQ(wire::scorer_metric(job.result.tasks(0).metrics()), nullptr);
 }
 
+TEST(TaskGrades, AVerdictOnSeveralTextsIsNotComparedWithEach) {
+  auto command = job_that_says({"#### 71", "#### 70", "#### 70"}, 3);
+  command.row.mutable_request()->clear_repeats();
+  const Scorer scorer =
+      scorer_with("exact_match", {{.values = {0}, .reason = eval::VerdictReason::kWrongAnswer}});
+  const pb::TaskResult task = score_job(command, scorer).value().result.tasks(0);
+  EXPECT_EQ(task.note(), "");
+  EXPECT_EQ(wire::find_metric(task.metrics(), "muster_acc_maj@3,number")->value(), 1);
+  EXPECT_EQ(task.metrics_edition(), 0U) << "the scorer did not state its edition";
+}
+
 TEST(TaskGrades, AGroupPoolsItsTasksOnlyIfAllHaveTheMetric) {
   pb::JobResult result;
   pb::GroupResult& group = *result.add_groups();

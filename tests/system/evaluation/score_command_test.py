@@ -50,6 +50,25 @@ class ScoreCommand(unittest.TestCase):
         self.assertTrue(all(line["reason"] for line in lines))
         self.assertRegex(self.score("rows.jsonl").stdout, r"\|number *\|muster_acc\|0\.2857\|")
 
+    def test_thinking_is_neither_an_answer_nor_a_target(self):
+        rows = [
+            {"response": "<thinking>Paris?</thinking>Lyon", "target": "Paris"},
+            {"response": "Use the <think> tag. Paris.", "target": "Paris"},
+            {"response": "Paris", "target": "<think>Not Lyon.</think>Paris"},
+            {"response": "Paris", "target": '[ "Lutetia", "Paris"]'},
+        ]
+        self.assertEqual([line["correct"] for line in self.lines(self.write(rows))], [False, True, True, True])
+        texts = ["It may be 70", "Hm.</think>70"]
+        opened = {"target": "70", "arguments": {"gen_args_0": {"arg_0": "Sum?<think>\n", "arg_1": {}}}}
+        name = self.write([opened | {"doc_id": n, "resps": [[text]]} for n, text in enumerate(texts)])
+        self.assertEqual([line["cause"] for line in self.lines(name)], ["unfinished_thinking", "right"])
+
+    def test_a_doubtful_target_gets_a_note(self):
+        indexed = {"doc_id": 0, "target": "1", "resps": [["yes"]], "metrics": ["exact_match"], "exact_match": 1.0}
+        self.assertIn("that the file's exact_match counts as right", self.score(self.write([indexed])).stdout)
+        listed = self.score(self.write([{"response": "71", "target": "[70, 71]"}]), "--scorer", "contains")
+        self.assertIn("counts as one answer", listed.stdout)
+
     def test_a_spreadsheet_has_lists_as_text(self):
         with (self.folder / "rows.csv").open("w", newline="", encoding="utf-8-sig") as file:
             csv.writer(file).writerows(
