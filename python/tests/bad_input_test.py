@@ -2,15 +2,19 @@
 
 import json
 import os
+import re
 import subprocess
 
 import pytest
 import safetensors.torch
 import tiny
 import torch
+import transformers
 import worker
 
 from muster.engine import cli
+from muster.engine.base.errors import EngineError
+from muster.engine.model import description
 
 REQUEST = {"context": "One", "continuation": " two"}
 
@@ -149,6 +153,18 @@ def test_missing_weight(run, llama):
 def test_bad_config(fields, words, run, llama):
     tiny.edit_json(llama / "config.json", **fields)
     assert_refused(run(), 78, words)
+
+
+def test_the_pool_refuses_only_model_types_that_this_engine_refuses():
+    source = (tiny.ROOT / "src/host/model/causal_models.cc").read_text()
+    headless, by_default = (re.findall(r'"(.+?)"', names) for names in re.findall(r"\[\] = \{(.*?)\}", source, re.S))
+    assert "t5" in headless and "bart" in by_default
+    configs = [transformers.CONFIG_MAPPING[name]() for name in headless + by_default]
+    for config in configs[: len(headless)]:
+        config.is_encoder_decoder = False
+    for config in configs:
+        with pytest.raises(EngineError, match="not a causal language model"):
+            description._auto_class(config)
 
 
 @pytest.mark.parametrize("names", [["config.json"], ["model.safetensors"], ["tokenizer.json", "tokenizer_config.json"]])

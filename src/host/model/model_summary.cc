@@ -8,6 +8,7 @@
 #include "base/printable.h"
 #include "compat/pins.h"
 #include "eval/model_family.h"
+#include "host/model/causal_models.h"
 #include "host/model/parameter_count.h"
 #include "wire/model/model_needs.h"
 #include "wire/model/quantization_packages.h"
@@ -33,6 +34,7 @@ Result<Json> read_model_config(const ModelReader& reader) {
     return fail(Code::kUnsupported,
                 "config.json has no model_type, so transformers cannot load it");
   }
+  MUSTER_TRY_STATUS(check_causal(*config));
   // With these keys, transformers reads files that are not pinned.
   for (const char* key : {"transformers_weights", "configuration_files"}) {
     if (get_or_null(*config, key).empty()) continue;

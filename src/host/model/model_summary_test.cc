@@ -88,6 +88,25 @@ TEST(ModelSummary, CountsTheCacheOfLayersThatGrowWithTheText) {
   }
 }
 
+TEST(ModelSummary, RefusesOnlyWhatNoEngineRunsAsACausalModel) {
+  const std::pair<const char*, bool> cases[] = {
+      {R"({"model_type": "t5"})", false},
+      {R"({"model_type": "distilbert"})", false},
+      {R"({"model_type": "bart"})", false},
+      {R"({"model_type": "new", "is_encoder_decoder": true})", false},
+      {R"({"model_type": "bart", "is_encoder_decoder": false})", true},
+      {R"({"model_type": "bert", "architectures": ["BertForMaskedLM"]})", true},
+      {R"({"model_type": "llama", "is_encoder_decoder": true})", true},
+      {R"({"model_type": "new"})", true}};
+  for (const auto& [config, runs] : cases) {
+    const auto summary =
+        summarize({{"config.json", config}, {"model.safetensors", safetensors({{"w", {1}}})}});
+    ASSERT_EQ(summary.has_value(), runs) << config;
+    if (runs) continue;
+    EXPECT_THAT(summary.error().message, HasSubstr("not a causal language model"));
+  }
+}
+
 TEST(ModelLayout, AdvisesOnWhatCannotWork) {
   const std::pair<std::set<std::string>, const char*> cases[] = {
       {{}, "no config.json"},
