@@ -552,6 +552,17 @@ Status check(const Message& message, const Walk& walk) {
   return {};
 }
 
+// Like fit_text(), but a sentence that is too long ends with a whole word and an ellipsis.
+std::string fit_sentence(std::string_view text, size_t bytes) {
+  constexpr std::string_view kCutMark = " \u2026";
+  constexpr size_t kMaxWordBytes = 60;
+  std::string fitted = fit_text(text, bytes);
+  if (text.size() <= bytes || bytes < kMaxWordBytes) return fitted;
+  const size_t space = fitted.rfind(' ', bytes - kCutMark.size());
+  if (space == std::string::npos || space + kMaxWordBytes < bytes) return fitted;
+  return fitted.erase(space).append(kCutMark);
+}
+
 void fit(Message& message, const Walk& walk);
 
 void fit(Message& message, const Reflection& reflection, const Step& step) {
@@ -567,7 +578,7 @@ void fit(Message& message, const Reflection& reflection, const Step& step) {
     std::string scratch;
     const std::string& said = reflection.GetStringReference(message, step.field, &scratch);
     if (said.size() <= step.bound->bytes && is_utf8(said)) return;
-    reflection.SetString(&message, step.field, fit_text(said, step.bound->bytes));
+    reflection.SetString(&message, step.field, fit_sentence(said, step.bound->bytes));
   }
 }
 

@@ -233,6 +233,9 @@ TEST(Bounds, TextsAreCutBetweenCharacters) {
   fit_texts(envelope);
   EXPECT_EQ(envelope.lease_failed().message(), std::string(499, 'a'));
   EXPECT_TRUE(check_bounds(envelope));
+  envelope.mutable_lease_failed()->set_message(std::string(490, 'a') + " b interrupted");
+  fit_texts(envelope);
+  EXPECT_EQ(envelope.lease_failed().message(), std::string(490, 'a') + " b \u2026");
   EXPECT_EQ(fit_text("a\xFFz", 10), "a?z");
   EXPECT_EQ(fit_text("\xE2\x82\xAC!", 10), "\xE2\x82\xAC!");
   EXPECT_EQ(fit_text("\xED\xA0\x80", 10), "???");

@@ -36,7 +36,9 @@ class TaskError(Exception):
 
     def __init__(self, code: Code, summary: str, needs_client: bool = False, quote: str = "") -> None:
         message = f"{summary}: {quote}" if quote else summary
-        printable = (character if character.isprintable() else " " for character in message[:_MAX_MESSAGE_CHARACTERS])
+        if len(message) > _MAX_MESSAGE_CHARACTERS:
+            message = message[: _MAX_MESSAGE_CHARACTERS - 1] + "…"
+        printable = (character if character.isprintable() else " " for character in message)
         super().__init__(" ".join("".join(printable).split()))
         self.code = code
         self.summary = summary

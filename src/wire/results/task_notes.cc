@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <utility>
 
 #include "base/printable.h"
 #include "wire/results/document_count.h"
@@ -52,32 +53,48 @@ Notes actionable_notes(const pb::TaskResult& task) {
 }
 
 // Without what has a line of its own. A task's copy of the job's note may be cut short.
-std::string own_note(const pb::TaskResult& task, const std::string& job_note) {
+Notes own_notes(const pb::TaskResult& task, const std::string& job_note) {
   Notes notes =
       without_kind(without_kind(actionable_notes(task), pb::Note::CUTS), pb::Note::SCORER);
   std::erase_if(
       notes, [&](const pb::Note& note) { return job_note.find(note.text()) != std::string::npos; });
-  return join_notes(notes);
+  return notes;
+}
+
+// Joins the notes into as few lines as hold them whole. A result's joined `note` may be cut short.
+void add_note_lines(const std::string& prefix, const Notes& notes,
+                    std::vector<std::string>& lines) {
+  bool is_first = true;
+  for (const pb::Note& note : notes) {
+    if (!std::exchange(is_first, false) &&
+        lines.back().size() + 2 + note.text().size() <= kMaxNoteLineBytes) {
+      append_clause(note.text(), lines.back());
+    } else {
+      lines.push_back(prefix + note.text());
+    }
+  }
 }
 
 // Tasks with the same note share a line.
 void add_task_notes(const pb::JobResult& result, std::vector<std::string>& lines) {
   std::map<std::string, std::vector<std::string>> tasks_by_note;
-  std::vector<std::string> notes;
+  std::vector<Notes> distinct;
+  const std::string job_note = join_notes(notes_of(result));
   for (const pb::TaskResult& task : result.tasks()) {
-    const std::string note = own_note(task, result.note());
-    if (!note.empty() && !tasks_by_note.contains(note)) notes.push_back(note);
+    const Notes notes = own_notes(task, job_note);
+    const std::string note = join_notes(notes);
+    if (!note.empty() && !tasks_by_note.contains(note)) distinct.push_back(notes);
     tasks_by_note[note].push_back(task.task());
   }
-  for (const std::string& note : notes) {
-    const std::vector<std::string>& tasks = tasks_by_note[note];
+  for (const Notes& notes : distinct) {
+    const std::vector<std::string>& tasks = tasks_by_note[join_notes(notes)];
     std::string line = tasks.front();
     if (tasks.size() > kMaxNamedTasks) {
       line += " and " + std::to_string(tasks.size() - 1) + " other tasks";
     } else {
       for (size_t i = 1; i < tasks.size(); ++i) line += ", " + tasks[i];
     }
-    lines.push_back(line.append(": ").append(note));
+    add_note_lines(line + ": ", notes, lines);
   }
 }
 
@@ -90,7 +107,7 @@ void add_scorer_notes(const pb::JobResult& result, std::vector<std::string>& lin
     Notes notes = notes_of(task);
     std::erase_if(notes, [](const pb::Note& note) { return note.kind() != pb::Note::SCORER; });
     if (!notes.empty() && ++tasks <= kMaxNamedTasks)
-      lines.push_back(task.task() + ": " + join_notes(notes));
+      add_note_lines(task.task() + ": ", notes, lines);
   }
   if (tasks > kMaxNamedTasks) {
     lines.push_back(std::to_string(tasks) +
@@ -213,7 +230,8 @@ std::string actionable_note(const pb::TaskResult& task) {
 }
 
 std::vector<std::string> result_notes(const pb::JobResult& result) {
-  std::vector<std::string> lines = {result.note()};
+  std::vector<std::string> lines;
+  add_note_lines("", notes_of(result), lines);
   add_partial_notes(result, lines);
   for (const pb::TaskResult& task : counted_entries(result)) {
     if (task.repeats() > 1) lines.push_back(repeats_line(task));
@@ -244,7 +262,7 @@ std::vector<std::string> result_details(const pb::JobResult& result) {
   std::vector<std::string> lines;
   for (const pb::TaskResult& task : result.tasks()) {
     if (task.tolerance() > 0) lines.push_back(tolerance_line(task));
-    if (!task.note().empty()) lines.push_back(task.task() + ": " + join_notes(notes_of(task)));
+    add_note_lines(task.task() + ": ", notes_of(task), lines);
   }
   for (const std::string& name : result.numeric_classes())
     lines.push_back("numeric class: " + name);

@@ -29,6 +29,19 @@ TEST(TaskNotes, AGroupCountsTheCutPromptsOfItsTasks) {
               ElementsAre(testing::StartsWith("both: 3 of 20 prompts were cut"), "a, b: odd"));
 }
 
+TEST(TaskNotes, ManyNotesAreShownWhole) {
+  const std::string a(400, 'a'), b(400, 'b'), c(400, 'c');
+  const Notes notes = {make_note(pb::Note::OTHER, a), make_note(pb::Note::OTHER, b),
+                       make_note(pb::Note::OTHER, c)};
+  pb::JobResult result;
+  pb::TaskResult& task = *result.add_tasks();
+  task.set_task("t");
+  set_notes(notes, task);
+  EXPECT_THAT(result_notes(result), ElementsAre("t: " + a + "; " + b, "t: " + c));
+  set_notes(notes, result);
+  EXPECT_THAT(result_notes(result), ElementsAre(a + "; " + b, c));
+}
+
 TEST(TaskNotes, AnEstimateThatALimitRulesOutIsOnlyADetail) {
   pb::JobResult result;
   pb::TaskResult& task = *result.add_tasks();

@@ -71,7 +71,7 @@ def as_engine_error(error: Exception, otherwise: Code = Code.FAILED) -> EngineEr
     if isinstance(error, OSError) and error.errno is not None:
         code = Code.NOT_FOUND if isinstance(error, FileNotFoundError) else Code.DISK
         return EngineError(code, f"{error.filename}: {error.strerror}" if error.filename else str(error))
-    text = " ".join(str(error).split())[:500]
+    text = printable(str(error), 500)
     is_gpu_fault = any(word in text for word in ("CUDA", "CUBLAS", "cuDNN", "HIP"))
     return EngineError(Code.FAILED if is_gpu_fault else otherwise, f"{type(error).__name__}: {text}")
 
