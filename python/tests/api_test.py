@@ -71,7 +71,10 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     assert result.tasks == local.tasks and len(result.tasks) == 2
     assert "--force $(x) 10 + 1?" in next(tmp_path.glob("out/*/samples_quiz*")).read_text()
     assert (result.job_id, muster.Job(job.id, **address).state(), job.cancel()) == (job.id, "done", False)
+    assert muster.Job(job.id, **address).wait(quiet=True).tasks == result.tasks
     assert capsys.readouterr() == ("", "")
+    job.wait(quiet=False, output_path=tmp_path / "out")
+    assert "written to" in capsys.readouterr().err
 
 
 def test_polling_scores_a_job_that_this_machine_has_built(loopback, monkeypatch):

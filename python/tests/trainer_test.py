@@ -39,12 +39,18 @@ class AtStep(transformers.TrainerCallback):
             self.action()
 
 
-def make_trainer(folder, steps=6, **options):
-    """Saves every second step, and keeps only the last checkpoint."""
+def make_trainer(folder, steps=6, kept=1, **options):
+    """Saves every second step, and keeps only the last `kept` checkpoints."""
     text = "one two three four five"
     (folder / "text.jsonl").write_text(json.dumps({"text": text}) + "\n")
     ids, logger = tiny.tokenizer().encode(text), Logger()
-    schedule = {"max_steps": steps, "save_steps": 2, "save_total_limit": 1, "logging_steps": 1, "learning_rate": 0.01}
+    schedule = {
+        "max_steps": steps,
+        "save_steps": 2,
+        "save_total_limit": kept,
+        "logging_steps": 1,
+        "learning_rate": 0.01,
+    }
     trainer = transformers.Trainer(
         tiny.model("llama"),
         transformers.TrainingArguments(str(folder / "run"), use_cpu=True, report_to=[], **schedule),
@@ -98,6 +104,30 @@ def test_pool_that_is_down_costs_bounded_disk_and_resuming_catches_up(loopback, 
     trainer, _, logger = make_trainer(tmp_path, steps=10)
     trainer.train(resume_from_checkpoint=True)
     assert list(logger.scores) == [*kept, 10]
+
+
+def test_jobs_name_the_real_checkpoints_and_a_crash_loses_no_score(loopback, tmp_path):
+    loopback.start_pool([[]])
+    trainer, callback, _ = make_trainer(tmp_path, kept=None)
+
+    def has_score():
+        callback.on_step_end(trainer.args, trainer.state, trainer.control)
+        return 2 in callback.results
+
+    def crash():
+        eventually(has_score, "no score")
+        raise KeyboardInterrupt
+
+    trainer.add_callback(AtStep(4, crash))
+    with pytest.raises(KeyboardInterrupt):
+        trainer.train()
+    assert f"pretrained={tmp_path}/run/checkpoint-2," in str(callback.results[2])
+    trainer, _, logger = make_trainer(tmp_path, steps=4, kept=None)
+    trainer.train(resume_from_checkpoint=True)
+    assert list(logger.scores) == [4]
+    saved = json.loads((tmp_path / "run/checkpoint-4/trainer_state.json").read_text())["log_history"]
+    for history in (trainer.state.log_history, saved):
+        assert [entry["step"] for entry in history if KEY in entry] == [2, 4]
 
 
 def test_final_wait_ends_a_wait_for_machines(loopback, tmp_path):

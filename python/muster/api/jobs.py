@@ -81,12 +81,15 @@ class Job:
         """Asks the server. A job that waits for machines is "running"."""
         return min(map(self._state_of, self._parts), key=("running", "failed", "cancelled", "done").index)
 
-    def wait(self, timeout: float | None = None, **options: Unpack[WaitOptions]) -> Result:
+    def wait(
+        self, timeout: float | None = None, *, quiet: bool | None = None, **options: Unpack[WaitOptions]
+    ) -> Result:
         """Returns the result, or raises WaitTimeoutError after `timeout` seconds, but no sooner than after 2.
 
-        Scoring on this machine does not count towards the timeout.
+        Scoring on this machine does not count towards the timeout. `quiet` defaults to the job's own.
         """
         deadline = math.inf if timeout is None else time.monotonic() + max(timeout, _MIN_WAIT_SECONDS)
+        quiet = self._quiet if quiet is None else quiet
         lines: list[Event] = []
         warnings = list(self.warnings)
         if options.get("score_locally", True):
@@ -107,7 +110,7 @@ class Job:
         failure: JobFailedError | None = None
         for part in self._parts:
             arguments = [part, "--wait", *self._connection, *flags(options)]
-            output = call("results", arguments, self._quiet, functools.partial(is_late, part))
+            output = call("results", arguments, quiet, functools.partial(is_late, part))
             try:
                 warnings += output.check(lines).warnings
             except JobFailedError as error:

@@ -1,6 +1,5 @@
 """The callback. Its methods, and therefore all of the trainer's loggers, run on the training thread."""
 
-import bisect
 import copy
 import logging
 import re
@@ -12,6 +11,7 @@ from muster.api.errors import MusterError, UsageError
 from muster.api.options import RunOptions, Tasks, run_arguments
 from muster.api.program import find_program
 from muster.api.results import Result
+from muster.trainer import history
 from muster.trainer.evaluator import Evaluator
 from muster.trainer.snapshots import Snapshots
 
@@ -75,10 +75,22 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         self.results = {step: result for step, result in self.results.items() if step <= state.global_step}
         self.errors = {}
         self._snapshots = snapshots = Snapshots(args.output_dir)
-        self._evaluator = Evaluator(lambda step: run_arguments(snapshots.path(step), self._tasks, self._options))
+        # The trainer must not delete a folder that a job reads.
+        may_delete = (args.save_total_limit or 0) > 0
+
+        def arguments(step: int) -> list[str]:
+            is_kept = not may_delete and snapshots.checkpoint(step).is_dir()
+            model = snapshots.checkpoint(step) if is_kept else snapshots.path(step)
+            return run_arguments(model, self._tasks, self._options)
+
+        self._evaluator = Evaluator(arguments)
         self._pending = {step: None for step in snapshots.steps() if step <= state.global_step}
         for step in self._pending:
             self._evaluator.add(step)
+        # The last training may have crashed between saving this checkpoint and its snapshot.
+        is_resumed = state.global_step > 0 and snapshots.checkpoint(state.global_step).is_dir()
+        if is_resumed and not history.has_scores(state.log_history, state.global_step):
+            self.on_save(args, state, control)
 
     def on_save(self, args: TrainingArguments, state: TrainerState, control: TrainerControl, **_: Any) -> None:
         step = state.global_step
@@ -138,6 +150,15 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
             _log.warning("muster: checkpoint %d was not evaluated: %s", step, outcome)
         self._snapshots.remove(step)
 
+    def _save_scores(self, step: int, logs: history.Entry) -> None:
+        for saved in self._snapshots.checkpoint_steps():
+            if not step <= saved <= self._trainer.state.global_step:
+                continue
+            try:
+                history.add_saved_scores(self._snapshots.checkpoint(saved), logs)
+            except (OSError, ValueError) as error:
+                _log.warning("muster: checkpoint %d will lack the scores of step %d: %s", saved, step, error)
+
     def _log_scores(self, step: int, epoch: float | None, result: Result) -> None:
         """Trainer.log would use the current step, and some subclasses synchronize the ranks in it."""
         warnings = result.warnings if len(self.results) == 1 else ()  # Later ones repeat them with other figures.
@@ -149,7 +170,8 @@ class MusterCallback(TrainerCallback):  # type: ignore[misc]
         logs = {"eval_" + re.sub(r"[^\w./-]", "_", name): value for name, value in result.scores.items()}
         logs |= {"step": step} if epoch is None else {"epoch": epoch, "step": step}
         trainer = self._trainer
-        bisect.insort_left(trainer.state.log_history, dict(logs), key=lambda entry: entry.get("step", 0))
+        history.add_scores(trainer.state.log_history, logs)
+        self._save_scores(step, logs)
         state = copy.copy(trainer.state)
         state.global_step, state.epoch = step, state.epoch if epoch is None else epoch
         trainer.callback_handler.call_event("on_log", trainer.args, state, trainer.control, logs=logs)

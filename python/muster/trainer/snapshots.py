@@ -13,7 +13,7 @@ class Snapshots:
     """Folders of hard links, in OUTPUT_DIR/_muster/NAME/checkpoint-STEP.
 
     Trainer.push_to_hub skips names that begin with "_". NAME is that of OUTPUT_DIR, because the pool labels a model
-    with the last two components of its path.
+    with the last two components of its path. src/cli/jobs/run_lookup.cc maps such a path back to the checkpoint's.
     """
 
     def __init__(self, output_dir: str) -> None:
@@ -27,8 +27,10 @@ class Snapshots:
         return self._output_dir / f"{_PREFIX}{step}"
 
     def steps(self) -> list[int]:
-        names = (path.name.removeprefix(_PREFIX) for path in self.folder.glob(_PREFIX + "*"))
-        return sorted(int(name) for name in names if name.isdecimal())
+        return _steps_in(self.folder)
+
+    def checkpoint_steps(self) -> list[int]:
+        return _steps_in(self._output_dir)
 
     def take(self, step: int) -> None:
         """Raises OSError. A snapshot is either complete or absent."""
@@ -51,6 +53,11 @@ class Snapshots:
         with contextlib.suppress(OSError):
             self.folder.rmdir()
             self.folder.parent.rmdir()
+
+
+def _steps_in(folder: Path) -> list[int]:
+    names = (path.name.removeprefix(_PREFIX) for path in folder.glob(_PREFIX + "*"))
+    return sorted(int(name) for name in names if name.isdecimal())
 
 
 def _link_or_copy(source: Path, target: Path) -> None:
