@@ -115,6 +115,7 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
     ("request_", "error"),
     [
         ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
+        ({"tasks": ["IFEval"]}, ("not found", "did you mean ifeval?")),
         (
             {"tasks": ["global_mmlu_full_*", "mmmlu_*", "afri*_prompt_?", "include_base_44_*"]},
             ("invalid argument", "more than 4096"),

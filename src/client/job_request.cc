@@ -21,6 +21,9 @@ Result<eval::ModelName> hub_name(const std::string& typed, const std::string& re
   const bool has_own = revision.empty() || typed.find('@') != std::string::npos;
   const std::string text = has_own ? typed : typed + "@" + revision;
   if (auto name = eval::parse_model_name(text)) return name;
+  if (const std::string name = model_in_hub_url(typed); !name.empty()) {
+    return fail(Code::kUnsupported, "'" + typed + "' is a URL; write " + name);
+  }
   return fail(Code::kUnsupported,
               "'" + text + "' is neither a directory nor a name like EleutherAI/pythia-14m");
 }

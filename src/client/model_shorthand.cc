@@ -70,6 +70,27 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
 
 }  // namespace
 
+std::string model_in_hub_url(std::string_view url) {
+  const auto skip = [&](std::string_view prefix) {
+    const bool has_prefix = url.starts_with(prefix);
+    if (has_prefix) url.remove_prefix(prefix.size());
+    return has_prefix;
+  };
+  for (const char* prefix : {"https://", "http://", "www."}) skip(prefix);
+  if (!skip("huggingface.co/") && !skip("hf.co/") && !skip("hf://")) return "";
+  std::string name(url.substr(0, url.find_first_of("?#")));
+  while (name.ends_with('/')) name.pop_back();
+  for (const std::string_view view : {"/tree/", "/blob/", "/resolve/", "/commit/"}) {
+    const size_t at = name.find(view);
+    if (at == std::string::npos) continue;
+    const size_t begin = at + view.size();
+    const std::string revision = name.substr(begin, name.find('/', begin) - begin);
+    name.resize(at);
+    if (revision != "main") name.append("@").append(revision);
+  }
+  return eval::parse_model_name(name) ? name : "";
+}
+
 bool is_gguf_file(const std::string& typed) {
   return typed.ends_with(".gguf") && is_existing_file(expanded(typed));
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "client/job_request.h"
@@ -14,5 +15,8 @@ bool is_gguf_file(const std::string& typed);
 // adapter as its base model with peft=. Other models stay as they are.
 // kInvalidArgument: the options contradict it. kNotFound: the adapter's base model is missing.
 Result<RunOptions> expand_model_shorthand(RunOptions run);
+
+// "ORG/NAME[@REVISION]" for the address of a model's page on the Hub. Empty for any other text.
+std::string model_in_hub_url(std::string_view url);
 
 }  // namespace muster::client

@@ -156,5 +156,6 @@ class Catalog:
             return problem
         if name.endswith(".yaml"):
             return "pass the file's folder as --include_path, and the task's name as --tasks"
-        similar = difflib.get_close_matches(name[:200], self._index, n=1)
-        return f"did you mean {similar[0]}?" if similar else "see 'muster ls tasks'"
+        known = {other.lower(): other for other in self._index}
+        similar = difflib.get_close_matches(name[:200].lower(), known, n=1)
+        return f"did you mean {known[similar[0]]}?" if similar else "'muster ls WORD' searches the tasks"

@@ -8,6 +8,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/model_args.h"
 #include "cli/flags/task_flags.h"
+#include "cli/output/shell_word.h"
 #include "eval/generation_kwargs.h"
 #include "wire/job_options.h"
 
@@ -174,14 +175,33 @@ Result<std::vector<std::string>> check_other_flags(const LmEvalFlags& flags) {
   return notes;
 }
 
+// Other tools name the model with --model.
+Status check_backend(const LmEvalFlags& flags) {
+  const std::string& name = flags.model;
+  if (name == "hf" || name == "huggingface" || name == "hf-auto") return {};
+  const std::string what = "--model " + name + " is not supported: ";
+  const bool has_model =
+      !flags.llm_name.empty() || std::ranges::any_of(flags.model_args, [](const std::string& word) {
+        return word.find("pretrained") != std::string::npos;
+      });
+  if (name == "vllm" || name == "sglang" || has_model) {
+    return fail(Code::kUnsupported,
+                what +
+                    "remove it, because each worker chooses its own engine, such as vLLM on a GPU" +
+                    (has_model ? "" : ", and name the model with --llm_name"));
+  }
+  if (name.ends_with("-completions") || name == "anthropic-chat") {
+    return fail(Code::kUnsupported,
+                what + "muster calls no API; name a Hub model or a directory with --llm_name");
+  }
+  return fail(Code::kUnsupported,
+              what + "that flag names a backend of lm-eval; did you mean --llm_name " +
+                  shell_word(name) + "?");
+}
+
 Result<std::vector<std::string>> apply_model_flags(const LmEvalFlags& flags,
                                                    client::RunOptions& run) {
-  if (flags.model != "hf" && flags.model != "huggingface" && flags.model != "hf-auto") {
-    return fail(Code::kUnsupported,
-                "--model " + flags.model +
-                    " is not supported: use --model hf, and name the model "
-                    "with --llm_name ORG/NAME or --model_args pretrained=ORG/NAME");
-  }
+  MUSTER_TRY_STATUS(check_backend(flags));
   MUSTER_TRY(ModelArgs args, parse_model_args(flags.model_args));
   if (!flags.llm_name.empty() && !(args.pretrained.empty() && args.revision.empty())) {
     return fail(Code::kInvalidArgument,

@@ -10,6 +10,7 @@
 #include "cli/flags/arguments.h"
 #include "cli/flags/fewshot_flag.h"
 #include "cli/flags/model_args.h"
+#include "cli/flags/model_list.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
 #include "wire/job_options.h"
@@ -239,6 +240,36 @@ TEST(LmEvalFlags, FlagsThatCouldChangeAScoreAreRefused) {
     const Parsed parsed = parse_with_model(flags);
     ASSERT_FALSE(parsed.notes) << flags;
     EXPECT_EQ(parsed.notes.error().code, Code::kUnsupported) << flags;
+  }
+}
+
+TEST(LmEvalFlags, AnotherBackendGetsTheRightSpelling) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"run --model gpt2", "did you mean --llm_name gpt2?"},
+      {"run --model lab/m-chat -a dtype=half", "did you mean --llm_name lab/m-chat?"},
+      {"run --model vllm -a pretrained=gpt2", "remove it, because each worker chooses"},
+      {"run --model vllm", "and name the model with --llm_name"},
+      {"run --model local-completions -a model=m", "calls no API"}};
+  for (const auto& [line, advice] : cases) {
+    EXPECT_THAT(parse(CLI::detail::split(line, ' ')).notes.error().message, HasSubstr(advice));
+  }
+}
+
+TEST(LmEvalFlags, AHubUrlGetsTheNameThatItStandsFor) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"https://huggingface.co/lab/m", "; write lab/m"},
+      {"https://huggingface.co/gpt2/tree/main", "; write gpt2"},
+      {"hf.co/lab/m/?library=transformers", "; write lab/m"},
+      {"hf://lab/m@step1", "; write lab/m@step1"},
+      {"https://huggingface.co/lab/m/blob/step1/config.json", "; write lab/m@step1"},
+      {"https://huggingface.co/datasets/lab/d", "like EleutherAI/pythia-14m"},
+      {"https://example.org/lab/m", "like EleutherAI/pythia-14m"}};
+  for (const auto& [url, ending] : cases) {
+    const auto list = list_models({url}, {});
+    ASSERT_TRUE(list) << url;
+    const auto request = client::make_request({.model = list->models.front()});
+    ASSERT_FALSE(request) << url;
+    EXPECT_THAT(request.error().message, testing::EndsWith(ending));
   }
 }
 

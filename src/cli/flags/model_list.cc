@@ -27,7 +27,8 @@ std::filesystem::file_status status_of_word(const std::string& word) {
 }
 
 bool is_model_pattern(const std::string& word) {
-  return word.find_first_of("*?[") != std::string::npos && !exists(status_of_word(word));
+  return word.find_first_of("*?[") != std::string::npos && !exists(status_of_word(word)) &&
+         client::model_in_hub_url(word).empty();
 }
 
 // A directory's name may contain commas, and "NAME,dtype=float" is a mistake rather than a list.

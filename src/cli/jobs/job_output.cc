@@ -68,6 +68,10 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
   Json json = is_scored ? joined_results(pool, runs, names) : Json();
   MUSTER_TRY(const auto files,
              ResultFiles::begin(expanded(output.output_path), names.result_name()));
+  if (const std::string note =
+          hidden_folder_note(expanded(output.output_path), names.result_name());
+      !note.empty())
+    pool.on_news(note);
   Path results;
   if (is_scored) {
     MUSTER_TRY(results, files.write_results(json));

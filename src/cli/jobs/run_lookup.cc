@@ -37,18 +37,29 @@ bool is_hub_model(const pb::JobRow& row, const std::string& text) {
           model.commit().starts_with(asked->revision));
 }
 
+// The Trainer callback may evaluate RUN/checkpoint-N from hard links in
+// RUN/_muster/NAME/checkpoint-N, where NAME is RUN's last component
+// (python/muster/trainer/snapshots.py). Both are the same model.
+std::string checkpoint_path(const Path& path) {
+  const Path snapshots = path.parent_path(), run = snapshots.parent_path().parent_path();
+  return (snapshots == run / "_muster" / run.filename() ? run / path.filename() : path).string();
+}
+
 // Also accepts the forms that `muster jobs` prints: "./a/b" and ".../a/b".
 bool has_path_ending(const pb::JobRow& row, std::string text) {
   if (row.model().path().empty()) return false;
   if (row.model().typed_name() == text || wire::public_model_name(row.model()) == text) return true;
   while (text.ends_with('/')) text.pop_back();
   if (text.starts_with("./")) text.erase(0, 2);
-  return row.model().path() == text || row.model().path().ends_with("/" + text);
+  const auto fits = [&](const std::string& path) {
+    return path == text || path.ends_with("/" + text);
+  };
+  return fits(row.model().path()) || fits(checkpoint_path(row.model().path()));
 }
 
 // The server sends another user's path only as a digest.
 std::string path_digest_of(const pb::ModelPin& model) {
-  return model.path_digest().empty() ? std::string(sha256(model.path()).view())
+  return model.path_digest().empty() ? std::string(sha256(checkpoint_path(model.path())).view())
                                      : model.path_digest();
 }
 
@@ -58,8 +69,9 @@ JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
   const bool is_here = !error && std::filesystem::is_directory(directory, error);
   JobRows rows;
   for (const pb::JobRow& row : jobs.rows()) {
-    const bool fits = is_here ? path_digest_of(row.model()) == sha256(directory.string()).view()
-                              : is_hub_model(row, text) || has_path_ending(row, text);
+    const bool fits = is_here
+                          ? path_digest_of(row.model()) == sha256(checkpoint_path(directory)).view()
+                          : is_hub_model(row, text) || has_path_ending(row, text);
     if (fits) rows.push_back(row);
   }
   return rows;

@@ -12,6 +12,7 @@
 #include "cli/jobs/plugin_command.h"
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
+#include "client/option_check.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
@@ -204,6 +205,11 @@ Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
   }
   MUSTER_TRY_STATUS(assign_task_fewshot(plan.run, {words.built_in, others, words.files}, plans));
   drop_unused_generation_options(plans);
+  for (const RunPlan& one : plans) {
+    // A task under --include_path may replace the built-in task of its name.
+    if (one.files.empty() && !one.chat.local.include_path.empty()) continue;
+    MUSTER_TRY_STATUS(client::check_options_fit_tasks(one.run, one.files));
+  }
   return plans;
 }
 

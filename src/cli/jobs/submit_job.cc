@@ -2,9 +2,11 @@
 
 #include <fnmatch.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "base/cause.h"
+#include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "cli/output/progress.h"
 #include "client/job_pages.h"
@@ -28,11 +30,13 @@ std::string reason_to_build_here(const RunPlan& plan) {
 
 // Without lm-eval, an unknown name may also be a typing error.
 Status check_can_build_here(const RunPlan& plan, const std::string& reason) {
-  const auto known = eval::select_tasks(plan.run.tasks);
+  const auto unknown = std::ranges::find_if(
+      plan.run.tasks, [](const std::string& word) { return !eval::select_tasks({word}); });
   const std::string need =
-      known ? "these flags need lm-eval"
-            : known.error().message +
-                  " ('muster ls tasks' lists the built-in tasks). Other tasks need lm-eval";
+      unknown == plan.run.tasks.end()
+          ? "these flags need lm-eval"
+          : unknown_task_message(*unknown, Json()) +
+                " ('muster ls WORD' searches the tasks). Tasks that are not built in need lm-eval";
   return client::check_has_lm_eval(runs_locally() ? need : need + ", but " + reason);
 }
 
@@ -116,7 +120,8 @@ Status check_task_names_offline(const RunPlan& plan) {
   for (const std::string& word : plan.run.tasks) {
     const bool is_unknown = names ? !matches_listed_name(word, *names)
                                   : !eval::is_task_pattern(word) && eval::is_misspelled_task(word);
-    if (is_unknown) MUSTER_TRY_STATUS(eval::select_tasks({word}));
+    if (is_unknown && !eval::select_tasks({word}))
+      return fail(Code::kUnsupported, unknown_task_message(word, names.value_or(Json())));
   }
   return {};
 }

@@ -9,6 +9,7 @@
 
 #include "cli/flags/model_list.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/output/plot_link.h"
 #include "results/step_series.h"
 #include "results/summary.h"
 
@@ -166,6 +167,25 @@ TEST(Sweep, ANameFindsOneModelOrListsThoseThatFit) {
   EXPECT_EQ(find_model_runs(jobs, "lab/m")->front().job(), "job-main");
   main.set_state(pb::JOB_STATE_RUNNING);
   EXPECT_EQ(find_model_runs(jobs, "lab/m").error().code, Code::kFailed);
+}
+
+TEST(Sweep, ATrainersSnapshotIsItsCheckpoint) {
+  pb::JobList jobs;
+  for (const char* parent : {"/x/a/_muster/a/", "/x/a/", "/x/b/_muster/other/"})
+    *jobs.add_rows() = run_in(parent, "c-5");
+  EXPECT_EQ(find_model_runs(jobs, "a/c-5").value().size(), 2u);
+  EXPECT_EQ(find_model_runs(jobs, "/x/a/c-5").value().size(), 2u);
+  EXPECT_FALSE(find_model_runs(jobs, "/x/b/c-5"));
+}
+
+TEST(Sweep, OnlyASeriesOnAWebsiteHasALinkToItsPlot) {
+  std::vector<pb::JobRow> runs = {run_at("step20"), run_at("step3")};
+  runs[0].mutable_model()->set_commit(std::string(40, 'c'));
+  const std::string page = "https://pool.example/jobs/ab/1";
+  EXPECT_EQ(plot_link(page, runs), "https://pool.example/models/lab/m@cccccccccccc?sweep=" +
+                                       results::step_series(runs, {}).at(0).id + "#steps");
+  EXPECT_EQ(plot_link("", runs), "");
+  EXPECT_EQ(plot_link(page, {run_at("main"), run_at("step3")}), "");
 }
 
 TEST(Sweep, TwoNamesSelectTheRunsWithMostInCommon) {

@@ -95,7 +95,8 @@ Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& targ
   if (command.count("--local") == 0) {
     Status done = submit();
     if (!done && done.error().cause == Cause::kNoServer) {
-      done.error().message += ". To compute on this machine without a pool, add --local";
+      done.error().message.insert(
+          0, "no pool was found; add --local to compute on this machine. Cause: ");
     }
     return done;
   }

@@ -5,6 +5,7 @@
 #include <ctime>
 
 #include "base/printable.h"
+#include "cli/output/shell_word.h"
 #include "results/results_file.h"
 
 namespace muster::cli {
@@ -47,6 +48,13 @@ Result<Path> create_output_folder(Path folder) {
 bool names_results_file(const Path& output_path) { return output_path.extension() == ".json"; }
 
 }  // namespace
+
+std::string hidden_folder_note(const Path& output_path, const std::string& model) {
+  if (names_results_file(output_path) || !model_folder(model).starts_with('.')) return "";
+  return "the files go to a hidden folder, because lm-eval's layout keeps the path's leading dot; "
+         "list it with: ls -A " +
+         shell_word(output_path.string());
+}
 
 Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary) {
   MUSTER_TRY(const Path folder,

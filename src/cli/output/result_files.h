@@ -35,6 +35,9 @@ class ResultFiles {
   std::string stem_, time_;
 };
 
+// Empty unless the name of the model's folder begins with a dot, as it does for "./x".
+std::string hidden_folder_note(const Path& output_path, const std::string& model);
+
 // Writes summary_TIME.csv and summary_TIME.json into DIR, and returns the path of the first.
 Result<Path> write_summary_files(const Path& output_path, const results::Summary& summary);
 

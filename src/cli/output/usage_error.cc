@@ -2,6 +2,7 @@
 
 #include "base/suggestion.h"
 #include "cli/output/help.h"
+#include "cli/output/spellings.h"
 
 namespace muster::cli {
 namespace {
@@ -22,15 +23,20 @@ Error unknown_command(const CLI::App& parent, const std::string& word) {
           what + "; did you mean '" + command_path(parent) + " " + meant + "'?"};
 }
 
-Error unexpected_word(const CLI::App& command, const std::string& word) {
-  if (!word.starts_with('-'))
-    return with_help_pointer(command, "unexpected argument '" + word + "'");
-  std::vector<std::string> names;
-  for (const CLI::Option* option : command.get_options()) {
-    if (option->nonpositional()) names.push_back(option->get_name());
-  }
+// `next` is the word that follows, and may be empty.
+Error unexpected_word(const CLI::App& command, const std::string& word, const std::string& next) {
+  const bool is_flag = word.starts_with('-');
   const std::string flag = word.substr(0, word.find('='));
-  const std::string what = "unknown flag '" + flag + "'", meant = suggest(flag, names);
+  std::string meant;
+  if (is_flag) {
+    const std::string following = next.starts_with('-') ? "" : next;
+    meant =
+        spelling_of_flag(command, flag, flag == word ? following : word.substr(flag.size() + 1));
+  } else {
+    meant = spelling_of_argument(command, word);
+  }
+  const std::string what =
+      is_flag ? "unknown flag '" + flag + "'" : "unexpected argument '" + word + "'";
   if (meant.empty()) return with_help_pointer(command, what);
   return {Code::kInvalidArgument, what + "; did you mean " + meant + "?"};
 }
@@ -51,7 +57,8 @@ Result<const CLI::App*> find_command(const CLI::App& app, const std::vector<std:
 
 Error usage_error(const CLI::App& command, const CLI::ParseError& error) {
   const std::vector<std::string> unexpected = command.remaining();
-  if (!unexpected.empty()) return unexpected_word(command, unexpected.front());
+  if (!unexpected.empty())
+    return unexpected_word(command, unexpected.front(), unexpected.size() > 1 ? unexpected[1] : "");
   const std::string what = error.what();
   // CLI11 says "--limit: 1 required N missing".
   if (error.get_name() == "ArgumentMismatch" && what.ends_with(" missing")) {

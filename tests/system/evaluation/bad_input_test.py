@@ -43,6 +43,31 @@ class BadInput(PoolTest):
         for tasks, code, text in (("quiz,exam,qu*", 69, "no muster server"), ("quiz,exma", 78, "unknown task 'exma'")):
             self.assert_fails(self.muster("run", "--llm_name", NEOX, "--tasks", tasks, env=env), code, text)
 
+    def test_a_task_in_another_spelling_gets_its_name(self):
+        env = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
+        for task, name in (("QUIZ", "quiz"), ("MMLU", "mmlu")):
+            self.assert_fails(self.muster("run", "--llm_name", NEOX, "--tasks", task, env=env), 78, f"mean {name}?")
+        self.assert_fails(self.run_with("--local", "--llm_name", NEOX, "--tasks", "IFEval"), 78, "may be ifeval")
+
+    def test_ls_searches_the_built_in_tasks_and_those_of_lm_eval(self):
+        found = self.muster("ls", "GSM")
+        self.assertEqual([line.split("|")[1].strip() for line in found.stdout.splitlines()[2:]], ["tinyGSM8k", "gsm8k"])
+        self.assertIn("only the built-in tasks", found.stderr)
+        env = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
+        self.assertRegex(self.muster("ls", "qu", env=env).stdout, r"(?s)\|boolq.*also has:\nquiz\n$")
+        self.assertEqual(self.muster("ls", "groups", "exa", "--json", env=env).stdout, '{"group":"exam"}\n')
+        self.assert_fails(self.muster("ls", "nonsense", env=env), 78, "no task matches 'nonsense'")
+
+    def test_options_that_the_tasks_cannot_take_are_refused_without_a_server(self):
+        with open(sums := self.path("sums.csv"), "w") as file:
+            file.write("question,answer\n1+1=,2\n")
+        for tasks in (["gsm8k"], ["piqa,tinyGSM8k"], ["gsm8k", "--apply_chat_template"], [f"piqa,{sums}"]):
+            flags = ("--llm_name", NEOX, "--repeats", "4", "--tasks", *tasks)
+            self.assert_fails(self.run_with(*flags), 78, "--repeats needs sampling")
+            self.assert_fails(self.run_with(*flags, "--gen_kwargs", "do_sample=True,temperature=1"), 69)
+        thinking = ("--apply_chat_template", "-a", "enable_thinking=True,think_end_token=</think>")
+        self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "piqa", *thinking), 78, "run piqa without it")
+
     def test_words_that_cannot_work(self):
         self.assert_fails(self.muster("requests", "tinyMLU"), 78, "closest built-in task is tinyMMLU")
         self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", "mmlu_anatomy", "--num_fewshot", "10"), 78, "num_fewshot")
@@ -140,7 +165,9 @@ class BadInput(PoolTest):
             self.assertEqual(len(json.loads(done.stdout)["machines"]), 1)
 
     def test_a_server_that_is_not_there(self):
-        self.assert_fails(self.run_with("--llm_name", NEOX), 69, "no muster server answers", str(self.port))
+        done = self.run_with("--llm_name", NEOX)
+        self.assert_fails(done, 69, "no muster server answers", str(self.port))
+        self.assertRegex(done.stderr, "add --local.*'muster up'")
         self.assert_fails(self.muster("status"), 69, "no muster server answers")
 
     def test_a_port_in_use_and_a_folder_in_use(self):

@@ -102,7 +102,7 @@ class ChatRuns(PoolTest):
     def test_more_repeats_compute_only_the_new_samples(self):
         self.begin(MUSTER_DATA_DIR=DATASETS)
         job = ("--tasks", "gsm8k", "--limit", "2", "--num_fewshot", "0", "--repeats")
-        self.assertIn("do_sample=True", self.attempt(*job, "8").stderr)
+        self.assert_fails(self.attempt(*job, "8"), 78, "do_sample=True")
         self.assertNotIn("reused", self.done(*job, "8", *SAMPLING)["table"])
         more = self.done(*job, "16", *SAMPLING)
         self.assertRegex(more["table"], r"16 of 32 \w+ were reused")

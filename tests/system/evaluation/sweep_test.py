@@ -4,6 +4,7 @@ import csv
 import glob
 import json
 import os
+import re
 import signal
 import unittest
 
@@ -87,6 +88,19 @@ class Sweep(HubPoolTest, PagesTest):
         )
         self.assertEqual(series["points"][1]["value"], float(last["tinyHellaswag"]))
         self.assertNotIn(self.folder, json.dumps(series))
+
+    def test_a_sweep_links_to_its_plot_and_mentions_hidden_folders(self):
+        self.server = self.start("server", "--website_url", "https://pool.example")
+        self.server.wait_for("serving on")
+        self.start("worker", "--threads", "1", env=self.env)
+        self.server.wait_for("worker .* joined")
+        self.start("coordinator", env=self.env).wait_for("connected to")
+        models = ["./" + os.path.relpath(self.checkpoint(f"a/checkpoint-{step}")) for step in (1, 2)]
+        done = self.muster("run", "--llm_name", *models, *JOB, "--redundancy", "1", "-o", self.path("out"))
+        self.assertEqual(done.stderr.count("hidden folder"), 1, done.stderr)
+        path, series = re.search(r"https://pool.example(/models/dir/\w+)\?sweep=(\w+)#steps", done.stderr).groups()
+        self.open_website()
+        self.assertEqual([one["id"] for one in self.tell(f"{path}/sweeps")["items"]], [series])
 
     def test_revisions_under_a_job_limit_with_detach_and_ctrl_c(self):
         self.server = self.start("server", "--jobs_per_researcher", "1")

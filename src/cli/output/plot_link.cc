@@ -1,0 +1,29 @@
+#include "cli/output/plot_link.h"
+
+#include "results/step_series.h"
+
+namespace muster::cli {
+namespace {
+
+// As model_path() in site/src/lib/words.ts.
+std::string model_page_path(const pb::ModelPin& model) {
+  constexpr size_t kLinkCommitDigits = 12;
+  if (!model.path().empty()) return "/models/dir/" + model.commit();
+  const bool has_organisation = model.name().find('/') != std::string::npos;
+  return (has_organisation ? "/models/" : "/models/-/") + model.name() + "@" +
+         model.commit().substr(0, kLinkCommitDigits);
+}
+
+}  // namespace
+
+std::string plot_link(const std::string& job_page, const std::vector<pb::JobRow>& runs) {
+  const size_t site_bytes = job_page.rfind("/jobs/");
+  if (site_bytes == std::string::npos) return "";
+  const std::vector<results::StepSeries> all = results::step_series(runs, {});
+  if (all.empty()) return "";
+  const pb::JobRow& last = *all.front().points.rbegin()->second.run;
+  return job_page.substr(0, site_bytes) + model_page_path(last.model()) +
+         "?sweep=" + all.front().id + "#steps";
+}
+
+}  // namespace muster::cli
