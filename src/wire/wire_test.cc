@@ -155,6 +155,8 @@ void fill(Message& message, const FieldDescriptor* field, size_t bytes) {
       return reflection->AddUInt32(&message, field, 0);
     case FieldDescriptor::CPPTYPE_UINT64:
       return reflection->AddUInt64(&message, field, 0);
+    case FieldDescriptor::CPPTYPE_INT64:
+      return reflection->AddInt64(&message, field, 0);
     case FieldDescriptor::CPPTYPE_FLOAT:
       return reflection->AddFloat(&message, field, 0);
     case FieldDescriptor::CPPTYPE_DOUBLE:
