@@ -6,6 +6,7 @@
 #include <limits>
 #include <map>
 
+#include "base/printable.h"
 #include "eval/metric.h"
 #include "eval/statistics/holm.h"
 #include "results/run_settings.h"
@@ -102,6 +103,17 @@ Status check_same_scorer(const pb::TaskResult& a, const pb::TaskResult& b,
                                  "; repeat one command with the other's --scorer");
 }
 
+// B's main metric if it is `name` with another filter, as when one run of a file has a `pattern`.
+// Empty otherwise, and if B also has `name`.
+std::string main_with_other_filter(const pb::TaskResult& b, const std::string& name) {
+  const pb::Metric* main = wire::main_metric(b);
+  if (main == nullptr || name.empty() || counterpart_in(b, name) != nullptr) return "";
+  const auto measure = [](const std::string& metric) {
+    return wire::split_metric_name(without_average(metric)).metric;
+  };
+  return measure(main->name()) == measure(name) ? main->name() : "";
+}
+
 struct PairedValues {
   std::vector<double> a, b;
 };
@@ -133,6 +145,12 @@ class RunComparer {
       out.is_unread = !values && values.error().code == Code::kUnsupported;
       return out;
     }
+    if (!out.metric_of_b.empty()) {
+      out.settings_difference += std::string(out.settings_difference.empty() ? "" : " ") +
+                                 "The answers were extracted differently: A is scored by " +
+                                 printable(out.metric) + " and B by " + printable(out.metric_of_b) +
+                                 ".";
+    }
     out.result = *result;
     out.values_a = std::move(values->a);
     out.values_b = std::move(values->b);
@@ -149,7 +167,8 @@ class RunComparer {
       if (found == compared_.end()) return std::nullopt;
       const TaskComparison& part = found->second;
       if (out.metric.empty()) out.metric = without_scorer(part.metric);
-      if (without_scorer(part.metric) != out.metric) return std::nullopt;
+      if (without_scorer(part.metric) != out.metric || !part.metric_of_b.empty())
+        return std::nullopt;
       out.items_a += part.items_a;
       out.items_b += part.items_b;
       out.common += part.common;
@@ -204,9 +223,11 @@ class RunComparer {
     out.by_loglikelihood =
         metric != nullptr && metric->traits().lower_is_better() && !metric->traits().is_mean();
     out.lower_is_better = metric != nullptr && metric->traits().lower_is_better();
+    if (sources_.metric.empty()) out.metric_of_b = main_with_other_filter(b.result, out.metric);
+    const std::string& in_b = out.metric_of_b.empty() ? out.metric : out.metric_of_b;
     PairedValues values;
     MUSTER_TRY(values.a, item_values(a, out.metric, static_cast<size_t>(out.common)));
-    MUSTER_TRY(values.b, item_values(b, out.metric, static_cast<size_t>(out.common)));
+    MUSTER_TRY(values.b, item_values(b, in_b, static_cast<size_t>(out.common)));
     return values;
   }
 

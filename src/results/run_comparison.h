@@ -43,6 +43,8 @@ struct TaskComparison {
   // CompareSources::values declined to read it. It counts as p = 1 when the others are adjusted.
   bool is_unread = false;
   std::vector<double> values_a, values_b;  // Of a task with a result: one per common document.
+  // B's main metric, if that was compared because B has `metric` only with another filter.
+  std::string metric_of_b;
 };
 
 struct CompareSources {

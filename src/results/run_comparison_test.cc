@@ -140,6 +140,25 @@ TEST(RunComparison, TheDigestsOfTheDocumentsDecideWhereBothRunsHaveThem) {
   EXPECT_EQ(compare_runs(a, b).at(0).common, 0);
 }
 
+TEST(RunComparison, MainMetricsThatDifferOnlyInTheirFilterAreComparedWithANote) {
+  RunItems plain = run_of({{"t", "100"}}), extracted = run_of({{"t", "111"}}), other = extracted;
+  add_metric(task_of(plain), "exact_match").set_is_proportion(true);
+  add_metric(task_of(extracted), "exact_match,extract").set_is_proportion(true);
+  add_metric(task_of(other), "acc,extract").set_is_proportion(true);
+  const TaskComparison compared = compare_runs(plain, extracted).at(0);
+  EXPECT_EQ(
+      said(compared, 1),
+      "On the same 3 items, B answers 2 more correctly than A; that may be chance (p = 1.00).");
+  EXPECT_EQ(compared.settings_difference,
+            "The answers were extracted differently: A is scored by exact_match and B by "
+            "exact_match,extract.");
+  EXPECT_EQ(compare_runs(extracted, plain).at(0).metric_of_b, "exact_match");
+  EXPECT_EQ(compare_runs(extracted, extracted).at(0).settings_difference, "");
+  EXPECT_EQ(compare_runs(plain, other).at(0).obstacle, "a run lacks exact_match");
+  EXPECT_FALSE(compare_runs(plain, extracted, {.metric = "exact_match"}).at(0).result)
+      << "a metric that the user named is not replaced";
+}
+
 TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {
   RunItems a = run_of({{"t", "101"}}, "a"), b = run_of({{"t", "11"}}, "b");
   const CompareSources sources{

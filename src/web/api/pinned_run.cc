@@ -76,7 +76,7 @@ tl::expected<void, Problem> test_against(const ApiSources& sources, const std::s
     if (!other && other.error().kind == ProblemKind::kGone) continue;  // They were not kept.
     if (!other) return tl::make_unexpected(other.error());
     for (const auto& one : results::compare_runs(*pinned, *other)) {
-      if (one.task != task || !one.result) continue;
+      if (one.task != task || !one.result || !one.metric_of_b.empty()) continue;
       row["versus"] = versus_json(one);
       p_values.back() = one.result->p_value;
     }
