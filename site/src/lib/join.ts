@@ -8,6 +8,11 @@ type Files = { name: string }[];
 export const kImageFile = 'muster-worker-image.tar.gz';
 const kArchives = { 'x86-64': 'muster-linux-x86_64.tar.gz', aarch64: 'muster-linux-aarch64.tar.gz' };
 
+// Only the transformers engine computes on GPUs, and neither the archive nor the plain image has it.
+export const kGpuImage = 'muster-worker-transformers';
+const kEngineFolder = '$HOME/.local/share/muster/transformers';
+export const kEngineInstall = `python3 -m venv "${kEngineFolder}" && "${kEngineFolder}/bin/pip" install "$(ls muster-*.whl)[transformers]"`;
+
 const has_file = (downloads: Files, file: string) => downloads.some(({ name }) => name === file);
 
 // The processors for which an archive is offered.
@@ -70,10 +75,12 @@ export function join_line(kind: Method, command: string, choices: JoinChoices, s
   if (kind === 'docker') {
     // The server's command detects GPUs with a POSIX shell, which Windows lacks.
     const options = (choices.gpus ? '--gpus=all ' : '') + (flags.includes('--hours') ? `-e TZ=${shell_word(zone)} ` : '');
-    return command.replace(/\$\(.*?\) /, () => options) + flags;
+    const line = command.replace(/\$\(.*?\) /, () => options);
+    return (choices.gpus ? line.replace(' muster-worker:', ` ${kGpuImage}:`) : line) + flags;
   }
-  const [token, where] = command.split(' muster worker');
-  if (where === undefined) return command + flags;
+  const with_engine = (choices.gpus ? `PATH="$PATH:${kEngineFolder}/bin" ` : '') + command;
+  const [token, where] = with_engine.split(' muster worker');
+  if (where === undefined) return with_engine + flags;
   if (site === null) return `${token} muster ${choices.service ? 'service install worker --' : 'worker'}${where}${flags}`;
   return `curl -fsSL ${shell_word(`${site}/join.sh`)} | ${token} sh -s -- --from ${shell_word(site)}${choices.service ? ' --service' : ''}${where}${flags}`;
 }

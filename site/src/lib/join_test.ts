@@ -32,6 +32,14 @@ test('the Docker command needs no particular shell', () => {
     'docker run -d -e MUSTER_TOKEN=T --gpus=all -e TZ=Europe/Oslo IMAGE worker --ip pool --hours 18-8');
 });
 
+test('with GPUs, each command runs a worker that has the transformers engine', () => {
+  const gpus = choose({}, { gpus: true }), path = 'PATH="$PATH:$HOME/.local/share/muster/transformers/bin"';
+  expect(join_line('program', program, gpus, null, 'UTC')).toBe(`${path} ${program}`);
+  expect(join_line('program', program, gpus, 'https://pool', 'UTC')).toContain(`| ${path} MUSTER_TOKEN=T sh -s`);
+  expect(join_line('docker', docker.replaceAll('IMAGE', 'muster-worker:1'), gpus, null, 'UTC')).toBe(
+    'docker run -d -e MUSTER_TOKEN=T --gpus=all muster-worker-transformers:1 worker --ip pool');
+});
+
 test.each<[keyof Limits, string]>([['threads', '0'], ['threads', '2; date'], ['memory', '0.2'], ['disk', '0'], ['disk', '5 GB'], ['hours', '$(date)'], ['hours', '25-3'], ['hours', '18-8,']])(
   'the %s limit %s is refused and stays out of the command', (name, text) => {
     expect(limit_problem(name, text)).not.toBe('');

@@ -4,6 +4,7 @@
   import BeforeJoining from '../parts/join/BeforeJoining.svelte';
   import Command from '../parts/controls/Command.svelte';
   import Downloads from '../parts/join/Downloads.svelte';
+  import GpuSetup from '../parts/join/GpuSetup.svelte';
   import JoinedMachine from '../parts/join/JoinedMachine.svelte';
   import JoinLimits from '../parts/join/JoinLimits.svelte';
   import ProblemBox from '../parts/display/ProblemBox.svelte';
@@ -17,7 +18,7 @@
   import { session } from '../lib/session.svelte.ts';
 
   const ways: { kind: Schemas['JoinCommand']['kind']; text: string; about: string }[] = [
-    { kind: 'program', text: 'Linux binary', about: 'Requires Linux as recent as Debian 12. It does not need root.' },
+    { kind: 'program', text: 'Linux binary', about: 'Runs on Linux without root. The portable build needs glibc 2.28, as in RHEL 8 and Ubuntu 20.04, and a Debian build needs 2.36.' },
     { kind: 'docker', text: 'Docker', about: 'Uses the muster-worker image. The container does not run as root, cannot read your files and returns after a reboot.' },
   ];
   const downloads = resource((signal) => GET('/downloads', { signal }));
@@ -99,7 +100,8 @@
       {:else if !token}
         <p><button class="primary" disabled={is_busy} onclick={make}>Create join command</button></p>
       {:else}
-        {#if downloads.data}<BeforeJoining {kind} files={downloads.data.items} />{/if}
+        {#if choices.gpus}<GpuSetup {kind} files={downloads.data?.items ?? []} />{/if}
+        {#if downloads.data && !(choices.gpus && kind === 'docker')}<BeforeJoining {kind} files={downloads.data.items} />{/if}
         {#if has_bad_limit}<p>Correct the limit above to see the command.</p>{:else}<Command {command} label="Copy" />{/if}
         {#if standing?.state === 'open'}<p class="row"><span class="second small-text">This command is shown only once. It admits one machine and expires <When ms={token.expires_at_ms} how="ahead" />.</span><button class="small" onclick={revoke}>Revoke</button></p>
         {:else if standing?.state === 'used'}<p class="row"><span class="second small-text">This command has been used. Each machine needs its own command.</span><button class="small" disabled={is_busy} onclick={make}>Create another</button></p>
@@ -127,7 +129,7 @@
       <li>The worker receives prompts and downloads model weights. It never runs code that comes with a model.</li>
       <li>It computes at low priority, so your own programs come first. It frees its memory after a minute without work.</li>
       <li>You can pause, resume or remove the machine at any time under My machines.</li>
-      <li>Some model families and NVIDIA GPUs require the optional transformers engine.</li>
+      <li>Some model families and NVIDIA GPUs require the optional transformers engine. The GPU option shows how to add it.</li>
       <li>Ctrl-C or <code>docker stop -t 70</code> stops the worker within a minute without losing work.</li>
       <li>The machine’s ID and item counts are public. Only you and the operators can see its label.</li>
       <li>Its answers are compared with those of other machines. A machine that is outvoted repeatedly is quarantined.</li>

@@ -20,9 +20,8 @@
       <Field {...field} bind:value={choices.limits[name]} problem={limit_problem(name, choices.limits[name])} inputmode={name === 'hours' ? 'text' : 'numeric'} autocomplete="off" />
     {/each}
   </div>
-  {#if kind === 'docker'}
-    <label class="option"><input type="checkbox" bind:checked={choices.gpus} /> Use this machine’s NVIDIA GPUs</label>
-  {:else}
+  <label class="option"><input type="checkbox" bind:checked={choices.gpus} /> Use this machine’s NVIDIA GPUs</label>
+  {#if kind === 'program'}
     <label class="option"><input type="checkbox" bind:checked={choices.service} /> Run in the background and after reboots (systemd)</label>
   {/if}
 </fieldset>
