@@ -682,6 +682,41 @@ await test('grades: the leaderboard and a comparison switch between the two metr
   await page.getByRole('heading', { name: 'gsm8k muster_acc, number' }).waitFor();
   await page.getByRole('note', { name: 'Notes on B' }).waitFor();
 });
+await test('own work: a comparison has both texts side by side, and stacks them on a phone', '', async (page) => {
+  await shown(page, `/compare?a=${run_word(kWithGroups)}&b=${run_word(kDropped)}&task=gsm8k&only=only_a`);
+  const a = page.getByRole('group', { name: 'Answer of A' }).first(), b = page.getByRole('group', { name: 'Answer of B' }).first();
+  assert.match((await a.textContent())!, /Correct.*<script>alert\(1\)<\/script>/s);
+  assert.match((await b.textContent())!, /Wrong\s+Whole text/);
+  assert.deepEqual([await a.locator('mark').textContent(), await b.locator('mark').textContent()], ['18', '27']);
+  assert.equal(await a.getByText('Two trays of nine.').isVisible(), false);
+  await a.getByText('Thinking').click();
+  await a.getByText('Two trays of nine.').waitFor();
+  assert.equal((await a.boundingBox())!.y, (await b.boundingBox())!.y);
+  await page.setViewportSize({ width: 390, height: 800 });
+  assert.equal((await a.boundingBox())!.x, (await b.boundingBox())!.x);
+});
+await test('own work: an upload’s score is listed with its label', '', async (page) => {
+  await shown(page, `/jobs?q=${run_word(kOwnFile).slice(0, 16)}`);
+  assert.match((await page.locator('main li', { has: page.locator(`a[href="${run(kOwnFile)}"]`) }).textContent())!, /\d\.\d{4}\s+uploaded, not ranked/);
+  await shown(page, '/models/EleutherAI/pythia-14m');
+  assert.match((await page.getByRole('region', { name: 'Scores that are not ranked' }).textContent())!, /\d\.\d{4}\s+uploaded, not ranked/);
+});
+await test('own work: the form finds lm-eval’s tasks and corrects their spelling', 'user=lender', async (page) => {
+  await shown(page, '/submit');
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('IFEval');
+  await page.getByRole('checkbox', { name: /^ifeval / }).check();
+  await page.getByLabel('Other lm-eval tasks').fill('MMLU-Pro');
+  await page.getByRole('button', { name: 'Use mmlu_pro' }).click();
+  await until('both are in the URL', async () => (await at(page)) === '/submit?tasks=ifeval,mmlu_pro');
+});
+await test('own work: a lender of the binary can lend GPUs', 'user=lender', async (page) => {
+  await shown(page, '/join');
+  await page.getByRole('radio', { name: /^Linux binary/ }).check();
+  await page.getByLabel('Use this machine’s NVIDIA GPUs').check();
+  await page.getByRole('button', { name: 'Create join command' }).click();
+  await page.getByText('python3 -m venv').waitFor();
+  await page.getByText('PATH="$PATH:').waitFor();
+});
 await test('grades: the form warns of an unused template, and sends the scorer', 'user=lender', async (page) => {
   await shown(page, '/submit?model=org/small-instruct&tasks=gsm8k');
   const warning = page.getByRole('status').getByText('has a chat template');

@@ -73,7 +73,7 @@ export function model_detail(path: Record<string, string>, query: URLSearchParam
   return ok({
     ...entry(i), runs: never ? 0 : 5, hub_url: fx.model(i).is_directory ? null : `https://huggingface.co/${fx.model(i).name}`, commits: never ? [] : commits.map((commit, c) => ({ commit, first_run_ms: fx.kNow - (c + 1) * 20 * 86_400_000, runs: 2 + c })),
     scores: never ? [] : tasks.map((task) => ({ column: column(task), cell: value(task), rank: { best: 4, worst: 22, of: 50 }, neighbour: { model: fx.model(i + 1), job: fx.kJobs[7]!.job, run: 1 } })),
-    histories: never ? [] : tasks.slice(0, 2).map((task) => ({ column: column(task), points: [{ commit: commits[1]!, cell: value(task, -0.04) }, { commit: commits[0]!, cell: value(task) }] })), jobs: never ? [] : fx.kJobs.slice(5, 9).map((job) => ({ ...fx.job_of(job, scenario), model: fx.model(i) })) });
+    histories: never ? [] : tasks.slice(0, 2).map((task) => ({ column: column(task), points: [{ commit: commits[1]!, cell: value(task, -0.04) }, { commit: commits[0]!, cell: value(task) }] })), jobs: never ? [] : [...fx.kJobs.slice(5, 9), ...fx.kJobs.slice(fx.kOwnFile, fx.kOwnFile + 1)].map((job) => ({ ...fx.job_of(job, scenario), model: fx.model(i) })) });
 }
 
 // McNemar's, exact and two-sided: how often a fair coin falls at least as unevenly.
@@ -105,7 +105,11 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   const p = mcnemar(counts.only_a, counts.only_b), p_adjusted = Math.min(1, p * tasks.length), more = counts.only_b - counts.only_a;
   const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`}, B answers ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} correctly than A; that ${p_adjusted < 0.05 ? 'is unlikely to be' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;
   const said = (x: (typeof pairs)[0]['a']) => ({ chosen: 'ABCD'[x.chosen]!, right: x.right, loglikelihood: x.values[x.chosen]!, margin: fx.margin_of(x), disagreed: x.disagree > 0 });
+  const text_of = (right: boolean): Pick<Schemas['CompareAnswer'], 'text'> => (task.kind !== 'generate' ? {} : { text: {
+    right, tokens: 31, is_shortened: !right, marked: { before: `Each tray has 9 rolls ${fx.kHostile.markup}, so there are `, answer: right ? '18' : '27', after: ' rolls.' },
+    grade: { cause: right ? 'right' : 'wrong_answer', scorer: 'number' }, ...(right && { thinking: 'Two trays of nine.', finished_thinking: true }),
+  } });
   return ok({
     a: side(a), b: side(b), tasks: tasks.map((one) => one.task), task: task.task, has_muster_acc: task.kind === 'generate', same_items: n_a === n_b, items_a: n_a, items_b: n_b, common: n, counts, difference: { value: difference, low: difference - half, high: difference + half }, p, p_adjusted, test: 'mcnemar', sentence,
-    items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, a: said(pair.a), b: said(pair.b) })), next: page.next });
+    items: page.items.map((pair) => ({ number: pair.i, question: task.row(pair.i).question.replace(/\s+/g, ' ').slice(0, 180), gold: 'ABCD'[task.row(pair.i).gold]!, a: { ...said(pair.a), ...text_of(pair.a.right) }, b: { ...said(pair.b), ...text_of(pair.b.right) } })), next: page.next });
 }

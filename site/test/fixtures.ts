@@ -253,6 +253,7 @@ export function job_of(fixture: JobFixture, scenario: Scenario): Schemas['Job'] 
     settled, total: fixture.begun ? total : null, requests: fixture.begun ? total * 4 : null, votes_wanted: 2, adaptive: false, items_per_s: per_s, seconds_left: per_s && settled / total > 0.05 ? (total - settled) / per_s : null,
     accepted_at_ms: fixture.accepted, ended_at_ms: fixture.ended, by: fixture.by === null || scenario.user === 'none' ? null : { name: kPeople[fixture.by]! }, mine: scenario.user !== 'none' && fixture.by === 0,
     scores: fixture.state === 'done' && !is_upload(fixture) ? outermost.flatMap((task) => score_of(fixture, task).filter((value) => value.main)) : [],
+    ...(fixture.state === 'done' && is_upload(fixture) && { upload_scores: outermost.flatMap((task) => score_of(fixture, task)) }),
   };
 }
 

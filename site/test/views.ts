@@ -6,7 +6,7 @@ import { kChatItem } from './fixtures_items.ts';
 export interface View { name: string; url: string; pool?: string; does?: (page: Page) => Promise<void>; expects?: number }
 // The pool of the docs' pictures lacks some jobs, whose views it does not show.
 const run = (i: number) => `/jobs/${kJobs[i]?.job}/${kJobs[i]?.run}`;
-const word = (i: number) => `${kJobs[i]!.job}.${kJobs[i]!.run}`;
+const word = (i: number) => `${kJobs[i]?.job}.${kJobs[i]?.run}`;
 const click = (name: string | RegExp) => async (page: Page) => page.getByRole('button', { name }).first().click();
 const machine = (i: number) => `/machines/${hex(i + 1, 16)}`;
 
@@ -106,6 +106,7 @@ export const kViews: View[] = [
   { name: 'compare-empty', url: '/compare' },
   { name: 'compare-half', url: `/compare?a=${word(5)}` },
   { name: 'compare', url: `/compare?a=${word(5)}&b=${word(7)}` },
+  { name: 'compare-texts', url: `/compare?a=${word(kWithGroups)}&b=${word(kDropped)}&task=gsm8k` },
   { name: 'compare-parts', url: `/compare?a=${word(5)}&b=${word(8)}` },
   { name: 'compare-nothing', url: `/compare?a=${word(5)}&b=${word(9)}` },
   { name: 'compare-other-task', url: `/compare?a=${word(5)}&b=${word(7)}&task=tinyHellaswag` },

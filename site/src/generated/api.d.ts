@@ -2070,8 +2070,14 @@ export interface components {
             by: components["schemas"]["UserRef"] | null;
             /** @description Whether the caller submitted the run. */
             mine: boolean;
-            /** @description The main metric of each group, and of each task that no group's score includes. Empty until the run is done, and for an upload. */
+            /** @description The main metric of each group, and of each task that no group's score includes. Empty until the run is done, and for an upload, which has `upload_scores`. */
             scores: components["schemas"]["Score"][];
+            /** @description The same for an upload that has scores. They are never ranked, and are not benchmark scores whatever the tasks are called. */
+            upload_scores?: components["schemas"]["Score"][];
+            /** @description In a list, the first metrics in the report of an upload without `upload_scores`. The pool has not checked them. One list reads at most 50 reports, and stops after 16,384 metrics. */
+            reported_metrics?: components["schemas"]["ReportedMetric"][];
+            /** @description The number of further `upload_scores` or `reported_metrics`, if there are any. */
+            more_scores?: number;
             /** @description The tasks as the user named them: a requested group replaces its tasks. */
             selection?: components["schemas"]["TaskName"][];
             /** @description True if only the job's owner and operators see it. Absent otherwise. */
@@ -2413,6 +2419,21 @@ export interface components {
             /** @description Its scores, weighted by the size of each task. Empty if it aggregates nothing. */
             scores: components["schemas"]["Score"][];
         };
+        /** @description A reported metric. */
+        ReportedMetric: {
+            /** @description A task or group. */
+            task: string;
+            /** @description The metric's name. */
+            metric: string;
+            /** @description lm-eval's filter. */
+            filter: string;
+            /** @description The value. */
+            value: number;
+            /** @description The standard error, or null. */
+            stderr: number | null;
+            /** @description Whether higher values are better, or null if not reported. */
+            higher_is_better: boolean | null;
+        };
         /** @description Metrics that the submitter of an upload computed and reported. The pool has not checked them. */
         Report: {
             /** @description The program that computed them. May be empty. */
@@ -2423,20 +2444,7 @@ export interface components {
              */
             at_ms: number;
             /** @description The metrics. */
-            metrics: {
-                /** @description A task or group. */
-                task: string;
-                /** @description The metric's name. */
-                metric: string;
-                /** @description lm-eval's filter. */
-                filter: string;
-                /** @description The value. */
-                value: number;
-                /** @description The standard error, or null. */
-                stderr: number | null;
-                /** @description Whether higher values are better, or null if not reported. */
-                higher_is_better: boolean | null;
-            }[];
+            metrics: components["schemas"]["ReportedMetric"][];
         };
         /** @description Another run of the same job. */
         RunRef: {
@@ -3250,6 +3258,22 @@ export interface components {
             /** @description The run's score on the compared task, over the common items if the runs' items differ. Null if there is no common task. */
             score: components["schemas"]["Score"] | null;
         };
+        /** @description A run's generated text. Absent if the caller may not read it. `marked` has at most 2,000 bytes before the answer, 500 of it and 1,000 after it. */
+        ComparedText: {
+            marked: components["schemas"]["MarkedText"];
+            /** @description Whether this text is correct by the compared metric. */
+            right: boolean;
+            /** @description The last 2,000 bytes of the thinking, if there is any. */
+            thinking?: string;
+            /** @description Whether the item's own route has more of the text or of the thinking. */
+            is_shortened: boolean;
+            /** @description The number of generated tokens. */
+            tokens: number;
+            ending?: components["schemas"]["Ending"];
+            /** @description As in Generation. */
+            finished_thinking?: boolean;
+            grade?: components["schemas"]["Grade"];
+        };
         /** @description One run's answer to an item. */
         CompareAnswer: {
             /** @description The label of the model's choice, or null if unknown. */
@@ -3264,6 +3288,7 @@ export interface components {
             disagreed: boolean;
             /** @description The beginning of what was extracted from generated text, or null. */
             answer?: string | null;
+            text?: components["schemas"]["ComparedText"];
             /** @description Present if the document has several samples. `right` then says whether most are correct, and the other fields describe the first. */
             samples?: {
                 first: components["schemas"]["ItemNumber"];

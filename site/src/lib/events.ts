@@ -17,6 +17,11 @@ export function with_job_event<T extends { items: Schemas['Job'][] }>(page: T, e
   return { ...page, items: page.items.map((job) => with_event(job, event)) };
 }
 
+// Whether a listed run has just finished whose scores no event carries, so that the list must be read again.
+export function ends_without_result_event(jobs: Pick<Schemas['Job'], 'job' | 'run' | 'state' | 'uploaded' | 'private'>[], event: Schemas['JobEvent']): boolean {
+  return event.state === 'done' && jobs.some((job) => job.job === event.job && job.run === event.run && job.state !== 'done' && (job.uploaded === true || job.private === true));
+}
+
 // A run's scores are told once they are kept, after its end.
 export function with_scores<T extends { items: Schemas['Job'][] }>(page: T, { job: { job, run }, scores }: Schemas['ResultEvent']): T {
   return { ...page, items: page.items.map((one) => (one.job === job && one.run === run ? { ...one, scores } : one)) };

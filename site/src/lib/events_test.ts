@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Schemas } from './api.ts';
-import { is_behind, is_new_to, is_of_map, lacks_machine, with_machine_event, with_marks_event, with_own_event, with_rate, with_scores } from './events.ts';
+import { ends_without_result_event, is_behind, is_new_to, is_of_map, lacks_machine, with_machine_event, with_marks_event, with_own_event, with_rate, with_scores } from './events.ts';
 
 const rates = { until_ms: 100_000, every_ms: 5_000, items_per_s: [1, 2] };
 
@@ -56,6 +56,11 @@ test('a run is new to a list when it has just begun, or came to an end that is l
   const told = (state: Schemas['JobState'], settled: number, ended_at_ms: number | null = null) => ({ ...job('a', settled, ended_at_ms), state });
   expect([told('running', 0), told('running', 7), told('done', 7, 99)].map((event) => is_new_to([], event))).toEqual([true, false, false]);
   expect([told('running', 0), told('done', 7, 99), told('failed', 7, 99)].map((event) => is_new_to(['done'], event))).toEqual([false, true, false]);
+});
+test('a list is read again when an upload or a private run in it finishes', () => {
+  const done = { ...job('a', 7, 99), state: 'done' as const }, running = { job: 'a', run: 1, state: 'running' as const };
+  const listed = [{ ...running, uploaded: true }, { ...running, private: true }, running, { ...done, uploaded: true }, { ...running, job: 'b', uploaded: true }];
+  expect(listed.map((one) => ends_without_result_event([one], done))).toEqual([true, true, false, false, false]);
 });
 test('scores come to the row of their run, and no row comes with them', () => {
   const list = { items: [job('a'), job('b')] }, scores = [{ task: 't' }] as Schemas['Score'][];

@@ -2,7 +2,9 @@
   // Is B really better? One sentence decides; then the difference with its interval, the four counts, the items.
   import AxisLine from '../parts/scores/AxisLine.svelte';
   import CompareItems from '../parts/items/CompareItems.svelte';
+  import CompareTexts from '../parts/items/CompareTexts.svelte';
   import Empty from '../parts/display/Empty.svelte';
+  import Filters from '../parts/controls/Filters.svelte';
   import Fourfold from '../parts/scores/Fourfold.svelte';
   import Interval from '../parts/scores/Interval.svelte';
   import IntervalKey from '../parts/scores/IntervalKey.svelte';
@@ -23,6 +25,7 @@
 
   const kRun = /^[0-9a-f]{16}\.[1-9][0-9]{0,8}$/;
   const kOnly = ['only_a', 'only_b', 'both_wrong', 'both_right'] as const;
+  const kByMajority = [{ value: '', text: 'All' }, { value: 'only_a', text: 'Only A mostly correct' }, { value: 'only_b', text: 'Only B mostly correct' }];
   const side = (name: string) => (kRun.test(place.query.get(name) ?? '') ? place.query.get(name)! : null);
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
@@ -74,7 +77,7 @@
         {:else if data.a.score?.uploaded}<p class="second">Both jobs were uploaded. Their submitters supplied the questions and the expected answers, so these are not benchmark scores.</p>{/if}
         {#if !data.same_items && data.test}<p class="second">Run A has {count(data.items_a)} {unit}s and run B has {count(data.items_b)}. The comparison uses the {count(data.common)} {unit}s that they share.</p>{/if}
         {#if by === undefined || data.test}<section class="card stack">
-          <h2>{data.task} <span class="second metric">{metric(data.a.score?.metric ?? '', data.a.score?.filter)}</span></h2>
+          <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
               <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
@@ -94,9 +97,11 @@
         {#if data.test === 'mcnemar' || (data.test && data.has_samples)}
           <section class="card stack">
             <h2>{data.has_samples ? 'Correct samples by document' : 'Items'}</h2>
-            {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />{/if}
+            {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />
+            {:else}<Filters name="only" label="Filter documents" choices={kByMajority} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
             {#if data.items.length === 0}<Empty says="No items match this filter." />
+            {:else if data.items.some((item) => item.a.text ?? item.b.text)}<CompareTexts items={data.items} a={data.a} b={data.b} task={data.task} by_muster={by !== undefined} is_filtered={only !== undefined} />
             {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
             <Pager next={data.next} />
           </section>

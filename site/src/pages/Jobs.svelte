@@ -9,7 +9,7 @@
   import Search from '../parts/controls/Search.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import { GET, type Schemas } from '../lib/api.ts';
-  import { is_new_to, with_job_event, with_scores } from '../lib/events.ts';
+  import { ends_without_result_event, is_new_to, with_job_event, with_scores } from '../lib/events.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
   import { session } from '../lib/session.svelte.ts';
@@ -39,6 +39,7 @@
     pool: (event) => pool.change((data) => ({ ...data, jobs: event.jobs })),
     job: (event) => {
       const key = run_word(event.job, event.run), news = `${key} ${shown_states.join()}`;
+      if (ends_without_result_event(page.data?.items ?? [], event)) page.soon();
       if (!page.data) page.again();
       else if (page.data.items.some((job) => run_word(job.job, job.run) === key)) page.change((data) => with_job_event(data, event));
       else if (can_be_new && !seen.has(news) && is_new_to(shown_states, event)) {

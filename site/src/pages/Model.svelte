@@ -13,9 +13,11 @@
   import Shown from '../parts/display/Shown.svelte';
   import Sweeps from '../parts/scores/Sweeps.svelte';
   import Underscored from '../parts/display/Underscored.svelte';
+  import UnrankedScores from '../parts/jobs/UnrankedScores.svelte';
   import When from '../parts/display/When.svelte';
+  import { listed_scores } from '../parts/jobs/listed_scores.ts';
   import { GET, type Schemas } from '../lib/api.ts';
-  import { is_of_map, with_event } from '../lib/events.ts';
+  import { ends_without_result_event, is_of_map, with_event } from '../lib/events.ts';
   import { bytes, count, counted, kNone, parameters, range, score } from '../lib/format.ts';
   import { listen } from '../lib/live.svelte.ts';
   import { resource } from '../lib/resource.svelte.ts';
@@ -30,7 +32,10 @@
   const compared = $derived(detail.data?.jobs.find((job) => job.state === 'done' && !job.uploaded && job.model.commit === detail.data?.model.commit));
   // Its runs as they go, and its scores once there are others.
   listen(() => ['pool'], {
-    job: (event) => detail.change((data) => ({ ...data, jobs: data.jobs.map((job) => with_event(job, event)) })),
+    job: (event) => {
+      if (ends_without_result_event(detail.data?.jobs ?? [], event)) detail.soon();
+      detail.change((data) => ({ ...data, jobs: data.jobs.map((job) => with_event(job, event)) }));
+    },
     result: (event) => {
       if (event.job.model === detail.data?.model.name) detail.soon();
     },
@@ -71,9 +76,11 @@
       </p>
     </header>
 
+    {@const of_commit = data.jobs.filter((job) => job.model.commit === data.model.commit)}
     <section class="card">
       <h2>Scores</h2>
-      {#if data.scores.length === 0}
+      {#if data.scores.length === 0 && of_commit.some((job) => listed_scores(job).some((one) => one.label !== ''))}<p class="second">No ranked run has finished yet. The other scores are below.</p>
+      {:else if data.scores.length === 0}
         <Empty says={data.jobs.length === 0 ? 'This model has not been evaluated yet.' : 'No ranked run has finished yet.'}>
           {#if !data.model.is_directory}<a class="button primary" href="/submit?model={encodeURIComponent(data.model.name)}">Evaluate this model</a>{/if}
         </Empty>
@@ -108,6 +115,8 @@
         <LmEvalNote />
       {/if}
     </section>
+
+    <UnrankedScores jobs={of_commit} />
 
     {#if data.jobs.length > 0}<Sweeps model={data.model} />{/if}
 

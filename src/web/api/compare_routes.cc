@@ -148,6 +148,13 @@ Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
     const Json& answer = get_or_null(grade, "answer");
     json["answer"] = answer == "" ? Json() : answer;
   }
+  if (Json text = first.kind == eval::Kind::kGenerate ? compared_text_json(first) : Json();
+      !text.is_null()) {
+    text["right"] = task.scorer_values != nullptr && first.result->has_grade()
+                        ? first.result->grade().miss() == pb::MISS_NONE
+                        : (first.result->marks() & wire::item_mark::kRight) != 0;
+    json["text"] = std::move(text);
+  }
   if (first.samples == 1) return json;
   json["samples"] = {
       {"first", first.number}, {"count", first.samples}, {"right", right_samples(task, document)}};

@@ -54,6 +54,25 @@ JobNow as_now(const ApiSources& sources, pb::JobRow row) {
   return {.row = std::move(row)};
 }
 
+Status add_reported_metrics(io::Archive& archive, Json& jobs) {
+  constexpr size_t kMaxReports = 50, kMaxMetrics = 16'384;
+  size_t reports = 0, metrics = 0;
+  for (Json& job : jobs) {
+    if (job["uploaded"] != true || job["state"] != "done" || job.contains("upload_scores"))
+      continue;
+    MUSTER_TRY(auto stored,
+               archive.report(job["job"].get<std::string>(), job["run"].get<uint32_t>()));
+    if (!stored) continue;
+    const size_t count = stored->report.metrics.size();
+    stored->report.metrics.resize(std::min(count, kMaxListedScores));
+    job["reported_metrics"] = report_json(stored->report, stored->at_ms)["metrics"];
+    if (count > kMaxListedScores) job["more_scores"] = count - kMaxListedScores;
+    metrics += count;
+    if (++reports == kMaxReports || metrics >= kMaxMetrics) break;
+  }
+  return {};
+}
+
 std::optional<io::Archive::Place> read_run_name(const std::string& text) {
   const size_t dot = std::min(text.find('.'), text.size());
   const std::string job = text.substr(0, dot), run = text.substr(std::min(dot + 1, text.size()));

@@ -14,6 +14,10 @@ namespace muster::web {
 // less.
 JobNow as_now(const ApiSources& sources, pb::JobRow row);
 
+// Gives each upload without scores in a list of job_json() the first metrics of its report. Reports
+// can be large, so it stops after 50 of them or 16,384 metrics.
+Status add_reported_metrics(io::Archive& archive, Json& jobs);
+
 // "JOB.RUN", as a parameter has it: the job's 16 digits and a number. None: it is none.
 std::optional<io::Archive::Place> read_run_name(const std::string& text);
 

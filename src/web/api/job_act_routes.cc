@@ -12,6 +12,7 @@
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/api/submitted_settings.h"
+#include "web/board/catalog.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
 #include "web/json/task_facts.h"
@@ -199,8 +200,10 @@ bool check_tasks(pb::JobRequest& request, Body& body) {
   bool are_known = request.tasks_size() > 0;
   for (int i = 0; i < request.tasks_size(); ++i) {
     if (eval::select_tasks({request.tasks(i)})) continue;
+    const std::string meant = nearest_catalog_name(request.tasks(i));
     body.refuse("tasks/" + std::to_string(i),
-                "This pool has no task named '" + request.tasks(i) + "'.");
+                "This pool has no task named '" + request.tasks(i) + "'." +
+                    (meant.empty() ? "" : " Did you mean " + meant + "?"));
     are_known = false;
   }
   return are_known && expand_tasks(request).has_value();

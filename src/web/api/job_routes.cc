@@ -165,6 +165,7 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
   const Cursors cursors(pool.pool());
   MUSTER_ANSWER(const auto place, read_place(cursors, query, cursor));
   MUSTER_ANSWER(Json page, page_of(sources, query, place, cursors));
+  MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, page["items"]));
   std::vector<Json*> jobs;
   for (Json& job : page["items"]) jobs.push_back(&job);
   MUSTER_ANSWER_DONE(hide_strangers(sources, query.caller, jobs));

@@ -247,6 +247,7 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   for (size_t i = 0; i < std::min(rows.size(), kMostJobs); ++i) {
     json["jobs"].push_back(job_json(as_now(sources, rows[i])));
   }
+  MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, json["jobs"]));
   sources.board.with([&](Board& board) {
     const auto row = board.rows().find({pin.name(), pin.commit(), pin.dtype()});
     json["scores"] = Json::array();

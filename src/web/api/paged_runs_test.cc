@@ -19,6 +19,7 @@
 #include "web/json/job_json.h"
 #include "wire/pages/item_requests.h"
 #include "wire/pages/pages.h"
+#include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/notes.h"
 
@@ -324,6 +325,60 @@ TEST_P(PagedRunsTest, MustersMetricIsOfferedBesideTheMainOneAndScorersStayApart)
   EXPECT_EQ(apart["difference"], nullptr);
 }
 
+TEST_P(PagedRunsTest, AComparisonHasBothTextsWithinABoundForThoseWhoMayReadThem) {
+  add("Ada");
+  Answered thoughtful = graded_sums({pb::MISS_NONE});
+  const std::string thinking = std::string(50'000, 't') + "secret</think>";
+  thoughtful.responses[0].set_text(thinking + "Café: 18 " + std::string(50'000, 'x'));
+  thoughtful.responses[0].set_answer_offset(static_cast<uint32_t>(thinking.size()));
+  pb::JobRow thinker = upload(kSecond);
+  thinker.mutable_request()->set_think_end_token("</think>");
+  save(upload(kFirst), {graded_sums({pb::MISS_WRONG_ANSWER})});
+  save(thinker, {thoughtful});
+  const std::string path = std::string("/compare?by=muster&a=") + kFirst + ".1&b=" + kSecond + ".1";
+  const Said said = get(path, sign_in("Ada"));
+  const Json item = said.json()["items"].at(0), &a = item.at("a").at("text"),
+             &b = item.at("b").at("text");
+  EXPECT_EQ(a.at("marked"),
+            (Json{{"before", "Café: "}, {"answer", "18"}, {"after", " €, secret"}}));
+  EXPECT_EQ(a.at("right"), false);
+  EXPECT_EQ(a.at("grade").at("cause"), "wrong_answer");
+  EXPECT_EQ(a.at("is_shortened"), false);
+  EXPECT_EQ(b.at("right"), true);
+  EXPECT_EQ(b.at("marked").at("answer"), "18");
+  EXPECT_THAT(b.at("thinking").dump(), HasSubstr("ttsecret"));
+  EXPECT_EQ(b.at("is_shortened"), true);
+  EXPECT_LT(said.body.size(), 10'000);
+  const Said hidden = get(path);
+  EXPECT_EQ(hidden.json()["items"].at(0)["b"]["right"], true);
+  EXPECT_THAT(hidden.body, Not(testing::AnyOf(HasSubstr("secret"), HasSubstr("Café"))));
+}
+
+TEST_P(PagedRunsTest, TheListedScoresOfAnUploadAreBoundedAndRevealNothingPrivate) {
+  add("Ada");
+  std::vector<Answered> tasks(kMaxListedScores + 2, graded_sums({pb::MISS_NONE}));
+  for (size_t i = 0; i < tasks.size(); ++i) tasks[i].task.task = "sums" + std::to_string(i);
+  pb::JobRow row = upload(kFirst), private_row = upload(kSecond);
+  row.mutable_model()->set_path("/home/secret/aa");
+  row.mutable_request()->mutable_lm_eval()->set_system_instruction("A secret instruction");
+  pb::TaskResult& noted = *row.mutable_result()->add_tasks();
+  add_result(tasks[0], noted);
+  noted.set_task("noted");
+  noted.set_note("cannot read /home/secret/aa/x");
+  save(row, tasks);
+  private_row.mutable_request()->set_is_private(true);
+  save(private_row, {tasks[0]});
+  const Said said = get("/jobs");
+  EXPECT_THAT(said.body, Not(HasSubstr("secret")));
+  const Json jobs = said.json()["items"];
+  ASSERT_EQ(jobs.size(), 1);
+  EXPECT_EQ(jobs[0].at("upload_scores").size(), kMaxListedScores);
+  EXPECT_EQ(jobs[0].at("upload_scores")[0].at("muster_acc").at("value"), 1);
+  EXPECT_EQ(jobs[0].at("more_scores"), 3);
+  EXPECT_EQ(get("/jobs?model=org/bb", sign_in("Ada")).json()["items"][0]["upload_scores"].size(),
+            1);
+}
+
 TEST_P(PagedRunsTest, ASweepHasASeriesForEachMetricAndItsPointsHaveNotes) {
   for (const char* job : {kFirst, kSecond}) {
     pb::JobRow row = done_run(job);
@@ -366,6 +421,11 @@ TEST_P(PagedRunsTest, TheFormTakesOnlyMustersScorersAndWarnsOfAnUnusedTemplate) 
     return ask(ada, "POST", "/estimates", body).json();
   };
   const Json math{{"scorer", "math"}}, plain = Json::object();
+  for (const auto& [typed, meant] : {std::pair("GSM8K", "gsm8k"), std::pair("MMLU", "mmlu"),
+                                     std::pair("tinymlmu", "tinyMMLU")}) {
+    EXPECT_THAT(estimate("org/aa", typed, plain)["problems"].dump(),
+                HasSubstr(std::string("Did you mean ") + meant + "?"));
+  }
   EXPECT_EQ(estimate("org/aa", "gsm8k", math)["same"]["job"], kFirst);
   EXPECT_EQ(estimate("org/aa", "gsm8k", plain)["same"], nullptr);
   const auto warning = [&](const char* model, const char* task, const Json& more) {
@@ -483,6 +543,12 @@ TEST_P(PagedRunsTest, AnUploadNamedLikeABuiltInTaskIsNobodysScore) {
   const Json model = get("/models/org/aa").json();
   EXPECT_EQ(model["scores"], Json::array());
   EXPECT_EQ(model["jobs"][0]["scores"], Json::array());
+  const Json listed = get("/jobs?model=org/aa").json()["items"][0]["upload_scores"];
+  EXPECT_EQ(model["jobs"][0]["upload_scores"], listed);
+  EXPECT_EQ(listed.at(0)["value"], 1);
+  EXPECT_EQ(listed.at(0)["rank"], nullptr);
+  EXPECT_EQ(listed.at(0)["not_ranked"], "The submitter uploaded this task.");
+  EXPECT_FALSE(of_run("", kSecond).contains("upload_scores"));
   const Json job = of_run("");
   EXPECT_EQ(job["uploaded"], true);
   EXPECT_EQ(job["command"], "");
@@ -550,6 +616,8 @@ TEST_P(PagedRunsTest, AnUploadHasAReportAndAnyName) {
       soci::use(id), soci::use(report);
   const Json job = of_run("");
   EXPECT_EQ(job["report"]["metrics"][0]["value"], 0.5) << job;
+  EXPECT_EQ(get("/jobs").json()["items"][0]["reported_metrics"], job["report"]["metrics"]);
+  EXPECT_EQ(get("/models/org/aa").json()["jobs"][0]["reported_metrics"], job["report"]["metrics"]);
   EXPECT_EQ(job["task_details"][0]["scores"], Json::array());
   const std::string run = std::string("/jobs/") + kFirst + "/runs/1", name = "a%22b%3B%20c%2Fd";
   const Browser ada = sign_in("Ada");
@@ -696,6 +764,7 @@ class ChatRunsTest : public PagedRunsTest {
     result.set_output_type("generate_until");
     result.set_evaluated_documents(task.documents);
     result.set_repeats(repeats);
+    result.set_metrics_edition(wire::kMetricsEdition);
     result.set_documents_digest(
         std::string(results::first_documents_digest(result, task.items).view()));
     result.set_gated(task.gated);
@@ -754,7 +823,9 @@ TEST_P(ChatRunsTest, EachSettingHasItsOwnRankingAndReportsHaveNone) {
   EXPECT_EQ(board["columns"][0]["settings"]["label"], "chat template, 2 samples");
   ASSERT_EQ(board["items"].size(), 2);
   EXPECT_EQ(board["items"][0]["cells"][0]["n"], 2);
-  EXPECT_EQ(of_run("")["groups"][0]["scores"][0]["rank"]["best"], 2);
+  EXPECT_EQ(of_run("")["groups"][0]["scores"][0]["rank"],
+            Json({{"best", 1}, {"worst", 2}, {"of", 2}}))
+      << "two documents cannot separate the two runs of this setting";
   const std::string id = of_run("", kThird)["scores"][0]["settings"]["id"];
   Json other = board_of(3, "task=aime&settings=" + id);
   ASSERT_EQ(other["items"].size(), 1);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/lower_case.h"
+#include "base/suggestion.h"
 #include "eval/tasks/task_group.h"
 
 namespace muster::web {
@@ -41,6 +43,19 @@ int64_t catalog_documents(const std::string& name) {
   }
   const auto task = eval::find_task(name);
   return task ? (*task)->documents : 0;
+}
+
+std::string nearest_catalog_name(const std::string& typed) {
+  std::vector<std::string> names;
+  for (const eval::Task& task : eval::tasks()) names.push_back(task.name);
+  for (const eval::Group& group : eval::groups()) names.push_back(group.name);
+  std::vector<std::string> in_lower_case;
+  for (const std::string& name : names) in_lower_case.push_back(lower(name));
+  auto found = std::ranges::find(in_lower_case, lower(typed));
+  if (found == in_lower_case.end())
+    found = std::ranges::find(in_lower_case, suggest(lower(typed), in_lower_case));
+  if (found == in_lower_case.end()) return "";
+  return names[static_cast<size_t>(found - in_lower_case.begin())];
 }
 
 }  // namespace muster::web

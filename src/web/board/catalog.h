@@ -21,4 +21,7 @@ std::vector<eval::Metric> catalog_metrics(const std::string& name);
 // The number of documents of a built-in task or group; 0 for any other name.
 int64_t catalog_documents(const std::string& name);
 
+// The built-in task or group that `typed` most likely means, ignoring case; empty if none is close.
+std::string nearest_catalog_name(const std::string& typed);
+
 }  // namespace muster::web

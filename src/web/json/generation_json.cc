@@ -17,7 +17,8 @@ const pb::Response* generation_in(const ItemView& item) {
 
 // Without the question, only a text that finished thinking shows that it thought.
 bool has_thinking(const ItemView& item, const pb::Response& response) {
-  return item.question ? eval::separates_thinking(item.question->generation) : response.has_answer_offset();
+  return item.question ? eval::separates_thinking(item.question->generation)
+                       : response.has_answer_offset();
 }
 
 eval::ThinkingAndAnswer parts_of(const ItemView& item) {
@@ -61,6 +62,11 @@ std::optional<std::string> generated_text(const ItemView& item) {
   return eval::cut_at_stops(text, item.question->generation.until);
 }
 
+std::string generated_thinking(const ItemView& item) {
+  if (generation_in(item) == nullptr || item.text == TextStatus::kPrivate) return "";
+  return parts_of(item).thinking;
+}
+
 std::optional<std::string> extracted_answer(const ItemView& item) {
   auto text = generated_text(item);
   // Without the question the stop strings are unknown, and the filter might take other text.
@@ -95,7 +101,7 @@ Json generation_json(const ItemView& item) {
             {"until", Json::array()},
             {"filters", Json::array()}};
   json.update(ending_json(item));
-  if (std::string thinking = text ? parts_of(item).thinking : ""; !thinking.empty())
+  if (std::string thinking = generated_thinking(item); !thinking.empty())
     json["thinking"] = std::move(thinking);
   if (!text || !item.question) return json;
   json["max_tokens"] = item.question->generation.max_tokens;

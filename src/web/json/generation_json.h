@@ -11,6 +11,9 @@ namespace muster::web {
 // The text that is scored: eval::answer_text(). None if the item is not settled or is private.
 std::optional<std::string> generated_text(const ItemView& item);
 
+// The thinking before that text. Empty if there is none, and whenever that text is none.
+std::string generated_thinking(const ItemView& item);
+
 // What the main metric's filter takes from the text after the thinking, or that text itself if
 // no filter is known. None if the item is not settled or is private.
 std::optional<std::string> extracted_answer(const ItemView& item);

@@ -1,6 +1,7 @@
 #include "web/json/grade_json.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -11,7 +12,12 @@
 namespace muster::web {
 namespace {
 
-constexpr size_t kExcerptBytesBefore = 80, kExcerptBytesMarked = 80, kExcerptBytesAfter = 40;
+// The bytes that are kept of each piece of a marked text.
+struct ExcerptBytes {
+  size_t before = SIZE_MAX, answer = SIZE_MAX, after = SIZE_MAX;
+};
+constexpr ExcerptBytes kRowExcerpt{80, 80, 40}, kComparedExcerpt{2000, 500, 1000};
+constexpr size_t kMaxComparedThinkingBytes = 2000;
 
 void add_grading_metric(const pb::TaskResult& task, Json& json) {
   const pb::Metric* metric = wire::scorer_metric(task.metrics());
@@ -43,16 +49,15 @@ std::string last_bytes_of(std::string_view text, size_t most) {
 }
 
 // Three pieces spare a client from converting offsets to its own encoding.
-Json marked_text_json(const pb::Grade& grade, std::string_view text, bool whole) {
+Json marked_text_json(const pb::Grade& grade, std::string_view text, const ExcerptBytes& most) {
   const bool has_span = has_span_in(grade, text);
   const size_t begin = has_span ? grade.begin() : text.size(),
                end = has_span ? grade.end() : text.size();
   const std::string_view before = text.substr(0, begin), answer = text.substr(begin, end - begin),
                          after = text.substr(end);
-  if (whole) return {{"before", before}, {"answer", answer}, {"after", after}};
-  return {{"before", last_bytes_of(before, kExcerptBytesBefore)},
-          {"answer", first_bytes_of(answer, kExcerptBytesMarked)},
-          {"after", first_bytes_of(after, kExcerptBytesAfter)}};
+  return {{"before", last_bytes_of(before, most.before)},
+          {"answer", first_bytes_of(answer, most.answer)},
+          {"after", first_bytes_of(after, most.after)}};
 }
 
 }  // namespace
@@ -74,8 +79,27 @@ Json grade_json(const ItemView& item, bool whole) {
   if (!text) return json;
   json["answer"] = grade.answer();
   json["reason"] = grade.reason();
-  json["marked"] = marked_text_json(grade, *text, whole);
+  json["marked"] = marked_text_json(grade, *text, whole ? ExcerptBytes() : kRowExcerpt);
   if (whole && !grade.program().empty()) json["program"] = grade.program();
+  return json;
+}
+
+Json compared_text_json(const ItemView& item) {
+  const auto text = generated_text(item);
+  if (!text) return nullptr;
+  Json json = ending_json(item);
+  const Json& marked = json["marked"] =
+      marked_text_json(item.result->grade(), *text, kComparedExcerpt);
+  bool is_shortened = marked != marked_text_json(item.result->grade(), *text, ExcerptBytes());
+  if (const std::string thinking = generated_thinking(item); !thinking.empty()) {
+    json["thinking"] = last_bytes_of(thinking, kMaxComparedThinkingBytes);
+    is_shortened = is_shortened || thinking.size() > kMaxComparedThinkingBytes;
+  }
+  json["is_shortened"] = is_shortened;
+  if (Json grade = grade_json(item, false); !grade.is_null()) {
+    grade.erase("marked");
+    json["grade"] = std::move(grade);
+  }
   return json;
 }
 

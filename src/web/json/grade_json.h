@@ -14,4 +14,8 @@ Json misses_json(const pb::TaskResult& task);
 // excerpt.
 Json grade_json(const ItemView& item, bool whole);
 
+// A generated text as one side of a comparison: at most 3,500 bytes around its answer, the last
+// 2,000 bytes of its thinking, and its grade. Null if the item is not settled or is private.
+Json compared_text_json(const ItemView& item);
+
 }  // namespace muster::web

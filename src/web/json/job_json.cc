@@ -199,6 +199,15 @@ Json partial_result_json(const pb::JobRow& row) {
           {"incomplete", results::incomplete_json(row.partial())}};
 }
 
+// They have a key of their own, so that no client takes them for the model's benchmark scores.
+void add_upload_scores(const pb::JobRow& row, Json& json) {
+  if (wire::route_of(row).is_rankable) return;
+  const std::vector<pb::TaskResult> tasks = wire::outermost_scores(row.result());
+  for (size_t i = 0; i < std::min(tasks.size(), kMaxListedScores); ++i)
+    json["upload_scores"].push_back(listed_score_json(row, tasks[i]));
+  if (tasks.size() > kMaxListedScores) json["more_scores"] = tasks.size() - kMaxListedScores;
+}
+
 Json timeline_json(const pb::Timeline& timeline) {
   Json rows = Json::array();
   for (const pb::MachineWork& work : timeline.rows()) {
@@ -394,6 +403,7 @@ Json job_json(const JobNow& job) {
             {"by", nullptr},
             {"mine", false},
             {"scores", main_scores_json(row)}};
+  add_upload_scores(row, json);
   add_activity(row, json);
   if (request.is_private()) json["private"] = true;
   if (const Json settings = results::public_settings(request); !settings.empty())

@@ -12,6 +12,9 @@
 
 namespace muster::web {
 
+// A list has at most this many scores of an upload, whose submitter chooses their number.
+constexpr size_t kMaxListedScores = 32;
+
 // A run in short; `models` of its ModelPin.
 Json model_json(const pb::ModelPin& model);
 Json job_ref_json(const pb::JobRow& row);

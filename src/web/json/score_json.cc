@@ -9,6 +9,7 @@
 #include "results/run_settings.h"
 #include "results/score_notes.h"
 #include "web/json/task_facts.h"
+#include "wire/model/hidden_paths.h"
 #include "wire/results/document_count.h"
 #include "wire/results/grades.h"
 #include "wire/results/group_scores.h"
@@ -143,17 +144,22 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
   return score;
 }
 
+Json listed_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
+  Json score = main_score_json(run, task);
+  score["note"] = wire::without_paths(task.note(), run.model());
+  if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
+    const wire::MetricName name = wire::split_metric_name(own->name());
+    score["muster_acc"] = {
+        {"metric", name.metric}, {"filter", name.filter}, {"value", finite(own->value())}};
+  }
+  return score;
+}
+
 Json main_scores_json(const pb::JobRow& run) {
   Json scores = Json::array();
   if (!wire::route_of(run).is_rankable) return scores;
-  for (const pb::TaskResult& task : wire::outermost_scores(run.result())) {
-    scores.push_back(main_score_json(run, task));
-    if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
-      const wire::MetricName name = wire::split_metric_name(own->name());
-      scores.back()["muster_acc"] = {
-          {"metric", name.metric}, {"filter", name.filter}, {"value", finite(own->value())}};
-    }
-  }
+  for (const pb::TaskResult& task : wire::outermost_scores(run.result()))
+    scores.push_back(listed_score_json(run, task));
   return scores;
 }
 

@@ -30,6 +30,8 @@ Json main_score_json(const pb::JobRow& run, const pb::TaskResult& task, const st
 // score of only the first documents, which have these values.
 Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Metric& metric,
                       const std::string& marks = "", const std::vector<double>& values = {});
+// The main score of a task that has metrics, with muster_acc beside it, for any visitor.
+Json listed_score_json(const pb::JobRow& run, const pb::TaskResult& task);
 // The main score of each requested group, and of each task that no such score includes. Empty for
 // an upload, whose scores must not pass for its model's.
 Json main_scores_json(const pb::JobRow& run);

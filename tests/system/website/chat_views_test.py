@@ -38,6 +38,9 @@ class ChatViews(PagesTest):
             self.assertEqual(self.repeat(page["command"]), job)
             score = page["task_details"][0]["scores"][0]
             self.assertEqual((score["n"], "not_ranked" in score), (2, job == reported))
+            [listed] = [one for one in self.tell("/jobs")["items"] if one["job"] == job]
+            [main] = listed["upload_scores" if job == reported else "scores"]
+            self.assertEqual((main["n"], main.get("reported", False)), (2, job == reported))
             table = self.muster("results", job).stdout
             self.assertEqual("Reported scores" in table, job == reported)
             self.assertIn("\n\n" + "\n".join(page["notes"]) + "\n", table)

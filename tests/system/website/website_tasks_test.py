@@ -76,6 +76,8 @@ class WebsiteTasks(PagesTest):
         detail = self.tell(run)
         self.assertEqual((detail["tasks"], detail["scores"]), (["tinyMMLU"], []))
         self.assertEqual(detail["report"]["metrics"][0]["value"], 1)
+        [listed] = [job for job in self.tell("/jobs")["items"] if job["uploaded"]]
+        self.assertEqual(listed["reported_metrics"], detail["report"]["metrics"])
         self.assertEqual(self.tell("/leaderboard?task=tinyMMLU&show=all")["items"], [])
         for path in (f"{run}/items/tinyMMLU", f"{run}/items/tinyMMLU/0"):
             self.assertNotIn("secret", json.dumps(self.tell(path)))

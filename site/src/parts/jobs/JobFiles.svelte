@@ -2,6 +2,7 @@
   // A run's files, as `muster run --output_path` writes them, and how to cite it.
   import ByTask from './ByTask.svelte';
   import Copy from '../controls/Copy.svelte';
+  import Underscored from '../display/Underscored.svelte';
   import { GET, answer, type Schemas } from '../../lib/api.ts';
   import { session } from '../../lib/session.svelte.ts';
   let { detail }: { detail: Schemas['JobDetail'] } = $props();
@@ -23,7 +24,7 @@
 
 {#snippet samples(tasks: Schemas['JobTask'][])}
   {#each tasks as task (task.task)}
-    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl{query}" download>samples_{task.task}.jsonl</a> <span class="second">prompts and answers{is_partial && task.counts.settled !== task.items ? ', incomplete' : ''}</span></li>
+    <li><a href="{base}/samples/{encodeURIComponent(task.task)}.jsonl{query}" download><Underscored text="samples_{task.task}" /><wbr />.jsonl</a> <span class="second">prompts and answers{is_partial && task.counts.settled !== task.items ? ', incomplete' : ''}</span></li>
   {/each}
 {/snippet}
 

@@ -1,19 +1,21 @@
 <script lang="ts">
   // Jobs as a list that is read on a phone as on a wide screen: a state, a model, what it does or why not.
   import type { Schemas } from '../../lib/api.ts';
-  import { score } from '../../lib/format.ts';
+  import { counted, score } from '../../lib/format.ts';
   import { checkpoint_label, with_options } from '../../lib/model_options.ts';
   import { task_names } from '../../lib/task_tree.ts';
   import { about, span } from '../../lib/time.ts';
-  import { because, kJobWords, metric, progress, run_path } from '../../lib/words.ts';
+  import { because, kJobWords, progress, run_path } from '../../lib/words.ts';
   import Definition from '../display/Definition.svelte';
   import Progress from '../display/Progress.svelte';
   import Shape from '../display/Shape.svelte';
   import When from '../display/When.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
+  import { listed_scores } from './listed_scores.ts';
   // `of_one`: all are of the same model, and are told apart by their tasks and its commits.
   let { jobs, brief = false, of_one = false }: { jobs: Schemas['Job'][]; brief?: boolean; of_one?: boolean } = $props();
 
+  const kMaxScores = 4;
   const by_width = $derived(jobs.some((job) => job.by) ? 'minmax(0, 8rem)' : '0px');  // Who is signed out hears no names.
 
   function took(job: Schemas['Job']): string {
@@ -22,7 +24,7 @@
   const asked = (job: Schemas['Job']) => `${task_names(job, 1)}${job.limit === null ? '' : `, limit ${job.limit}`}`;
   // Those wanted; of a run that is done, how many the item with the fewest has.
   function votes(job: Schemas['Job']): string {
-    const least = Math.min(job.votes_wanted, ...job.scores.map((value) => value.votes));
+    const least = Math.min(job.votes_wanted, ...[...job.scores, ...(job.upload_scores ?? [])].map((value) => value.votes));
     return job.adaptive ? 'auto' : least < job.votes_wanted ? `${least} of ${job.votes_wanted}` : String(job.votes_wanted);
   }
 </script>
@@ -51,9 +53,21 @@
           <Progress settled={job.settled} total={job.total} label={progress(job.settled, job.total)} />
           <span class="row apart small-text"><span>{progress(job.settled, job.total)}</span><span class="second">{job.seconds_left === null ? '' : about(job.seconds_left)}</span></span>
         {:else if job.state === 'done'}
+          {@const all = listed_scores(job)}
+          {@const shown = all.slice(0, kMaxScores)}
+          {@const more = all.length - shown.length + (job.more_scores ?? 0)}
+          {@const labels = new Set(shown.map((one) => one.label))}
+          {#each shown as one, index (index)}
+            <span class="scores small-text">
+              <span>{#if all.length > 1 || job.reported_metrics}<bdi class="second">{one.task}</bdi>{/if} <bdi class="second">{one.metric}</bdi>&nbsp;<strong>{score(one.value)}</strong></span>
+              {#if one.by_scorer}<span><bdi class="second">{one.by_scorer.metric}</bdi>&nbsp;<strong>{score(one.by_scorer.value)}</strong></span>{/if}
+              {#if labels.size > 1 && one.label !== ''}<span class="second">{one.label}</span>{/if}
+            </span>
+          {/each}
           <span class="scores small-text">
-            {#each job.scores.slice(0, 2) as value (value.task)}<span class="no-wrap"><span class="second">{job.scores.length > 1 ? value.task : metric(value.metric)}</span> <strong>{score(value.value)}</strong></span>{#if value.muster_acc}<span><span class="second">{metric(value.muster_acc.metric, value.muster_acc.filter)}</span> <strong>{score(value.muster_acc.value)}</strong></span>{/if}{/each}
-            <NotesButton notes={[...new Set(job.scores.slice(0, 2).flatMap((value) => value.notes ?? []))]} about={checkpoint_label(job.model)} />
+            {#if labels.size === 1 && !labels.has('')}<span class="second strong">{shown[0]?.label}</span>{/if}
+            {#if more > 0}<a href={run_path(job.job, job.run)}>{counted(more, 'more score')}</a>{/if}
+            <NotesButton notes={[...new Set(shown.flatMap((one) => one.notes))]} about={checkpoint_label(job.model)} />
             <span class="second">done in {took(job)}{@render ended(job, ', ')}</span>
           </span>
         {:else}

@@ -6,12 +6,15 @@
   import { type CatalogRow, catalog_rows } from '../../lib/task_tree.ts';
   import Field from '../controls/Field.svelte';
   import TaskList from './TaskList.svelte';
+  import { lm_eval_rows, right_spelling } from './task_search.ts';
   let { list, chosen = $bindable(), is_wrong }: { list: Schemas['TaskList']; chosen: string[]; is_wrong: boolean } = $props();
 
   const rows = $derived(catalog_rows(list));
+  const searched = $derived(lm_eval_rows(list));
+  const all = $derived([...rows, ...searched]);
   const is_included = (row: CatalogRow) => row.ancestors.some((group) => chosen.includes(group));
   const names_in = (text: string) => text.split(/[\s,]+/).filter((name) => name !== '');
-  let typed = $state(untrack(() => chosen.filter((name) => !rows.some((row) => row.name === name)).join(', ')));
+  let typed = $state(untrack(() => chosen.filter((name) => !all.some((row) => row.name === name)).join(', ')));
   // Typing "gsm8k_cot" passes through "gsm8k", which must neither select nor deselect that task for good.
   let added = untrack(() => names_in(typed));
   function on_typed(text: string) {
@@ -20,23 +23,32 @@
     typed = text;
     chosen = [...kept, ...added];
   }
+  const misspelled = $derived(chosen.flatMap((name) => {
+    const right = right_spelling(name, all.map((row) => row.name));
+    return right === undefined ? [] : [{ name, right }];
+  }));
+  function respell(name: string, right: string) {
+    on_typed(names_in(typed).filter((other) => other !== name).join(', '));
+    chosen = [...chosen.filter((other) => other !== name && other !== right), right];
+  }
   function toggle(name: string, is_wanted: boolean) {
-    const parts = rows.filter((row) => row.ancestors.includes(name)).map((row) => row.name);
+    const parts = all.filter((row) => row.ancestors.includes(name)).map((row) => row.name);
     const others = chosen.filter((other) => other !== name && !parts.includes(other));
     chosen = is_wanted ? [...others, name] : others;
   }
 </script>
 
 <div class="picker">
-  <TaskList {rows} {chosen}>
+  <TaskList {rows} {searched} {chosen} advice={list.has_lm_eval ? 'Enter any other task of lm-eval below.' : 'lm-eval’s other tasks need a coordinator that has lm-eval.'}>
     {#snippet entry(row)}
       <label>
         <input type="checkbox" checked={chosen.includes(row.name) || is_included(row)} disabled={is_included(row)} onchange={(event) => toggle(row.name, event.currentTarget.checked)} aria-invalid={is_wrong ? 'true' : undefined} />
-        <span><strong>{row.name}</strong> <span class="second small-text">{row.title} · <span class="no-wrap">{counted(row.documents, 'item')}{row.shots ? `, ${row.shots}-shot` : ''}</span></span></span>
+        <span><strong>{row.name}</strong> <span class="second small-text">{row.title}{#if row.documents > 0}&nbsp;· <span class="no-wrap">{counted(row.documents, 'item')}{row.shots ? `, ${row.shots}-shot` : ''}</span>{/if}</span></span>
       </label>
     {/snippet}
   </TaskList>
   {#if list.has_lm_eval}<div class="typed"><Field label="Other lm-eval tasks" bind:value={() => typed, on_typed} placeholder="ifeval, mmlu_pro, aime25" hint="Separate names with commas. They are checked when you submit the job." autocomplete="off" autocapitalize="none" spellcheck="false" /></div>{/if}
+  {#each misspelled as { name, right } (name)}<p class="row small-text typed"><span role="status"><bdi>{name}</bdi> is spelled {right}.</span><button type="button" class="small" onclick={() => respell(name, right)}>Use {right}</button></p>{/each}
   {#if chosen.length > 0}<p class="row small-text"><span>Selected: {chosen.join(', ')}</span><button type="button" class="small" onclick={() => (on_typed(''), (chosen = []))}>Clear selection</button></p>{/if}
 </div>
 

@@ -1,0 +1,39 @@
+// The scores of a run in a list, whoever computed them.
+import type { Schemas } from '../../lib/api.ts';
+import { count } from '../../lib/format.ts';
+import { metric } from '../../lib/words.ts';
+
+type Job = Pick<Schemas['Job'], 'scores' | 'upload_scores' | 'reported_metrics' | 'private'>;
+
+export interface ListedScore {
+  task: string;
+  metric: string;  // With its filter, and an arrow if lower is better.
+  value: number | null;
+  by_scorer: { metric: string; value: number | null } | null;
+  label: string;  // Why it has no rank, in a few words. Empty if it can have one.
+  notes: string[];
+  settings: string;
+}
+
+function label_of(job: Job, score: Schemas['Score']): string {
+  const labels = [
+    score.reported ? 'reported' : score.uploaded ? 'uploaded' : '',
+    job.private ? 'private' : '',
+    score.n < score.documents ? `${count(score.n)} of ${count(score.documents)} items` : '',
+  ].filter((label) => label !== '');
+  return labels.length === 0 && score.not_ranked === undefined ? '' : [...labels, 'not ranked'].join(', ');
+}
+
+const named = (of: { metric: string; filter: string }, higher_is_better: boolean | null) => metric(of.metric, of.filter) + (higher_is_better === false ? ' ↓' : '');
+
+export function listed_scores(job: Job): ListedScore[] {
+  const scored = [...job.scores, ...(job.upload_scores ?? [])].map((score): ListedScore => ({
+    task: score.task, metric: named(score, score.higher_is_better), value: score.value, label: label_of(job, score), notes: score.notes ?? [],
+    by_scorer: score.muster_acc ? { metric: named(score.muster_acc, true), value: score.muster_acc.value } : null,
+    settings: [score.shots > 0 ? `${String(score.shots)}-shot` : '', score.settings?.label ?? ''].filter((part) => part !== '').join(', '),
+  }));
+  const reported = (job.reported_metrics ?? []).map((one): ListedScore => ({
+    task: one.task, metric: named(one, one.higher_is_better), value: one.value, by_scorer: null, label: 'reported, not ranked', notes: [], settings: '',
+  }));
+  return [...scored, ...reported];
+}
