@@ -250,25 +250,28 @@ Json Summary::json() const {
   Json out{{"columns", Json::array()}, {"models", Json::array()}};
   for (const Column& column : columns_) {
     const MainScore& score = column.first();
-    out["columns"].push_back({{"name", column.name},
-                              {"task", score.task.task()},
-                              {"settings", score.settings},
-                              {"reported", score.task.reported()},
-                              {"higher_is_better", !score.metric.traits().lower_is_better()}});
+    // A program may expect one entry of `columns` and `scores` for each task and its settings.
+    const bool is_main = !score.metric.traits().is_of_scorer();
+    out[is_main ? "columns" : wire::kScorerMetric].push_back(
+        {{"name", column.name},
+         {"task", score.task.task()},
+         {"settings", score.settings},
+         {"reported", score.task.reported()},
+         {"higher_is_better", !score.metric.traits().lower_is_better()}});
   }
   for (size_t i = 0; i < rows_.size(); ++i) {
-    Json scores = Json::object();
+    Json row = summary_row_json(rows_[i]);
+    row["scores"] = Json::object();
     for (const Column& column : columns_) {
       const MainScore* score = column.find(i);
       if (score == nullptr) continue;
-      Json& entry = scores[column.name] = summary_score_json(*score);
+      const char* key = score->metric.traits().is_of_scorer() ? wire::kScorerMetric : "scores";
+      Json& entry = row[key][column.name] = summary_score_json(*score);
       entry["note"] = wire::join_notes(wire::notes_of(score->task));
       entry["cut_texts"] = score->task.cut_texts();
       entry["unfinished_thinking"] = score->task.unfinished_thinking();
       if (!score->task.misses().empty()) entry["misses"] = wire::misses_json(score->task);
     }
-    Json row = summary_row_json(rows_[i]);
-    row["scores"] = std::move(scores);
     if (rows_[i].run.has_partial()) row["incomplete"] = incomplete_json(rows_[i].run.partial());
     out["models"].push_back(std::move(row));
   }

@@ -83,8 +83,9 @@ class Answers(ChatPoolTest):
         self.hub.others["lab/better"] = self.hub.others["lab/chat"]
         other = self.done("--tasks", "gsm8k", "-f", "0", model="lab/better")["results"]["muster"]["job"]
         models = self.lines("results", about["job"], other)[-1]["models"]
-        for column, values in (("gsm8k", [0, 0.2]), ("gsm8k muster_acc", [0.4, 0.8])):
-            self.assertEqual([model["scores"][column]["value"] for model in models], values)
+        self.assertEqual([model["scores"]["gsm8k"]["value"] for model in models], [0, 0.2])
+        self.assertEqual([model["muster_acc"]["gsm8k muster_acc"]["value"] for model in models], [0.4, 0.8])
+        self.assertRegex(self.out("results", about["job"], other), r"\| *gsm8k *\| *gsm8k muster_acc *\|")
         (compared,) = self.lines("compare", about["job"], other)
         self.assertEqual([compared[key][0]["counts"]["only_b"] for key in ("tasks", "muster_acc")], [1, 2])
         (compared,) = self.lines("compare", about["job"], other, "--metric", "muster_acc")
