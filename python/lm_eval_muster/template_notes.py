@@ -79,8 +79,8 @@ class TemplateNotes:
     def _begin_task(self) -> None:
         self._notes: dict[str, None] = {}  # An ordered set.
         self._shapes: set[object] = set()
-        self._idle = [name for name in self._arguments if name != "chat_template"][:_MAX_ARGUMENTS]
-        self._found_token = ""
+        self._idle: list[str] = [name for name in self._arguments if name != "chat_template"][:_MAX_ARGUMENTS]
+        self._found_token: str = ""
 
     def _check_messages(self, messages: Messages, add_generation_prompt: bool) -> None:
         """A template may trim or rewrite a message, so this looks for placeholders instead of the real contents."""

@@ -1,6 +1,7 @@
 """muster.run and muster.submit, with the real programs and a pool on loopback."""
 
 import contextlib
+import importlib
 import json
 import os
 import signal
@@ -51,7 +52,9 @@ def test_result_has_the_commands_table_and_values(loopback):
     perplexity = result.raw["results"]["wikitext"]["bits_per_byte,none"]
     assert result["wikitext"]["bits_per_byte"] == muster.Metric(perplexity, None, higher_is_better=False)
     assert result.scores["wikitext/bits_per_byte"] == perplexity
-    assert set(result["gsm8k"].metrics) == {"exact_match,strict-match", "exact_match,flexible-extract"}
+    metrics = {"exact_match,strict-match", "exact_match,flexible-extract", "muster_acc,number"}
+    assert set(result["gsm8k"].metrics) == metrics
+    assert sum(result["gsm8k"].misses.values()) == 2 * (1 - result["gsm8k"]["muster_acc,number"].value)
     group = result["mmlu_humanities"]
     assert (len(group.subtasks), group.items, group.votes, group.num_fewshot) == (13, 26, 1, 0)
     assert group["acc"].stderr == result.raw["groups"]["mmlu_humanities"]["acc_stderr,none"]
@@ -75,6 +78,20 @@ def test_submitted_job_with_a_file_equals_a_local_run(loopback, tmp_path, monkey
     assert capsys.readouterr() == ("", "")
     job.wait(quiet=False, output_path=tmp_path / "out")
     assert "written to" in capsys.readouterr().err
+
+
+def test_a_function_scores_in_this_python(loopback, tmp_path, monkeypatch):
+    loopback.start_pool([[]])
+    (tmp_path / "own.csv").write_text("question,answer\nOne?,1\nTwo?,2\n")
+    code = f"import sys\ndef check(response, target):\n    return target == '1' and sys.prefix == {sys.prefix!r}\n"
+    (tmp_path / "own_grades.py").write_text(code)
+    monkeypatch.syspath_prepend(tmp_path)
+    options = {"scorer": importlib.import_module("own_grades").check, "gen_kwargs": {"max_gen_toks": 2}, **SMALL}
+    job = muster.submit(NEOX, tmp_path / "own.csv", **options)
+    for result in (job.wait(), muster.run(NEOX, tmp_path / "own.csv", **options)):
+        assert result.scores["own/muster_acc,own_grades.py:check"] == 0.5
+    with pytest.raises(muster.UsageError, match="another .py file"):
+        muster.run(NEOX, "gsm8k", scorer=lambda response, target: True)
 
 
 def test_polling_scores_a_job_that_this_machine_has_built(loopback, monkeypatch):

@@ -61,6 +61,18 @@ class ChatRuns(PoolTest):
         self.assertEqual(results["configs"]["quiz"]["max_seq_lengths"], [1, 2])
         self.assertIn("--metadata has no effect", self.attempt("--tasks", "tinyMMLU", *flags, "--detach").stderr)
 
+    def test_a_repeated_command_scores_again_what_an_earlier_edition_has_scored(self):
+        Path(self.path("older")).touch()
+        self.begin(**CHILD, NLTK_DATA=self.folder)
+        first = self.done("--tasks", "quiz")["results"]["muster"]
+        Path(self.path("older")).unlink()
+        for _ in range(2):
+            again = self.done("--tasks", "quiz")["results"]["muster"]
+            self.assertEqual((again["job"], again["run"], again["reused"]), (first["job"], 2, first["samples"]))
+        summary = self.muster("results", f"{first['job']}.1", f"{first['job']}.2").stdout
+        self.assertIn("scored before muster 0.4", summary)
+        self.assertIn("not comparable", summary)
+
     def test_lm_eval_gets_all_four_seeds(self):
         self.begin(**CHILD)
         request = self.done("--tasks", "quiz", "--seed", "1,2,3,4")["results"]["configs"]["quiz"]["request"]
