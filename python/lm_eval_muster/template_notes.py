@@ -38,6 +38,9 @@ class TemplateNotes:
     and `arguments` are the user's chat_template_args.
     """
 
+    _idle: list[str]
+    _found_token: str
+
     def __init__(self, text: str, arguments: Mapping[str, Any], render: Render) -> None:
         self._text, self._arguments, self._render = text, arguments, render
         self._find_token = _pattern_of(_TURN_OPENINGS).search
@@ -79,8 +82,8 @@ class TemplateNotes:
     def _begin_task(self) -> None:
         self._notes: dict[str, None] = {}  # An ordered set.
         self._shapes: set[object] = set()
-        self._idle: list[str] = [name for name in self._arguments if name != "chat_template"][:_MAX_ARGUMENTS]
-        self._found_token: str = ""
+        self._idle = [name for name in self._arguments if name != "chat_template"][:_MAX_ARGUMENTS]
+        self._found_token = ""
 
     def _check_messages(self, messages: Messages, add_generation_prompt: bool) -> None:
         """A template may trim or rewrite a message, so this looks for placeholders instead of the real contents."""
