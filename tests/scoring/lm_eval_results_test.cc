@@ -114,7 +114,11 @@ void expect_same(const Json& ours, const Json& theirs, const std::string& where)
 }
 
 TEST(LmEval, MetricsStandardErrorsAndGroupsAreEqual) {
-  const Json file = results::results_json(job().row);
+  Json file = results::results_json(job().row);
+  // These are the only keys that muster adds to lm-eval's sections.
+  EXPECT_EQ(file["results"]["gsm8k"].erase("muster_acc,number"), 1U);
+  EXPECT_EQ(file["results"]["gsm8k"].erase("muster_acc_stderr,number"), 1U);
+  EXPECT_EQ(file["higher_is_better"]["gsm8k"].erase("muster_acc"), 1U);
   for (const auto& section : lm_eval("file").items()) {
     if (section.key() != "task_hashes")
       expect_same(file.at(section.key()), section.value(), section.key());
@@ -218,7 +222,9 @@ TEST(ResultTable, ShowsGroupsFiltersAliasesAndDirections) {
   EXPECT_THAT(rows, Contains("||strict-match|0|exact_match|↑|"));
   EXPECT_THAT(rows, Contains("wikitext|2|none|0|bits_per_byte|↓|"));
   EXPECT_EQ(table.group_rows.size(), 6u);
-  EXPECT_EQ(table.legend.size(), 6u) << "mmlu stands for its subjects";
+  EXPECT_THAT(rows, Contains("||number|0|muster_acc|↑|"));
+  // Three lines are about gsm8k's answers.
+  EXPECT_EQ(table.legend.size(), 9u) << "mmlu stands for its subjects";
   EXPECT_THAT(table.legend, Contains(testing::StartsWith("mmlu: 57 of ")));
   EXPECT_THAT(
       table.legend,
