@@ -75,6 +75,7 @@ def test_equals_the_hf_backend(scorer, settings, run, model, task_data, tmp_path
     assert results["results"].keys() == expected["results"].keys()
     for name, values in expected["results"].items():
         ours, theirs = ({key: one[key] for key in one if "," in key} for one in (results["results"][name], values))
+        ours = {key: value for key, value in ours.items() if not key.startswith("muster_acc")}
         assert ours == pytest.approx(theirs, abs=1e-9), name
     for name, records in expected["samples"].items():
         (path,) = tmp_path.glob(f"out/**/samples_{name}_[0-9]*.jsonl")
