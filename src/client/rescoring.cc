@@ -101,7 +101,8 @@ Status grade_stored_task(const EndedRun& run, const eval::TaskData& task, uint32
   return host::add_grades(std::move(answered), grading, result, scores);
 }
 
-Result<ScoredRun> regrade_run(PoolClient& pool, pb::JobRow row, const host::Grading& grading) {
+Result<ScoredRun> regrade_run(PoolClient& pool, const pb::JobRow& row,
+                              const host::Grading& grading) {
   MUSTER_TRY(const EndedRun run, EndedRun::open(pool, row));
   ScoredRun scored{.row = row};
   for (pb::TaskResult& result : *scored.row.mutable_result()->mutable_tasks()) {

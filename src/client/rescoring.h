@@ -37,7 +37,8 @@ Status grade_stored_task(const EndedRun& run, const eval::TaskData& task, uint32
 
 // The run, which is done, with muster_acc from `grading`. The pool keeps its own scores. A task
 // that the scorer does not suit gets a note, and it is an error if that applies to all.
-Result<ScoredRun> regrade_run(PoolClient& pool, pb::JobRow row, const host::Grading& grading);
+Result<ScoredRun> regrade_run(PoolClient& pool, const pb::JobRow& row,
+                              const host::Grading& grading);
 
 // Whether the job asks for the scorer math, and its coordinator could not apply that.
 bool lacks_requested_math(const pb::JobRow& row);

@@ -93,8 +93,10 @@ Status read_response_rows(const Table& table, ResponseFile& file) {
     set.texts.push_back({.problem = set.numbers.size(), .text = std::move(text)});
     set.numbers.push_back(static_cast<int64_t>(row.number));
   }
-  table.report(lists, R"(the target counts as one answer; write several as ["70", "71"])",
-               file.notes);
+  table.report(
+      lists,
+      R"(the target counts as one answer, such as an interval; write alternatives as ["70", "71"])",
+      file.notes);
   return {};
 }
 

@@ -92,8 +92,8 @@ std::vector<std::string> seeds() {
                      "s;prompt;x\nt;q;{'y': {'z': '<think>t</think>a'}}\n"),
       R"({"system": "Be brief.", "prompt": "q", "tools": [1], "conversations": [{"from": "human", "value": "a q"}, {"from": "gpt", "value": "a"}]})",
       R"({"prompt": [{"role": "developer", "content": ["s"]}, {"role": "user", "content": "q"}], "completion": [{"role": "assistant", "content": "a"}]})",
-      "prompt;reward_model\n[{'content': array([{'text': 'q'}], dtype=object), 'role': "
-      "'user'}];{'ground_truth': 4}\n",
+      ("prompt;reward_model\n[{'content': array([{'text': 'q'}], dtype=object), 'role': "
+       "'user'}];{'ground_truth': 4}\n"),
       (R"({"messages": [{"role": "system", "content": [{"text": "s"}]}, )"
        R"({"role": "user", "content": "q"}, {"role": "assistant", "content": "a"}]})"),
       "messages,target\n\"[{'role': 'User', 'content': 'q'}]\",a\n",

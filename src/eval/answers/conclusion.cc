@@ -66,7 +66,7 @@ Finding with_afterthought(Finding found, const Mark& mark, std::string_view rest
       return hedge_between(found, other);
     }
   }
-  if (!mark.is_enclosed()) rest = {mark.content.data(), rest.data() + rest.size()};
+  if (!mark.is_enclosed()) rest = {mark.content.begin(), rest.end()};
   if (const size_t at = find_phrase(rest, kAdmissions); at != std::string_view::npos) {
     if (Finding other = reader.unmarked(rest.substr(at))) return other;
   }

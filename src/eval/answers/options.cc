@@ -86,7 +86,7 @@ char Options::letter_of(std::string_view text) const {
 Finding Options::stated_in(std::string_view sentence) const {
   if (texts_.empty()) return {};
   const Words said = words_of(sentence, kMaxOptionWords);
-  const Finding number = find_unmarked_number("", sentence);
+  Finding number = find_unmarked_number("", sentence);
   std::vector<Finding> stated;
   for (size_t i = 0; i < texts_.size(); ++i) {
     const std::string letter(1, static_cast<char>('A' + i));

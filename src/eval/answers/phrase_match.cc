@@ -67,18 +67,17 @@ size_t match_size(std::span<const Word> said, std::span<const Word> target, bool
   for (bool may_skip_name = is_name; j < target.size();) {
     if (i == said.size()) return 0;
     const std::string& word = said[i].plain;
+    const bool may_skip = j > 0 && i <= 2 * target.size();
     if (is_same_word(said[i], target[j], is_name)) {
       ++i, ++j;
     } else if (is_compound(said[i], target.subspan(j))) {
       ++i, j += 2;
     } else if (is_compound(target[j], said.subspan(i))) {
       i += 2, ++j;
-    } else if (j == 0 || i > 2 * target.size()) {
-      return 0;
-    } else if (word == "and" || word == "a" || word == "an" ||
-               (word == "of" && is_digit(target[j - 1].plain[0]))) {
+    } else if (may_skip && (word == "and" || word == "a" || word == "an" ||
+                            (word == "of" && is_digit(target[j - 1].plain[0])))) {
       ++i;
-    } else if (may_skip_name && j + 1 == target.size() && i + 1 < said.size() &&
+    } else if (may_skip && may_skip_name && j + 1 == target.size() && i + 1 < said.size() &&
                is_upper(said[i].text[0]) && between(said[i - 1].text, said[i].text) == " " &&
                between(said[i].text, said[i + 1].text).size() <= (word.size() == 1 ? 2U : 1U)) {
       may_skip_name = false;  // A middle name.

@@ -181,7 +181,7 @@ bool has_run(std::string_view whole, std::string_view part) {
 }
 
 std::string_view extent(std::span<const Word> words) {
-  return {words.front().text.data(), words.back().text.data() + words.back().text.size()};
+  return {words.front().text.begin(), words.back().text.end()};
 }
 
 }  // namespace muster::eval::answers

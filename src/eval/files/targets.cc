@@ -57,7 +57,7 @@ Result<std::string> without_thinking(const std::string& answer, const Settings& 
     const std::string_view opening = format.opening, closing = format.end;
     if (settings.pattern.find(closing) != std::string::npos) continue;
     const size_t end = text.rfind(closing);
-    const std::string rest = end == text.npos ? "" : strip(text.substr(end + closing.size()));
+    std::string rest = end == text.npos ? "" : strip(text.substr(end + closing.size()));
     if (text.starts_with(opening) && text != opening) {
       if (!rest.empty()) return rest;
       return bad_file("no answer follows the thinking; add one, or pass --target_format text");
