@@ -84,7 +84,7 @@ std::string note_on_sampling(const eval::Generation& applied, bool are_equal,
   }
   if (!are_equal) return "";
   return equal + (all.empty() ? "" : " with " + all) +
-         ", so they tell no more than one; raise the temperature in --gen_kwargs";
+         ", so the repeats add nothing; raise the temperature in --gen_kwargs";
 }
 
 }  // namespace
