@@ -171,9 +171,10 @@ class Metrics(StatusTest):
                 'muster_lease_expired_total{reason="too_slow"}': 0}.items():
             self.assertEqual(said.get(name), value, name)
         self.assertGreaterEqual(said["muster_leases_granted_total"], 2)
-        self.assertEqual(said["muster_ack_duration_seconds_count"], 3, "a seal and two values")
+        # Answers that arrive together share a record, and so do their values.
+        self.assertIn(said["muster_ack_duration_seconds_count"], (2, 3), "a seal, and the records of two values")
         said = status.metrics(worker.shown)
-        self.assertEqual(said["muster_ack_duration_seconds_count"], 2, "an answer to each item")
+        self.assertIn(said["muster_ack_duration_seconds_count"], (1, 2), "the records of two answers")
         self.assertGreater(said["muster_ack_duration_seconds_sum"], 0)
         for daemon in (server, coordinator, worker):
             self.check_page(daemon)
