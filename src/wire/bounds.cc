@@ -97,6 +97,7 @@ const std::vector<Bound> kListedBounds = {
     task_name("JobRequest.groups", kMaxJobGroups),
     list("JobRequest.features", kFeatures),
     {"LmEvalOptions.selection", kBinary, kItems},
+    {"LmEvalOptions.template_files", kMaxTemplateFilesBytes},
     name("ResolvedTasks.version"),
     task_name("ResolvedTasks.tasks", kMaxJobTasks),
     task_name("ResolvedTasks.groups", kMaxJobGroups),
@@ -142,6 +143,7 @@ const std::vector<Bound> kListedBounds = {
     text("TaskResult.alias"),
     binary("TaskResult.documents_digest"),
     binary("TaskResult.definition_digest"),
+    binary("TaskResult.questions_digest"),
     text("IncompleteScore.cause"),
     list("IncompleteScore.metrics", kMetrics),
     list("IncompleteScore.ranges", kMetrics),
@@ -567,17 +569,6 @@ Status check(const Message& message, const Walk& walk) {
   return {};
 }
 
-// Like fit_text(), but a sentence that is too long ends with a whole word and an ellipsis.
-std::string fit_sentence(std::string_view text, size_t bytes) {
-  constexpr std::string_view kCutMark = " \u2026";
-  constexpr size_t kMaxWordBytes = 60;
-  std::string fitted = fit_text(text, bytes);
-  if (text.size() <= bytes || bytes < kMaxWordBytes) return fitted;
-  const size_t space = fitted.rfind(' ', bytes - kCutMark.size());
-  if (space == std::string::npos || space + kMaxWordBytes < bytes) return fitted;
-  return fitted.erase(space).append(kCutMark);
-}
-
 void fit(Message& message, const Walk& walk);
 
 void fit(Message& message, const Reflection& reflection, const Step& step) {
@@ -671,6 +662,16 @@ std::string fit_text(std::string_view text, size_t bytes) {
     text.remove_prefix(std::max<size_t>(length, 1));
   }
   return out;
+}
+
+std::string fit_sentence(std::string_view text, size_t bytes) {
+  constexpr std::string_view kCutMark = " \u2026";
+  constexpr size_t kMaxWordBytes = 60;
+  std::string fitted = fit_text(text, bytes);
+  if (text.size() <= bytes || bytes < kMaxWordBytes) return fitted;
+  const size_t space = fitted.rfind(' ', bytes - kCutMark.size());
+  if (space == std::string::npos || space + kMaxWordBytes < bytes) return fitted;
+  return fitted.erase(space).append(kCutMark);
 }
 
 }  // namespace muster::wire

@@ -49,4 +49,7 @@ void fit_texts(pb::Envelope& envelope);
 // The first `bytes` of a text at most, cut between two characters, valid UTF-8.
 std::string fit_text(std::string_view text, size_t bytes);
 
+// Like fit_text(), but a sentence that is too long ends with a whole word and an ellipsis.
+std::string fit_sentence(std::string_view text, size_t bytes);
+
 }  // namespace muster::wire

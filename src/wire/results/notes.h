@@ -37,15 +37,21 @@ Notes notes_of(const Noted& result) {
   return {result.notes().begin(), result.notes().end()};
 }
 
+// All notes as one text. The field `note` has only as much of it as a message may hold.
+template <typename Noted>
+std::string whole_note(const Noted& result) {
+  return result.notes().empty() ? result.note() : join_notes(notes_of(result));
+}
+
 // Empty notes are dropped. The rest is cut to the limits of a message.
 template <typename Noted>
 void set_notes(Notes notes, Noted& result) {
   std::erase_if(notes, [](const pb::Note& note) { return note.text().empty(); });
   if (notes.size() > kMaxNotes) notes.resize(kMaxNotes);
-  result.set_note(fit_text(join_notes(notes), kMaxTextBytes));
+  result.set_note(fit_sentence(join_notes(notes), kMaxTextBytes));
   result.clear_notes();
   for (const pb::Note& note : notes) {
-    *result.add_notes() = make_note(note.kind(), fit_text(note.text(), kMaxTextBytes));
+    *result.add_notes() = make_note(note.kind(), fit_sentence(note.text(), kMaxTextBytes));
   }
 }
 
