@@ -46,8 +46,14 @@ std::string to_string(Cause cause) {
       return "unreadable config";
     case Cause::kNeedsClient:
       return "needs client";
+    case Cause::kJobClosed:
+      return "job closed";
+    case Cause::kUsageQuota:
+      return "usage quota";
     case Cause::kCacheTooSmall:
       return "cache too small";
+    case Cause::kReplyHeld:
+      return "reply held";
   }
   return "";
 }

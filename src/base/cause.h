@@ -32,7 +32,10 @@ enum class Cause : uint8_t {
   kGatedData,         // The user may not read the text of a gated task.
   kUnreadableConfig,  // The native engine cannot read a model's config.json.
   kNeedsClient,       // lm-eval must build and score the tasks on the researcher's machine.
+  kJobClosed,         // An open job takes no more items.
+  kUsageQuota,        // The researcher has used up the items of a day, or the room for uploads.
   kCacheTooSmall,     // A request exceeds the KV cache of sound cards.
+  kReplyHeld,         // An open job's answer lacks votes, and no voter is trusted or the user's.
 };
 
 // The cause's name on the wire, which never changes and is never empty.
