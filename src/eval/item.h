@@ -70,6 +70,8 @@ struct Item {
   int64_t words = 0, bytes = 0;   // Of a rolling text, as perplexity counts them.
   int64_t examples_bytes = 0;     // Of the description and few-shot examples that begin a context.
   Json messages;  // The conversation that a chat template made the context of, or null.
+  // In an open job: the index of the earlier item whose conversation this one continues.
+  std::optional<uint32_t> parent{};
 };
 
 // What a model answered to one request.

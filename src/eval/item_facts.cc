@@ -40,6 +40,7 @@ void measure_generation(const Request& request, ItemFacts& facts) {
 ItemFacts measure_item(const Item& item) {
   constexpr uint32_t kRequestFramingBytes = 20;
   ItemFacts facts{.doc_id = item.doc_id, .requests = static_cast<uint32_t>(item.requests.size())};
+  facts.parent = item.parent;
   const std::string* context = nullptr;
   for (const Request& request : item.requests) {
     if (context == nullptr) {

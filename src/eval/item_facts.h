@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/digest.h"
 #include "eval/item.h"
@@ -22,6 +23,7 @@ struct ItemFacts {
   Kind kind = Kind::kLoglikelihood;  // The highest among its requests.
   bool thinks = false;               // Generation::thinks().
   bool follows_sample = false;       // The item before it has the same document and prompt.
+  std::optional<uint32_t> parent{};  // As in Item.
 };
 
 // All but `digest` and `follows_sample`, which ItemList::facts() adds.

@@ -1,5 +1,7 @@
 #include "eval/item_list.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "eval/thinking.h"
 
@@ -38,6 +40,16 @@ ItemList ItemList::on_demand(size_t size, Reader reader) {
   ItemList list;
   list.source_ = std::make_shared<const Source>(Source{size, std::move(reader)});
   return list;
+}
+
+ItemList ItemList::joined(std::vector<ItemList> lists) {
+  std::vector<size_t> ends;
+  size_t total = 0;
+  for (const ItemList& list : lists) ends.push_back(total += list.size());
+  return on_demand(total, [lists = std::move(lists), ends](size_t index, Detail detail) {
+    const auto list = static_cast<size_t>(std::ranges::upper_bound(ends, index) - ends.begin());
+    return lists[list].read(index - (list == 0 ? 0 : ends[list - 1]), detail);
+  });
 }
 
 size_t ItemList::size() const {

@@ -53,6 +53,8 @@ class ItemList {
   ItemList(std::initializer_list<Item> items) : ItemList(std::vector<Item>(items)) {}
   // `reader` is thread-safe, and always returns the same item for an index.
   static ItemList on_demand(size_t size, Reader reader);
+  // The items of all `lists`, in order. It reads none of them.
+  static ItemList joined(std::vector<ItemList> lists);
 
   [[nodiscard]] size_t size() const;
   [[nodiscard]] bool empty() const { return size() == 0; }
