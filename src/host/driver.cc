@@ -150,26 +150,28 @@ void Driver::execute(Instant now, pb::Role name, Hosted& hosted, roles::Effects 
 }
 
 void Driver::execute(pb::Role name, const roles::Command& command) {
-  std::visit(overloaded{
-                 [&](const roles::PinModel& pin) { ports_.hub->pin(name, pin); },
-                 [&](const roles::FreezeRequests& freeze) { ports_.compute->freeze(name, freeze); },
-                 [&](const roles::Evaluate& work) { ports_.compute->evaluate(name, work); },
-                 [&](const roles::LoadModel& load) { ports_.engine->load(name, load); },
-                 [&](const roles::UnloadModel& unload) { ports_.engine->unload(unload.model); },
-                 [&](const roles::SpillTexts& texts) { ports_.compute->spill(texts); },
-                 [&](const roles::PrefetchModel& next) {
-                   if (ports_.prefetcher != nullptr) ports_.prefetcher->prefetch(next.model);
-                 },
-                 [&](const roles::ScoreItems& items) { ports_.engine->score(name, items); },
-                 [&](const roles::StopScoring& stop) { ports_.engine->stop_scoring(stop); },
-                 [&](const roles::ReadRecords& read) { ports_.records->read(name, read); },
-                 [&](const roles::ReadDigests& read) { ports_.records->read_digests(name, read); },
-                 [&](const roles::FindJobs& find) { ports_.database->find(name, find); },
-                 [&](const roles::TakeMails& take) { ports_.mails->take(name, take); },
-                 [&](const roles::SettleMails& settle) { ports_.mails->settle(name, settle); },
-                 [&](const roles::SendMail& mail) { ports_.smtp->send(name, mail); },
-             },
-             command);
+  std::visit(
+      overloaded{
+          [&](const roles::PinModel& pin) { ports_.hub->pin(name, pin); },
+          [&](const roles::FreezeRequests& freeze) { ports_.compute->freeze(name, freeze); },
+          [&](const roles::ReadAppended& read) { ports_.compute->read_appended(name, read); },
+          [&](const roles::Evaluate& work) { ports_.compute->evaluate(name, work); },
+          [&](const roles::LoadModel& load) { ports_.engine->load(name, load); },
+          [&](const roles::UnloadModel& unload) { ports_.engine->unload(unload.model); },
+          [&](const roles::SpillTexts& texts) { ports_.compute->spill(texts); },
+          [&](const roles::PrefetchModel& next) {
+            if (ports_.prefetcher != nullptr) ports_.prefetcher->prefetch(next.model);
+          },
+          [&](const roles::ScoreItems& items) { ports_.engine->score(name, items); },
+          [&](const roles::StopScoring& stop) { ports_.engine->stop_scoring(stop); },
+          [&](const roles::ReadRecords& read) { ports_.records->read(name, read); },
+          [&](const roles::ReadDigests& read) { ports_.records->read_digests(name, read); },
+          [&](const roles::FindJobs& find) { ports_.database->find(name, find); },
+          [&](const roles::TakeMails& take) { ports_.mails->take(name, take); },
+          [&](const roles::SettleMails& settle) { ports_.mails->settle(name, settle); },
+          [&](const roles::SendMail& mail) { ports_.smtp->send(name, mail); },
+      },
+      command);
 }
 
 void Driver::send(Instant now, pb::Envelope envelope) {

@@ -75,6 +75,8 @@ class Compute {
   virtual ~Compute() = default;
   virtual void freeze(pb::Role owner, const roles::FreezeRequests& freeze) = 0;  // RequestsFrozen
   virtual void evaluate(pb::Role owner, const roles::Evaluate& evaluate) = 0;    // Evaluated
+  // AppendedRead
+  virtual void read_appended(pb::Role, const roles::ReadAppended&) {}
   virtual void spill(const roles::SpillTexts&) {}
 };
 

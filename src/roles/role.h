@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,8 +20,9 @@
 #include "wire/envelope.h"
 
 namespace muster::eval {
+class ItemList;
 struct TaskData;
-}
+}  // namespace muster::eval
 
 namespace muster::roles {
 
@@ -37,6 +39,16 @@ struct PinModel {
 struct FreezeRequests {
   RunKey run;
   pb::JobRow row;
+};
+// Read further pages of an open job, and look up their reusable answers. An assignment has one such
+// command in flight at a time.
+struct ReadAppended {
+  pb::JobKey run;
+  pb::JobRow row;  // Without `appended`.
+  std::vector<pb::AppendedPage> pages;
+  // The items of all earlier pages, for those that name a parent. The result must not keep this
+  // list, because the list keeps the result.
+  std::shared_ptr<const eval::ItemList> earlier;
 };
 // The settled responses of a job: per task, per item, per request.
 using SettledResponses = std::vector<std::vector<Responses>>;
@@ -89,9 +101,9 @@ struct StopScoring {
   std::vector<uint64_t> ids;
   bool ends_loan = false;  // The machine is no longer lent, so no further items are expected.
 };
-using Command = std::variant<PinModel, FreezeRequests, Evaluate, SpillTexts, LoadModel, UnloadModel,
-                             PrefetchModel, ScoreItems, StopScoring, ReadRecords, ReadDigests,
-                             FindJobs, TakeMails, SettleMails, SendMail>;
+using Command = std::variant<PinModel, FreezeRequests, ReadAppended, Evaluate, SpillTexts,
+                             LoadModel, UnloadModel, PrefetchModel, ScoreItems, StopScoring,
+                             ReadRecords, ReadDigests, FindJobs, TakeMails, SettleMails, SendMail>;
 
 // ---- What can happen to a role.
 
@@ -151,6 +163,15 @@ struct RequestsFrozen {
   ReusableAnswers reusable;
   bool has_sections = false;  // As in pb::CommitFrozen.
 };
+// Answers ReadAppended. Indices, including ItemFacts::parent, count from the job's first item.
+struct AppendedRead {
+  pb::JobKey run;
+  // The items of all its pages, whole, with the model's generation defaults and keep_facts(). After
+  // kTryLater the command is repeated. Any other error fails the job.
+  Result<std::shared_ptr<const eval::ItemList>> items;
+  ReusableAnswers reusable{};
+  std::map<uint32_t, std::string> refused{};  // Why these items cannot run. They fail alone.
+};
 // Has the metrics and the note of each task, and the groups.
 struct Evaluated {
   pb::JobKey run;
@@ -198,8 +219,8 @@ struct DigestsRead {
 
 using Event = std::variant<Tick, Received, Stored, NodeJoined, NodeLeft, Misspoken, DiskUse,
                            ClockSet, LineUp, LineDown, Resumed, ModelPinned, RequestsFrozen,
-                           Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead,
-                           DigestsRead, JobsFound, MailsTaken, MailSent>;
+                           AppendedRead, Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored,
+                           RecordsRead, DigestsRead, JobsFound, MailsTaken, MailSent>;
 
 // ---- What one step asks the outside world to do. Plain data: the daemon executes it, the
 // simulator executes it under faults, a test simply reads it.

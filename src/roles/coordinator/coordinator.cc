@@ -71,7 +71,7 @@ Effects Coordinator::step(Instant now, const Event& event) {
                  },
                  Ignores<Tick, Stored, NodeJoined, NodeLeft, Misspoken, ModelLoading, ModelLoaded,
                          Scoring, ItemScored, RecordsRead, DigestsRead, JobsFound, MailsTaken,
-                         MailSent, DiskUse, ClockSet>{}},
+                         MailSent, AppendedRead, DiskUse, ClockSet>{}},
       event);
   for (auto& [id, job] : jobs_) {
     // On a new line nothing is said of a job before it is known whose pool this is: one that begins

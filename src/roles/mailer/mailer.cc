@@ -83,12 +83,13 @@ int64_t Mailer::unix_ms(Instant now) const {
 Effects Mailer::step(Instant now, const Event& event) {
   Effects effects;
   std::visit(
-      overloaded{[&](const MailsTaken& taken) { on_taken(now, taken, effects); },
-                 [&](const MailSent& sent) { on_sent(now, sent, effects); },
-                 [&](const Stored& stored) { on_stored(now, stored, effects); },
-                 Ignores<Tick, Received, NodeJoined, NodeLeft, Misspoken, LineUp, LineDown, Resumed,
-                         ModelPinned, RequestsFrozen, Evaluated, ModelLoading, ModelLoaded, Scoring,
-                         ItemScored, RecordsRead, DigestsRead, JobsFound, DiskUse, ClockSet>{}},
+      overloaded{
+          [&](const MailsTaken& taken) { on_taken(now, taken, effects); },
+          [&](const MailSent& sent) { on_sent(now, sent, effects); },
+          [&](const Stored& stored) { on_stored(now, stored, effects); },
+          Ignores<Tick, Received, NodeJoined, NodeLeft, Misspoken, LineUp, LineDown, Resumed,
+                  ModelPinned, RequestsFrozen, AppendedRead, Evaluated, ModelLoading, ModelLoaded,
+                  Scoring, ItemScored, RecordsRead, DigestsRead, JobsFound, DiskUse, ClockSet>{}},
       event);
   keep(now, effects);
   look(now, effects);

@@ -98,9 +98,9 @@ Effects Server::step(Instant now, const Event& event) {
                    view_.excuse(now);
                    calls_.excuse(now);
                  },
-                 Ignores<Tick, LineUp, LineDown, ModelPinned, RequestsFrozen, Evaluated,
-                         ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead, DigestsRead,
-                         MailsTaken, MailSent>{}},
+                 Ignores<Tick, LineUp, LineDown, ModelPinned, RequestsFrozen, AppendedRead,
+                         Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead,
+                         DigestsRead, MailsTaken, MailSent>{}},
       event);
   const bool is_tick = std::holds_alternative<Tick>(event);
   if (is_tick) watch_nodes(now, effects);

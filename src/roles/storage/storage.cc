@@ -42,18 +42,19 @@ Storage::Storage(std::string machine, StorageState state, const Keys& keys)
 Effects Storage::step(Instant now, const Event& event) {
   Effects effects;
   std::visit(
-      overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
-                 [&](const Stored& stored) { on_stored(now, stored, effects); },
-                 [&](const RecordsRead& read) { on_read(now, read, effects); },
-                 [&](const DigestsRead& read) { on_digests(read, effects); },
-                 [&](const LineUp&) { intake_.on_line_up(); },
-                 [&](const Resumed&) {
-                   health_.note_answer();
-                   for (auto& [source, heard] : source_heard_) heard = now;
-                 },
-                 Ignores<Tick, NodeJoined, NodeLeft, Misspoken, LineDown, ModelPinned,
-                         RequestsFrozen, Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored,
-                         JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
+      overloaded{
+          [&](const Received& received) { on_message(now, received.envelope, effects); },
+          [&](const Stored& stored) { on_stored(now, stored, effects); },
+          [&](const RecordsRead& read) { on_read(now, read, effects); },
+          [&](const DigestsRead& read) { on_digests(read, effects); },
+          [&](const LineUp&) { intake_.on_line_up(); },
+          [&](const Resumed&) {
+            health_.note_answer();
+            for (auto& [source, heard] : source_heard_) heard = now;
+          },
+          Ignores<Tick, NodeJoined, NodeLeft, Misspoken, LineDown, ModelPinned, RequestsFrozen,
+                  AppendedRead, Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored,
+                  JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
       event);
   watch_disk(now, effects);
   if (place_ == Place::kMember) forget_silent_sources(now);

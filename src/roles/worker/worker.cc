@@ -44,8 +44,8 @@ Effects Worker::step(Instant now, const Event& event) {
                  [&](const ItemScored& scored) { on_scored(now, scored, effects); },
                  [&](const LineUp&) { intake_.on_line_up(); },
                  Ignores<Tick, Stored, NodeJoined, NodeLeft, Misspoken, LineDown, Resumed,
-                         ModelPinned, RequestsFrozen, Evaluated, RecordsRead, DigestsRead,
-                         JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
+                         ModelPinned, RequestsFrozen, AppendedRead, Evaluated, RecordsRead,
+                         DigestsRead, JobsFound, MailsTaken, MailSent, DiskUse, ClockSet>{}},
       event);
   score_next(effects);
   put_answers(now, effects);
