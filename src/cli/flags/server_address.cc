@@ -97,6 +97,17 @@ Result<std::optional<identity::Token>> given_token(const std::string& token_file
 
 }  // namespace
 
+bool ServerAddress::names_pool() const {
+  const auto is_set = [](const char* name) {
+    const char* value = std::getenv(name);
+    return value != nullptr && *value != '\0';
+  };
+  std::error_code error;
+  return !ip.empty() || port > 0 || !token_file.empty() || insecure || is_set("MUSTER_SERVER") ||
+         is_set("MUSTER_TOKEN") || std::filesystem::exists(identity::login_file(), error) ||
+         identity::find_local_token(kUsualPort).has_value();
+}
+
 Result<identity::Access> ServerAddress::access() const { return access_from({"", kUsualPort}); }
 
 Result<identity::Access> ServerAddress::access_of_person() const {

@@ -21,7 +21,10 @@ struct ServerAddress {
   std::string ip, token_file, proxy;
   int port = 0;
   bool insecure = false;
+  bool local = false;  // The runs kept on this machine instead; see cli/local/kept_runs.h.
 
+  // Whether a flag, a variable, a login or the token of a server on this machine selects a pool.
+  [[nodiscard]] bool names_pool() const;
   // Of a machine. kInvalidArgument names what is no address or no token.
   [[nodiscard]] Result<identity::Access> access() const;
   // Of a person. kDataLoss, too: what he logged in with cannot be read.
