@@ -26,6 +26,7 @@ struct RunOptions {
   std::string username;
   bool force = false;
   bool is_private = false;
+  std::string name;  // Of the run. It is sent beside the request, and may be empty.
 };
 
 // A request with only the job options.

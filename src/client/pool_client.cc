@@ -348,8 +348,9 @@ Status PoolClient::check_capabilities(const pb::JobRequest& request) {
 }
 
 // The server cannot hold a call for as long as a rate limit of the Hub lasts, so the client waits.
-Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request) {
+Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request, const std::string& name) {
   pb::Submit asked;
+  asked.set_name(name);
   *asked.mutable_request() = request;
   for (int waits = 0;; ++waits) {
     auto reply = submit(asked);
@@ -366,6 +367,8 @@ Result<pb::SubmitReply> PoolClient::submit(const pb::JobRequest& request) {
 
 Result<pb::SubmitReply> PoolClient::submit(pb::Submit asked) {
   MUSTER_TRY_STATUS(check_capabilities(asked.request()));
+  if (!asked.name().empty())
+    MUSTER_TRY_STATUS(require_feature(pb::FEATURE_MANAGED_RUNS, "name runs"));
   if (asked.idempotency_key().empty()) asked.set_idempotency_key(draw_idempotency_key());
   const auto send = [&](auto& stub, auto* context, auto* out) {
     if (wire::route_of(asked.request()).needs_lm_eval())
@@ -388,10 +391,20 @@ Status PoolClient::check_job(const pb::JobRequest& request) {
   return fallback ? check_job(*fallback) : fail(reply.error());
 }
 
-Result<pb::JobList> PoolClient::list() {
+Result<pb::JobList> PoolClient::list(const std::string& name) {
+  pb::ListJobs asked;
+  asked.set_name(name);
   return call<pb::JobList>(
-      [&](auto& stub, auto* context, auto* out) { return stub.List(context, pb::ListJobs(), out); },
-      kTries);
+      [&](auto& stub, auto* context, auto* out) { return stub.List(context, asked, out); }, kTries);
+}
+
+// A removal is sent only once, because an operator's second one takes a run from its other
+// submitters too.
+Result<pb::ChangeJobReply> PoolClient::change_job(const pb::ChangeJob& asked) {
+  MUSTER_TRY_STATUS(require_feature(pb::FEATURE_MANAGED_RUNS, "rename, hide or remove runs"));
+  return call<pb::ChangeJobReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.ChangeJob(context, asked, out); },
+      asked.remove() ? 1 : kTries);
 }
 
 Result<pb::Demand> PoolClient::demand(bool has_queued_workers) {

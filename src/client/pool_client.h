@@ -56,10 +56,14 @@ class PoolClient {
 
   // Goes on through a server that is lost meanwhile, if it is back within 30 s: what it began under
   // this call's key is found.
-  Result<pb::SubmitReply> submit(const pb::JobRequest& request);
+  // With a name, the run gets it; kUnsupported if the server is too old for that.
+  Result<pb::SubmitReply> submit(const pb::JobRequest& request, const std::string& name = "");
   // The same under its own key, if it has one, and for whom it says.
   Result<pb::SubmitReply> submit(pb::Submit asked);
-  Result<pb::JobList> list();
+  // `name` is as in pb::ListJobs. A server before release 4 ignores it.
+  Result<pb::JobList> list(const std::string& name = "");
+  // Renames, hides or removes a run. kUnsupported: the server is too old.
+  Result<pb::ChangeJobReply> change_job(const pb::ChangeJob& asked);
   // With all machines that are there, however many questions that takes; `all`: with those, too,
   // that were there within a week, or are let in or lent no more.
   Result<pb::PoolStatus> status(bool all = false);

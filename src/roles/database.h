@@ -51,8 +51,20 @@ struct SaveItems {
   pb::ItemChunk chunk;
   wire::ReuseScope reuse;  // Where its answers are kept for later jobs; without a model, nowhere.
 };
+// Changes stored runs of one job, and nothing else of their rows. Applying it again has no effect.
+struct ReviseJob {
+  struct Owners {
+    uint32_t run = 0;
+    std::string researcher;  // This and the next replace the row's fields.
+    std::vector<pb::Submitter> submitters;
+  };
+  std::string job;
+  std::vector<Owners> owners{};
+  std::vector<uint32_t> removed{};  // These runs are erased.
+  bool makes_private = false;       // All runs of the job, which are those in `owners`.
+};
 using Change = std::variant<SavePool, SaveView, SaveJob, SaveMachine, SaveSighting, DropSighting,
-                            SaveReason, SaveToken, DropToken, SaveItems, PostMail>;
+                            SaveReason, SaveToken, DropToken, SaveItems, ReviseJob, PostMail>;
 
 // All of these, or none.
 struct Commit {
@@ -71,10 +83,20 @@ struct FindJobs {
   std::string task;         // With items: of this task alone, the chunk that has the item `from`.
   uint32_t from = 0;
   wire::JobViewer viewer;  // Only the jobs that this user may see are found or counted.
+  std::string selected{};  // Without `named`: only the jobs that this selects, as in pb::ListJobs.
+  // `named` is a whole id, and the job's history is found too.
+  enum class History { kNone, kWithLatestRun, kWithAllRuns } history = History::kNone;
 };
 constexpr int kMostNamed = 2;              // Enough to tell that a name is not whole.
 constexpr size_t kMostFound = 900u << 10;  // Bytes of rows: a message has a MiB.
 constexpr int kMostReasons = 100;          // Of a run, and of a machine: the latest.
+// What the database remembers of a job id, even after its runs were removed.
+struct JobHistory {
+  std::string job;
+  uint32_t last_run = 0;  // The highest number and epoch of a removed run. They are not used again.
+  uint64_t last_epoch = 0;
+  bool is_private = false;  // Whoever the viewer is.
+};
 struct FoundJobs {
   std::vector<pb::JobRow> rows;
   uint64_t in_all = 0;                         // Jobs of the database, where all were asked for.
@@ -82,6 +104,7 @@ struct FoundJobs {
   std::vector<pb::Reason> reasons_of_machine;  // By time.
   std::vector<pb::TaskMarks> marks;            // A task each, in order of their names.
   pb::ItemChunk chunk;                         // Of the one task that was asked for.
+  JobHistory history{};  // With kWithAllRuns, `rows` has the job's runs in order, abridged.
 };
 struct JobsFound {
   uint64_t call = 0;

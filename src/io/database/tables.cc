@@ -226,6 +226,7 @@ void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
                         [&](const roles::SaveToken& save) { write_row(sql, save.row); },
                         [&](const roles::DropToken& drop) { drop_token(drop.id); },
                         [&](const roles::SaveItems& save) { write_items(sql, save); },
+                        [&](const roles::ReviseJob&) {},
                         [&](const roles::PostMail& mail) { write_row(sql, mail); }},
              change);
 }

@@ -169,7 +169,7 @@ void ServerDisk::apply(const roles::Change& change) {
                        items[{save.job, save.run, save.chunk.task(), save.chunk.chunk()}];
                    kept = roles::kept_items(kept, save);
                  },
-                 Ignores<roles::PostMail>{}},
+                 Ignores<roles::ReviseJob, roles::PostMail>{}},
       change);
 }
 

@@ -4,11 +4,11 @@
 #include <map>
 
 #include "base/digest.h"
-#include "base/name_key.h"
 #include "eval/text.h"
 #include "wire/job_options.h"
 #include "wire/model/model_label.h"
 #include "wire/route.h"
+#include "wire/runs/submitters.h"
 
 namespace muster::wire {
 namespace {
@@ -55,7 +55,7 @@ bool has_paths(const pb::ModelPin& model) {
 }  // namespace
 
 bool may_see_paths(const JobViewer& viewer, const pb::JobRow& job) {
-  return viewer.sees_all || (!viewer.name.empty() && is_same_name(viewer.name, job.researcher()));
+  return may_change(viewer, job);  // The paths are part of the id, so each submitter gave them.
 }
 
 std::string without_paths(std::string text, const pb::ModelPin& model) {
@@ -91,7 +91,9 @@ void hide_paths(pb::JobRow& job) {
 }
 
 pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
-  if (may_see_paths(viewer, job)) return job;
+  const bool sees_paths = may_see_paths(viewer, job);
+  hide_other_submitters(viewer, job);
+  if (sees_paths) return job;
   const pb::ModelPin whole = job.model();
   hide_paths(job);
   if (whole.path().empty()) return job;

@@ -48,6 +48,8 @@ class Archive {
     wire::JobViewer viewer;
     bool hub_only = false;     // Excludes directories, whose names anyone can choose.
     bool is_abridged = false;  // Jobs with many tasks come as wire::abridged() rows.
+    // `researcher` also matches the runs that were submitted with the operators' own tokens.
+    bool or_operators = false;
   };
 
   Result<pb::PoolRow> pool();
