@@ -10,7 +10,7 @@ if(MUSTER_TESTS)
   include(GoogleTest)
   # mold links the many test programs faster. The programs that are shipped keep the default linker.
   find_program(MUSTER_MOLD mold)
-  if(MUSTER_MOLD AND CMAKE_UNITY_BUILD AND NOT MUSTER_FUZZ)
+  if(MUSTER_MOLD AND CMAKE_UNITY_BUILD AND NOT MUSTER_FUZZ AND NOT MUSTER_PORTABLE)
     set(MUSTER_TEST_LINKER -fuse-ld=mold)
   endif()
 endif()

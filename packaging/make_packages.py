@@ -35,10 +35,15 @@ def make_tarball(stage: Path, dist: Path, compression_level: int) -> None:
     output("tar", "--create", "--file", tarball, *flags, "--directory", stage.parent, stage.name)
 
 
-def make_packages(build: Path, conda: Path | None, scratch: Path, is_fast: bool) -> None:
+def conda_environment_of(build: Path) -> Path | None:
+    """Returns None for a build with the system's libraries."""
+    return ROOT / "build/conda" if "cmake/portable.cmake" in (build / "CMakeCache.txt").read_text() else None
+
+
+def make_packages(build: Path, scratch: Path, is_fast: bool) -> None:
     stage = scratch / "muster"
     say("collecting the programs, their libraries and the licences")
-    make_stage(build, stage, conda)
+    make_stage(build, stage, conda_environment_of(build))
     version = output(stage / "bin/muster", "--version").split()[-1]
     write_help_files(stage, version)
     say("making the wheel")
@@ -63,13 +68,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the build directory")
     parser.add_argument("dist", type=Path, help="the directory for the packages")
-    parser.add_argument("--conda", type=Path, help="the conda environment that the build used")
     parser.add_argument("--fast", action="store_true", help="compress the .deb and the tarball less")
     args = parser.parse_args()
     try:
         args.dist.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(prefix=".making-", dir=args.dist.resolve()) as scratch:
-            make_packages(args.build, args.conda, Path(scratch), args.fast)
+            make_packages(args.build, Path(scratch), args.fast)
             replace_packages(Path(scratch), args.dist)
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"package: cannot make the packages: {error}")

@@ -121,7 +121,7 @@ if(MUSTER_WHOLE)
   function(add_models_test name)
     list(TRANSFORM ARGN REPLACE "(.+)" "tests/\\1_test.py")
     add_test(NAME models.${name} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}/python"
-      COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" -m pytest -q ${ARGN})
+      COMMAND "${CMAKE_SOURCE_DIR}/build/deps/transformers/bin/python" -m pytest -q -rfEs ${ARGN})
     set_tests_properties(models.${name} PROPERTIES ENVIRONMENT
       "MUSTER_BIN=${bin};MUSTER_MODELS=${models};OMP_NUM_THREADS=1" TIMEOUT 900)
   endfunction()

@@ -1,4 +1,4 @@
-// Debian's chromium under playwright-core, with what it complains of noted.
+// The system's Chromium under playwright-core, with what it complains of noted.
 import { type Browser, type Page, chromium } from 'playwright-core';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,9 +8,17 @@ const kRules = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-pr
 
 export interface Look { width: number; height: number; dark: boolean }
 
+function findChromium(): string {
+  const folders = (process.env.PATH ?? '').split(':');
+  const candidates = ['chromium', 'chromium-browser', 'google-chrome'].flatMap((name) => folders.map((folder) => path.join(folder, name)));
+  const found = candidates.find((file) => fs.existsSync(file));
+  if (found === undefined) throw new Error('these tests need Chromium on PATH');
+  return found;
+}
+
 export async function launch(): Promise<Browser> {
   // No sandbox: it refuses root, and containers often lack what it needs. It sees pages of our own only.
-  return chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
+  return chromium.launch({ executablePath: findChromium(), args: ['--no-sandbox'] });
 }
 
 export interface Opened { page: Page; complaints: string[]; foreign: string[]; close: () => Promise<void> }

@@ -6,6 +6,7 @@ The packages are those in MUSTER_DIST, or else they are made from the build that
 import gzip
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -133,7 +134,7 @@ class Tarball(InstalledTest):
         return self.call("bash", "-c", script, "bash", *words).stdout.split()
 
 
-@unittest.skipUnless(os.geteuid() == 0, "dpkg needs root")
+@unittest.skipUnless(os.geteuid() == 0 and shutil.which("dpkg"), "needs root and dpkg")
 class Deb(InstalledTest):
     """dpkg installs into a folder, and a stand-in for systemctl records its arguments."""
 

@@ -3,7 +3,11 @@ import glob
 import os
 import platform
 
-FAKER = f"/usr/lib/{platform.machine()}-linux-gnu/faketime/libfaketimeMT.so.1"
+from .programs import ROOT
+
+FAKER = str(ROOT / "build/conda-tests/lib/faketime/libfaketimeMT.so.1")
+if not os.path.exists(FAKER):
+    FAKER = f"/usr/lib/{platform.machine()}-linux-gnu/faketime/libfaketimeMT.so.1"
 LASTS_DAYS, DUE_DAYS = 90, 60  # A certificate, and when a new one is asked for.
 
 

@@ -4,6 +4,7 @@ import subprocess
 import tempfile
 
 from .processes import free_port
+from .system_programs import require_program
 from .waiting import eventually
 
 CONFIGURATION = r"""
@@ -59,6 +60,7 @@ class Exim:
     """Readers are at example.org; "nobody" is none. Who sends logs in as "muster", by "secret"."""
 
     def __init__(self):
+        require_program(PROGRAM)
         self.folder = tempfile.mkdtemp(prefix="muster-exim-")
         self.port = free_port()
         owner = "Debian-exim" if os.geteuid() == 0 else str(os.geteuid())

@@ -1,11 +1,11 @@
 """Debian's PgBouncer in transaction mode, in front of a test's PostgreSQL."""
 import os
-import shutil
 import socket
 import subprocess
 import tempfile
 
 from .processes import free_port
+from .system_programs import require_program
 from .waiting import eventually
 
 # The reset after every transaction makes any reliance on session state fail at once, and not only under load.
@@ -27,8 +27,7 @@ class PgBouncer:
     """Listens on `port` of loopback from its construction to close()."""
 
     def __init__(self, target):
-        program = shutil.which("pgbouncer", path=os.environ["PATH"] + ":/usr/sbin")
-        assert program, "PgBouncer is not installed; run ./dev setup"
+        program = require_program("pgbouncer")
         self.port = free_port()
         with tempfile.NamedTemporaryFile("w", suffix=".ini") as file:
             file.write(CONFIGURATION.format(target=target, port=self.port))

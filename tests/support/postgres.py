@@ -3,6 +3,7 @@ import os
 import subprocess
 import tempfile
 import threading
+import unittest
 
 from .processes import free_port
 from .relay import Relay
@@ -14,6 +15,8 @@ class Postgres:
     """Runs from its construction to close(). `url` leads to it on loopback; relay_url through what cuts connections."""
 
     def __init__(self):
+        if subprocess.run([SCRIPT, "check"], capture_output=True).returncode != 0:
+            raise unittest.SkipTest("needs a PostgreSQL that a user other than root can run")
         self.folder, self.port = tempfile.mkdtemp(prefix="muster-postgres-"), free_port()
         self.relay = CommitRelay(self.port)
         self.start()

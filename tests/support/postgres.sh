@@ -1,19 +1,23 @@
 #!/usr/bin/env bash
 # A PostgreSQL of a test's own, on a socket in DIR: postgresql://muster@/postgres?host=DIR
 #   postgres.sh start|stop|kill|freeze|thaw DIR [PORT]
+#   postgres.sh check    fails if PostgreSQL cannot run here
 # With a PORT it is at 127.0.0.1:PORT as well, and its socket is at that port.
-# initdb refuses root, so root becomes the user that Debian's package made. DIR is made by `start`, and goes with
+# initdb refuses root, so root becomes the user postgres, or else nobody. DIR is made by `start`, and goes with
 # `stop`; `kill` ends it as a crash does, after which `start` goes on with what it had. Nothing is synced, since no
 # test cuts the power, unless MUSTER_POSTGRES_FSYNC=on.
 set -euo pipefail
 PROGRAMS=$(echo /usr/lib/postgresql/*/bin | awk '{print $NF}')
-ACTION=$1 DIR=$2 PORT=${3:-}
+CONDA_PROGRAMS=$(realpath -m "$(dirname "$0")/../../build/conda-tests/bin")
+[ ! -x "$CONDA_PROGRAMS/initdb" ] || PROGRAMS=$CONDA_PROGRAMS
+OWNER=$(id -un postgres 2> /dev/null || echo nobody)
+ACTION=$1 DIR=${2:-} PORT=${3:-}
 EMPTY=$(dirname "$0")/../../build/deps/postgres-$(basename "$(dirname "$PROGRAMS")")-$(id -u)
 [ -x "$PROGRAMS/initdb" ] || { echo "no PostgreSQL here: ./dev setup installs it" >&2; exit 1; }
 
 as_owner() {
   if [ "$(id -u)" = 0 ]; then
-    setpriv --reuid=postgres --regid=postgres --clear-groups env -i PATH="$PROGRAMS:/usr/bin:/bin" LC_ALL=C.UTF-8 "$@"
+    setpriv --reuid="$OWNER" --regid="$(id -g "$OWNER")" --clear-groups env -i PATH="$PROGRAMS:/usr/bin:/bin" LC_ALL=C.UTF-8 "$@"
   else
     env -i PATH="$PROGRAMS:/usr/bin:/bin" LC_ALL=C.UTF-8 "$@"
   fi
@@ -30,7 +34,7 @@ make_empty() {
 begin() {
   if [ ! -d "$DIR/data" ]; then
     mkdir -p "$DIR"
-    if [ "$(id -u)" = 0 ]; then chown postgres: "$DIR"; fi
+    if [ "$(id -u)" = 0 ]; then chown "$OWNER": "$DIR"; fi
     if [ -d "$EMPTY" ]; then cp -a "$EMPTY" "$DIR/data"; else make_empty; fi
   fi
   as_owner pg_ctl -D "$DIR/data" -w -t 60 -l "$DIR/log" \
@@ -50,8 +54,9 @@ case $ACTION in
     as_owner pg_ctl -D "$DIR/data" -m immediate -w stop > /dev/null 2>&1 || true
     rm -rf "$DIR"
     ;;
+  check) as_owner initdb --version > /dev/null ;;
   kill) as_owner pg_ctl -D "$DIR/data" -m immediate -w stop > /dev/null ;;
   freeze) signal_all STOP ;;
   thaw) signal_all CONT ;;
-  *) echo "postgres.sh: start, stop, kill, freeze or thaw" >&2; exit 2 ;;
+  *) echo "postgres.sh: check, start, stop, kill, freeze or thaw" >&2; exit 2 ;;
 esac

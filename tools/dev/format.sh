@@ -5,6 +5,7 @@ source tools/dev/lib/install.sh
 sources() { git ls-files -co --exclude-standard | grep -E '\.(cc|h)$'; }
 
 cmd_format() {
+  needs_debian format
   debian clang-format
   if [ "${1:-}" = --check ]; then run xargs clang-format --dry-run -Werror < <(sources)
   else run xargs clang-format -i < <(sources); fi

@@ -4,6 +4,7 @@
 source tools/dev/lib/tests.sh
 
 cmd_fuzz() {
+  needs_debian fuzz
   setup_build
   if [ "${1:-}" = parquet ]; then
     build_programs

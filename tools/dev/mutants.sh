@@ -3,6 +3,7 @@
 source tools/dev/lib/programs.sh
 
 cmd_mutants() {
+  needs_debian mutants
   setup_build
   run python3 tools/mutants.py "$@"
 }

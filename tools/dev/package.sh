@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 #: package             the wheel, the .deb and the tarball, into dist; the tarball and the worker's image, if built, into downloads
 #: package debian      the same from the release build, without conda-forge; these packages need glibc 2.36
-source tools/dev/lib/conda.sh
 source tools/dev/lib/programs.sh
 
 # A worker needs no benchmark data.
@@ -15,37 +14,34 @@ offer() {
   mv downloads/.part "downloads/$1"
 }
 
-make_packages() {  # BUILD [FLAG...]
+make_packages() {  # BUILD
   tools hatchling
-  run $DEPS/tools/bin/python packaging/make_packages.py "$1" dist "${@:2}"
+  run $DEPS/tools/bin/python packaging/make_packages.py "$1" dist
 }
 
 # Works on any distribution and without root. The subshell keeps conda's programs away from other builds.
 portable_packages() (
-  mapfile -t packages < <(grep '^[a-z]' packaging/conda_packages.txt)
-  conda_environment build/conda "${packages[@]}"
-  # The Python environments are shared with other commands, so they use the system's Python if it is new enough.
-  python3 -c 'import ensurepip, tomllib' 2> /dev/null || PATH=$PWD/build/conda/bin:$PATH
+  conda_toolchain
+  # The Python environments are shared with other commands, so they use the same Python as those.
+  [ "$TOOLCHAIN" = debian ] && python3 -c 'import ensurepip, tomllib' 2> /dev/null || PATH=$PWD/build/conda/bin:$PATH
   # shellcheck disable=SC2317  # The setup steps call it.
   debian() { :; }
   setup_programs
   setup_pages
   tools hatchling
   PATH=$PWD/build/conda/bin:$PATH
-  # The files of a new environment have old dates, so ninja would not notice them.
-  [ build/portable/build.ninja -nt build/conda/stamp ] || run rm -rf build/portable
   build portable
-  make_packages build/portable --conda build/conda
+  make_packages build/portable
 )
 
 # The website offers the files in downloads to lenders: muster website --downloads downloads.
 cmd_package() {  # [debian]
   [[ ${1:-} =~ ^(debian)?$ ]] || usage_error
-  if [ $# = 0 ] && [ -z "$CONDA" ] && grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
+  if [ $# = 0 ] && [ -z "$CONDA" ] && [ "$TOOLCHAIN" = debian ]; then
     say "these packages will need glibc 2.36; for glibc 2.28, put micromamba, mamba or conda on PATH"
     set -- debian
   fi
-  if [ $# = 0 ]; then portable_packages; else build_programs; make_packages build/release; fi
+  if [ $# = 0 ]; then portable_packages; else needs_debian "package debian"; build_programs; make_packages build/release; fi
   local image tarball
   tarball=muster-linux-$(uname -m).tar.gz
   image=muster-worker:$(sed -n 's/^project(muster VERSION \([0-9.]*\).*/\1/p' CMakeLists.txt)

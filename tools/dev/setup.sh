@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-#: setup               install missing Debian packages, benchmark data, test models
+#: setup               install missing system packages, benchmark data, test models
 #: setup ci            install everything that lint and test need, and make the release build meanwhile
 #: setup transformers  install the transformers engine, for any model and for GPUs (about 3 GB); 'setup cuda' does the same
 #: setup vllm          install the vLLM engine, for fast generation on GPUs

@@ -55,6 +55,7 @@ system_upgrade() {
 }
 
 cmd_system() {
+  needs_debian system
   case "${1:-}" in
     upgrade) system_upgrade "${@:2}"; return ;;
     slurm) with_slurm tests.slurm.real_test --verbose "${@:2}"; return ;;

@@ -19,7 +19,6 @@
 #: test --rewrite      accept new output of the interaction scripts, and regenerate Python's option tables; then read the diff
 #: test reference      compute the reference values of the tests again, with transformers
 #: test reference statistics  only those of src/eval/statistics, with scipy and statsmodels
-source tools/dev/lib/conda.sh
 source tools/dev/lib/tests.sh
 source tools/dev/lib/transformers.sh
 source tools/dev/lib/versions.sh
@@ -27,14 +26,18 @@ source tools/dev/lib/vllm.sh
 
 # Runs one preset's tests and adds to PASSED and FAILED.
 PASSED=0 FAILED=0
+UNAVAILABLE=  # Matches the tests that cannot run on this machine.
 ctest_preset() {  # PRESET [WORD]
   local log=build/$1/ctest.log filter=() total failed jobs=$CORES status=0
   [ "$1" != release ] || jobs=$((CORES + 1))  # Pools of processes wait more than they compute.
   if [ -n "${2:-}" ]; then filter=(-R "$2"); else filter=(-LE long); fi
+  [ -z "$UNAVAILABLE" ] || filter+=(-E "$UNAVAILABLE")
   if [ -n "$DRY" ]; then run ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}"; return; fi
   ctest --test-dir "build/$1" -j "$jobs" --timeout 300 --output-on-failure "${filter[@]}" 2>&1 | tee "$log" || status=$?
   total=$(sed -n 's/.* tests failed out of \([0-9]*\)$/\1/p' "$log")
   failed=$(sed -n 's/.*tests passed, \([0-9]*\) tests failed out of .*/\1/p' "$log")
+  # ctest lists only the skipped tests of GoogleTest. These are those of unittest and pytest.
+  sed -nE 's/^(test_\w+) .* skipped (.*)/skipped: \1: \2/p; s/^SKIPPED \[[0-9]+\] /skipped: /p' "build/$1/Testing/Temporary/LastTest.log" || true
   PASSED=$((PASSED + ${total:-0} - ${failed:-0}))
   FAILED=$((FAILED + ${failed:-0}))
   if [ $status != 0 ] && [ "${failed:-0}" = 0 ]; then
@@ -103,10 +106,26 @@ test_reference() {  # [statistics]
   run $DEPS/transformers/bin/python -m tools.models.make_fault_tokens tests/data/faults_tokens.json $MODELS
 }
 
+test_with_sanitizers() {  # WORD
+  # The release tests mostly wait for processes, so the sanitizer build uses the idle time.
+  (renice -n 19 -p $BASHPID > /dev/null; build sanitize -- --quiet) &
+  local sanitize_build=$!
+  ctest_preset release "$1"
+  wait $sanitize_build
+  ctest_preset sanitize "$1"
+}
+
+# The release build then has the unit tests too.
+test_with_conda() {  # WORD
+  [ -n "$DRY" ] || tests/support/postgres.sh check || UNAVAILABLE='[Pp]ostgres'
+  ctest_preset release "$1"
+  [ -z "$UNAVAILABLE" ] || say "skipped every test with Postgres in its name, because PostgreSQL cannot run here"
+}
+
 cmd_test() {
   local names=${1:-}
   case "$names" in
-    --rewrite) setup_build; setup_tests; build sanitize; MUSTER_REWRITE=1 run ctest --test-dir build/sanitize -R 'interaction|PythonHasTheSameTables' --output-on-failure; return ;;
+    --rewrite) needs_debian "test --rewrite"; setup_build; setup_tests; build sanitize; MUSTER_REWRITE=1 run ctest --test-dir build/sanitize -R 'interaction|PythonHasTheSameTables' --output-on-failure; return ;;
     reference) test_reference "${2:-}"; return ;;
     install) test_install; return ;;
     versions) test_versions; return ;;
@@ -123,12 +142,7 @@ cmd_test() {
   setup_tests
   setup_transformers_tests
   build release
-  # The release tests mostly wait for processes, so the sanitizer build uses the idle time.
-  (renice -n 19 -p $BASHPID > /dev/null; build sanitize -- --quiet) &
-  local sanitize_build=$!
-  ctest_preset release "$names"
-  wait $sanitize_build
-  ctest_preset sanitize "$names"
+  if [ "$TOOLCHAIN" = conda ]; then test_with_conda "$names"; else test_with_sanitizers "$names"; fi
   [ -n "$DRY" ] && return
   printf '%s passed, %s failed\n' $PASSED $FAILED
   [ $FAILED = 0 ] && [ $PASSED -gt 0 ]

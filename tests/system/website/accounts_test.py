@@ -13,10 +13,10 @@ import unittest
 from tests.support.mail_server import MailServer
 from tests.support.processes import free_port
 from tests.support.programs import ROOT
+from tests.support.system_programs import NODE, require_browser
 from tests.support.test_cases import PoolTest, PostgresTest
 from tests.support.waiting import eventually
 
-NODE = os.path.join(ROOT, "build/deps/node/bin/node")
 PASSWORD, ANOTHER = "correct Horse 7 staple", "another Horse 8 staple"
 ARABIC = "\u0639\u0627\u0626\u0634\u0629"
 
@@ -391,6 +391,7 @@ class OnSqlite(Accounts, PoolTest):
                    "the link stays in the outbox")
 
     def test_in_a_browser(self):
+        require_browser()
         done = subprocess.run([NODE, os.path.join(ROOT, "site/test/accounts.ts"), f"http://127.0.0.1:{self.port_of_pages}",
                                self.database(), os.path.join(ROOT, "build/site/pictures/accounts")], capture_output=True, text=True,
                               timeout=600)

@@ -11,14 +11,14 @@ import unittest
 from tests.support.mail_server import MailServer
 from tests.support.processes import Process
 from tests.support.programs import NEOX, ROOT
+from tests.support.system_programs import NODE, require_browser
 from tests.support.test_cases import HubPoolTest, PagesTest
 from tests.support.waiting import eventually
-
-NODE = os.path.join(ROOT, "build/deps/node/bin/node")
 
 
 class Journey(HubPoolTest, PagesTest):
     def setUp(self):
+        require_browser()
         super().setUp()
         self.smtp = MailServer()
         self.addCleanup(self.smtp.stop)

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Environments with packages of conda-forge, for the portable packages and their tests.
+# Environments with packages of conda-forge, for the portable packages and for systems other than Debian 12.
 
 CONDA=$(type -P micromamba "${MAMBA_EXE:-mamba}" "${CONDA_EXE:-conda}" | head -n 1 || true)
 
@@ -8,10 +8,27 @@ conda_environment() {
   local folder=$1 packages=("${@:2}")
   [ "$(uname -m)" = x86_64 ] || packages=("${packages[@]/linux-64/linux-$(uname -m)}")
   grep -qsxF "${packages[*]}" "$folder/stamp" && return
-  [ -n "$CONDA" ] || { say "this command needs micromamba, mamba or conda on PATH"; exit 1; }
+  [ -n "$CONDA" ] || {
+    say "this command takes its compiler and libraries from conda-forge, and needs micromamba, mamba or conda on PATH"
+    say "micromamba is one file, and installs without root: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
+    exit 1
+  }
   say "installing packages of conda-forge into $folder"
   run rm -rf "$folder"
   # The override excludes builds that need a newer glibc.
   run env CONDA_OVERRIDE_GLIBC=2.28 "$CONDA" create -y -q -p "$(pwd -P)/$folder" --override-channels -c conda-forge "${packages[@]}"
   [ -n "$DRY" ] || echo "${packages[*]}" > "$folder/stamp"
+}
+
+# The compiler, the libraries and the Python of packaging/conda_packages.txt.
+conda_toolchain() {
+  local packages
+  mapfile -t packages < <(grep '^[a-z]' packaging/conda_packages.txt)
+  conda_environment build/conda "${packages[@]}"
+}
+
+# Programs that tests start. They have an environment of their own, so that they do not constrain the libraries.
+conda_test_programs() {
+  conda_environment build/conda-tests postgresql=15 prometheus libfaketime openssl patch procps-ng
+  export PATH=$PATH:$PWD/build/conda-tests/bin
 }

@@ -54,11 +54,24 @@ setup_programs() {  # [PACKAGE...]
   setup_bundle
 }
 
-setup_build() { setup_programs "${RELEASE_PACKAGES[@]}" "${TEST_PACKAGES[@]}"; }
+setup_build() {
+  setup_programs "${RELEASE_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+  [ "$TOOLCHAIN" = debian ] || conda_test_programs
+}
+
+configure() {  # PRESET
+  local flags=()
+  if [[ $TOOLCHAIN = conda || $1 = portable ]]; then
+    # The files of a new environment have old dates, so ninja would not notice them.
+    [ "build/$1/build.ninja" -nt build/conda/stamp ] || run rm -rf "build/$1"
+    flags=(--toolchain "$PWD/cmake/portable.cmake" -DMUSTER_WERROR=OFF -DMUSTER_ALL_TESTS=ON)
+  fi
+  [ -f "build/$1/build.ninja" ] || run cmake --preset "$1" "${flags[@]}" > /dev/null
+}
 
 build() {  # PRESET [FLAG...]: the flags are for cmake --build
   [ "$1" != release ] || setup_pages
-  [ -f "build/$1/build.ninja" ] || run cmake --preset "$1" > /dev/null
+  configure "$1"
   GLIBC_TUNABLES=$HUGE_PAGES NINJA_STATUS='[%f/%t, %e s] ' run cmake --build --preset "$1" -j "$CORES" "${@:2}" >&2
 }
 
@@ -73,6 +86,7 @@ arm_sysroot() {
 }
 
 setup_arm() {
+  needs_debian "build arm"
   [ "$(uname -m)" = x86_64 ] || { say "this command cross-compiles and needs an x86-64 machine; on aarch64, use ./dev build"; exit 2; }
   setup_build
   debian g++-aarch64-linux-gnu qemu-user
