@@ -5,9 +5,9 @@ CONDA=$(type -P micromamba "${MAMBA_EXE:-mamba}" "${CONDA_EXE:-conda}" | head -n
 
 # conda_environment FOLDER PACKAGE...: creates it, unless it was created with the same list.
 conda_environment() {
-  local folder=$1 packages=("${@:2}")
-  [ "$(uname -m)" = x86_64 ] || packages=("${packages[@]/linux-64/linux-$(uname -m)}")
-  grep -qsxF "${packages[*]}" "$folder/stamp" && return
+  local folder=$1 specs=("${@:2}")
+  [ "$(uname -m)" = x86_64 ] || specs=("${specs[@]/linux-64/linux-$(uname -m)}")
+  grep -qsxF "${specs[*]}" "$folder/stamp" && return
   [ -n "$CONDA" ] || {
     say "this command takes its compiler and libraries from conda-forge, and needs micromamba, mamba or conda on PATH"
     say "micromamba is one file, and installs without root: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
@@ -16,15 +16,15 @@ conda_environment() {
   say "installing packages of conda-forge into $folder"
   run rm -rf "$folder"
   # The override excludes builds that need a newer glibc.
-  run env CONDA_OVERRIDE_GLIBC=2.28 "$CONDA" create -y -q -p "$(pwd -P)/$folder" --override-channels -c conda-forge "${packages[@]}"
-  [ -n "$DRY" ] || echo "${packages[*]}" > "$folder/stamp"
+  run env CONDA_OVERRIDE_GLIBC=2.28 "$CONDA" create -y -q -p "$(pwd -P)/$folder" --override-channels -c conda-forge "${specs[@]}"
+  [ -n "$DRY" ] || echo "${specs[*]}" > "$folder/stamp"
 }
 
 # The compiler, the libraries and the Python of packaging/conda_packages.txt.
 conda_toolchain() {
-  local packages
-  mapfile -t packages < <(grep '^[a-z]' packaging/conda_packages.txt)
-  conda_environment build/conda "${packages[@]}"
+  local toolchain
+  mapfile -t toolchain < <(grep '^[a-z]' packaging/conda_packages.txt)
+  conda_environment build/conda "${toolchain[@]}"
 }
 
 # Programs that tests start. They have an environment of their own, so that they do not constrain the libraries.
