@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from lm_eval_muster.chat import awaits_thinking
 from lm_eval_muster.errors import MusterError
 from lm_eval_muster.generation import pool_settings
 from lm_eval_muster.labels import item_labels
-from lm_eval_muster.template_tokens import TurnEnd
+from muster.chat.prompt import awaits_thinking
+from muster.chat.tokens import TurnEnd
 
 MAX_TASKS = 256
 MAX_ITEMS = 1_000_000

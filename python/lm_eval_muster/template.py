@@ -7,11 +7,11 @@ from typing import Any
 
 import jinja2
 
-from lm_eval_muster.chat import Messages, render_prompt
 from lm_eval_muster.errors import MusterError
 from lm_eval_muster.source import ModelSource
-from lm_eval_muster.template_notes import TemplateNotes, notes_on_adapter, notes_on_marker
-from lm_eval_muster.template_tokens import TokenLookup, TurnEnd, end_tokens_in, find_turn_end, lookup_in
+from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
+from muster.chat.prompt import Messages, render_prompt
+from muster.chat.tokens import TokenLookup, TurnEnd, end_tokens_in, find_turn_end, lookup_in
 
 
 class PluginTemplate:

@@ -17,9 +17,9 @@ from plugin_test import StandIn
 from task_child import Child
 from tasks_bad_input_test import publish
 
-from lm_eval_muster.chat import Messages, render_prompt
-from lm_eval_muster.template_notes import TemplateNotes
-from lm_eval_muster.template_tokens import Token, TurnEnd, find_turn_end
+from muster.chat.notes import TemplateNotes
+from muster.chat.prompt import Messages, render_prompt
+from muster.chat.tokens import Token, TurnEnd, find_turn_end
 from muster.tasks.request import Request, TokenizerSource
 from muster.tasks.template import ChatTemplate
 

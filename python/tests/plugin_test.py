@@ -15,8 +15,8 @@ from lm_eval.api.model import CachingLM
 from worker import ENVIRONMENT
 
 from lm_eval_muster import MusterError, MusterLM, client, items
-from lm_eval_muster.chat import Prompt
 from lm_eval_muster.generation import pool_settings
+from muster.chat.prompt import Prompt
 
 TEMPLATE = (
     "{% for m in messages %}{% if m.role == 'system' and strict %}{{ raise_exception('no') }}{% endif %}"

@@ -8,7 +8,7 @@ from typing import Any
 
 from lm_eval_muster import items
 from lm_eval_muster.scores import describe_task
-from lm_eval_muster.template_tokens import TurnEnd
+from muster.chat.tokens import TurnEnd
 from muster.tasks import sandbox
 from muster.tasks.answers import is_sampled
 from muster.tasks.errors import Code, TaskError, python_command

@@ -4,9 +4,9 @@ import json
 from pathlib import Path
 from typing import Any
 
-from lm_eval_muster.chat import Messages
 from lm_eval_muster.scores import build_report
 from muster import lm_eval_adapter
+from muster.chat.prompt import Messages
 from muster.tasks import answers, code_eval, guards, replay, tiny
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.request import Request

@@ -9,9 +9,9 @@ from typing import Any
 
 from jinja2.exceptions import SecurityError
 
-from lm_eval_muster.chat import Messages, render_prompt
-from lm_eval_muster.template_notes import TemplateNotes, notes_on_adapter, notes_on_marker
-from lm_eval_muster.template_tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
+from muster.chat.notes import TemplateNotes, notes_on_adapter, notes_on_marker
+from muster.chat.prompt import Messages, render_prompt
+from muster.chat.tokens import TokenLookup, TurnEnd, find_turn_end, lookup_in
 from muster.tasks import process
 from muster.tasks.errors import Code, TaskError, failures_of
 from muster.tasks.progress import progress

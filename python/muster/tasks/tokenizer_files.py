@@ -11,7 +11,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from lm_eval_muster.template_tokens import Token, end_tokens_in
+from muster.chat.tokens import Token, end_tokens_in
 from muster.tasks.errors import Code, TaskError
 from muster.tasks.hub import http_status, is_refusal
 from muster.tasks.request import TokenizerSource

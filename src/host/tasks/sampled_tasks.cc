@@ -11,7 +11,7 @@ namespace {
 
 // The model writes no marker after a template that ends with one, or after a prefilled answer that
 // leaves no thinking open. Some templates open the thinking even if it is turned off.
-// python/lm_eval_muster/chat.py has the same rule.
+// python/muster/chat/prompt.py has the same rule.
 bool awaits_thinking(const eval::Item& item, const std::string& marker, bool is_enabled) {
   std::string opening = marker;
   std::erase(opening, '/');

@@ -5,8 +5,8 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from lm_eval_muster.chat import Messages
-from lm_eval_muster.template_tokens import TOKEN, TokenLookup
+from muster.chat.prompt import Messages
+from muster.chat.tokens import TOKEN, TokenLookup
 
 # Renders messages, with or without a generation prompt, with the user's arguments, and reports notes.
 Render = Callable[[Messages, bool, Mapping[str, Any], Callable[[str], None]], str]

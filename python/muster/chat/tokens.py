@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from lm_eval_muster.chat import Messages
+from muster.chat.prompt import Messages
 
 # What a template's token looks like: <|im_end|>, <end_of_turn>, </s> or [/INST].
 TOKEN = re.compile(r"<[^<>\s]{1,40}>|\[/?[A-Z_|]{3,40}\]|\[\|\w{1,40}\|\]")
