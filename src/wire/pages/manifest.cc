@@ -54,7 +54,9 @@ Status check_manifest_task(const pb::ManifestTask& task) {
   if (std::max(task.config().size(), task.scoring().size()) > kMostPageBytes) {
     return refuse("a task's configuration has at most 524288 bytes; shorten it");
   }
-  if (task.pages().empty()) return refuse("the task has no items");
+  if (task.open_id().empty() && task.pages().empty()) return refuse("the task has no items");
+  if (!task.open_id().empty() && !task.pages().empty())
+    return refuse("the items of an open job must be appended");
   for (const pb::PageRef& page : task.pages()) {
     if (!is_valid_ref(page)) {
       return refuse("a page needs a digest and 1 to 256 items");

@@ -144,6 +144,7 @@ pb::PageItem to_page_item(const eval::Item& item) {
   out.set_words(item.words);
   out.set_bytes(item.bytes);
   out.set_examples_bytes(item.examples_bytes);
+  if (item.parent) out.set_parent(*item.parent);
   if (!item.messages.is_null()) {
     out.set_messages(item.messages.dump(-1, ' ', false, Json::error_handler_t::replace));
     if (out.ByteSizeLong() > kMaxPageItemBytes) out.clear_messages();  // It is only shown.
@@ -155,6 +156,8 @@ Status check_page_item(const pb::PageItem& item) {
   if (std::min({item.doc_id(), item.words(), item.bytes(), item.examples_bytes()}) < 0) {
     return refuse_item("doc_id or a size is negative");
   }
+  if (item.shared_context_bytes() > 0 || item.shared_messages_bytes() > 0)
+    return refuse_item("the item lacks the text that it shares with its parent");
   if (!is_utf8(item.target())) return refuse_item("the target is not valid UTF-8");
   MUSTER_TRY_STATUS(check_page_requests(item.requests()));
   MUSTER_TRY_STATUS(check_at_most(item.ByteSizeLong(), kMaxStoredItemBytes, "the item",
@@ -173,6 +176,7 @@ Result<eval::Item> from_page_item(const pb::PageItem& item) {
                  .words = item.words(),
                  .bytes = item.bytes(),
                  .examples_bytes = item.examples_bytes()};
+  if (item.has_parent()) out.parent = item.parent();
   if (!item.messages().empty()) {
     MUSTER_TRY(out.messages, parse_json(item.messages(), kMaxStoredItemBytes));
   }

@@ -58,9 +58,14 @@ Result<pb::PageRef> PageWriter::add(std::string_view message, int items) {
 
 Result<PackedJob> PageWriter::finish(const pb::Manifest& manifest) {
   MUSTER_TRY(const pb::PageRef root, add(manifest.SerializeAsString(), 0));
-  PackedJob job{.manifest = root.digest(),
-                .pages = std::move(pages_),
-                .has_sections = !manifest.sections().empty()};
+  MUSTER_TRY(PackedJob job, finish());
+  job.manifest = root.digest();
+  job.has_sections = !manifest.sections().empty();
+  return job;
+}
+
+Result<PackedJob> PageWriter::finish() {
+  PackedJob job{.pages = std::move(pages_)};
   MUSTER_TRY(job.bytes, spool_.finish());
   for (size_t i = 0, start = 0; i < ends_.size(); start = ends_[i++]) {
     job.pages[i].packed = job.bytes.view().substr(start, ends_[i] - start);

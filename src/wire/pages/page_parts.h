@@ -38,6 +38,8 @@ class PageWriter {
   Result<pb::PageRef> add(std::string_view message, int items);
   // Adds the manifest, which fits into one part. Call it once.
   Result<PackedJob> finish(const pb::Manifest& manifest);
+  // The same without a manifest, for a page that is appended to an open job.
+  Result<PackedJob> finish();
 
  private:
   Spool spool_;

@@ -7,6 +7,7 @@
 #include "base/printable.h"
 #include "eval/repeats.h"
 #include "eval/tasks/evaluate.h"
+#include "wire/pages/appended_items.h"
 #include "wire/pages/item_spool.h"
 #include "wire/pages/manifest.h"
 #include "wire/pages/page_item.h"
@@ -48,6 +49,7 @@ class JobPacker {
     return !size_.fits_release_3() || !fits_one_page(manifest_);
   }
   Result<PackedJob> finish() { return write_manifest(manifest_, needs_sections(), pages_); }
+  void make_open(const std::string& id) { manifest_.mutable_tasks(0)->set_open_id(id); }
 
  private:
   static void describe(const eval::TaskData& task, pb::ManifestTask& entry) {
@@ -160,6 +162,7 @@ class JobUnpacker {
   }
 
   Status add_item(pb::PageItem packed) {
+    if (packed.has_parent()) return fail(Code::kDataLoss, "only an open job's items have parents");
     MUSTER_TRY_STATUS(admit_page_item(packed, ranges_.back().samples, size_));
     MUSTER_TRY(const eval::Item item, spool_.add(tasks_.size() - 1, std::move(packed)));
     return eval::check_item(tasks_.back().scoring, item);
@@ -187,6 +190,15 @@ Result<PackedJob> pack_pages(const std::vector<eval::TaskData>& tasks) {
   return written.needs_sections() ? counted.finish() : written.finish();
 }
 
+Result<PackedJob> pack_open_job(const std::string& task, const std::string& id) {
+  JobPacker packer;
+  eval::TaskData empty;
+  empty.task = task;
+  MUSTER_TRY_STATUS(packer.add(empty, /*writes_samples=*/false));
+  packer.make_open(id);
+  return packer.finish();
+}
+
 Result<std::vector<eval::TaskData>> unpack_pages(const std::string& manifest,
                                                  const PageReader& read, const std::string& only) {
   MUSTER_TRY(const pb::Manifest listed, read_manifest(manifest, read));
@@ -210,6 +222,25 @@ Result<eval::TaskData> unpack_items(const std::string& manifest, const PageReade
   return fail(Code::kNotFound, "the job has no task '" + printable(task, 100) + "'");
 }
 
+Result<eval::TaskData> unpack_items(const pb::JobRow& run, const PageReader& read,
+                                    const std::string& task, size_t from, size_t to) {
+  MUSTER_TRY(eval::TaskData data, unpack_items(manifest_of(run), read, task, from, to));
+  if (!run.request().is_open()) return data;
+  AppendedReader appended(run, read);
+  data.documents = static_cast<int64_t>(appended.size());
+  JobSize size;
+  ItemSpool spool;
+  for (size_t index = from; index < std::min(to, appended.size()); ++index) {
+    MUSTER_TRY(pb::PageItem item, appended.at(index));
+    MUSTER_TRY_STATUS(size.add(item).map_error(as_malformed));
+    MUSTER_TRY_STATUS(spool.add(0, std::move(item)));
+  }
+  std::vector<eval::TaskData> tasks;
+  tasks.push_back(std::move(data));
+  MUSTER_TRY_STATUS(spool.finish(tasks));
+  return std::move(tasks.front());
+}
+
 Result<std::vector<std::string>> list_pages(const std::string& manifest, const PageReader& read) {
   MUSTER_TRY(const pb::Manifest listed, read_manifest(manifest, read));
   std::vector<std::string> digests;
@@ -220,6 +251,22 @@ Result<std::vector<std::string>> list_pages(const std::string& manifest, const P
   };
   for (const pb::ManifestTask& entry : listed.tasks()) add(entry.pages());
   add(listed.sections());
+  return digests;
+}
+
+Result<std::vector<std::string>> list_run_pages(const pb::JobRow& run, const PageReader& read) {
+  std::vector<std::string> digests;
+  const std::string& manifest = manifest_of(run);
+  if (manifest.empty()) return digests;
+  if (auto listed = list_pages(manifest, read)) {
+    digests = *std::move(listed);
+  } else if (listed.error().code != Code::kNotFound && listed.error().code != Code::kDataLoss) {
+    return fail(listed.error());
+  }
+  digests.push_back(manifest);
+  for (const pb::AppendedPage& page : run.appended()) {
+    for (std::string& part : parts_of(to_page_ref(page))) digests.push_back(std::move(part));
+  }
   return digests;
 }
 

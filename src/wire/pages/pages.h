@@ -16,6 +16,9 @@ namespace muster::wire {
 // kDisk.
 Result<PackedJob> pack_pages(const std::vector<eval::TaskData>& tasks);
 
+// The manifest of an open job, whose only task is unscored. `id` is random and not empty.
+Result<PackedJob> pack_open_job(const std::string& task, const std::string& id);
+
 // The tasks of a manifest, with every item checked. With `only`, the other tasks have no items.
 // kDataLoss if a page is malformed, too large or not the one that its digest names.
 Result<std::vector<eval::TaskData>> unpack_pages(const std::string& manifest,
@@ -27,8 +30,16 @@ Result<std::vector<eval::TaskData>> unpack_pages(const std::string& manifest,
 Result<eval::TaskData> unpack_items(const std::string& manifest, const PageReader& read,
                                     const std::string& task, size_t from, size_t to);
 
+// The same for a run that has pages. The items of an open run are those that were appended.
+Result<eval::TaskData> unpack_items(const pb::JobRow& run, const PageReader& read,
+                                    const std::string& task, size_t from, size_t to);
+
 // The digests of the pages that a manifest lists, without its own.
 Result<std::vector<std::string>> list_pages(const std::string& manifest, const PageReader& read);
+
+// The digests of all pages of a run: its manifest, the pages that it lists, and the appended ones.
+// A manifest that is missing or malformed lists nothing. Other errors are those of `read`.
+Result<std::vector<std::string>> list_run_pages(const pb::JobRow& run, const PageReader& read);
 
 // The kinds of request that the tasks contain, in ascending order.
 std::vector<pb::RequestKind> kinds_in(const std::vector<eval::TaskData>& tasks);

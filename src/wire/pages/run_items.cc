@@ -43,7 +43,7 @@ Result<eval::TaskData> rebuilt_items(const std::string& task, size_t count,
 Result<eval::TaskData> read_run_items(const pb::JobRow& run, const std::string& task, size_t count,
                                       std::string_view digest, const PageReader& read) {
   if (manifest_of(run).empty()) return rebuilt_items(task, count, digest);
-  auto stored = unpack_items(manifest_of(run), read, task, 0, count);
+  auto stored = unpack_items(run, read, task, 0, count);
   if (!stored && route_of(run).is_built_in()) {
     if (auto rebuilt = rebuilt_items(task, count, digest)) return rebuilt;
   }
