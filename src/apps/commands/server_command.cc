@@ -138,6 +138,10 @@ Duration retention_of(const ServerOptions& options, const io::ServerDatabase& da
   return from_seconds(options.retain_days * 86400) + database.clock_ahead();
 }
 
+std::string link_secret_of(const identity::Authority& authority) {
+  return sha256("muster links " + authority.credentials().key).hex();
+}
+
 roles::server::ServerOptions role_options(const ServerOptions& options,
                                           const io::ServerDatabase& database,
                                           const LocalTokens& tokens,
@@ -156,7 +160,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           .limits = options.limits,
           // Every server of the pool has this key, also after a restore or a takeover.
           .pool_secret = sha256("muster records " + authority.credentials().key).hex(),
-          .gated_readers = std::move(gated_readers)};
+          .gated_readers = std::move(gated_readers),
+          .link_secret = link_secret_of(authority)};
 }
 
 io::SubmitSettings submit_settings(const ServerOptions& options) {
@@ -230,6 +235,7 @@ Status serve_pool(const ServerOptions& options) {
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
   mesh.submit_settings = submit_settings(options);
+  mesh.submit_settings.link_secret = link_secret_of(authority);
   if (options.shared_weights_gb != 0.0) mesh.weights = &weights;
   const io::StopSignal::Ending ending_mesh(signal, "open connections");
   mesh.on_news = [](const std::string& news) { spdlog::warn(news); };

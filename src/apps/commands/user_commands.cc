@@ -26,6 +26,7 @@ constexpr size_t kPage = 200;
 
 struct UserOptions {
   std::string name, email, role = "researcher", state_dir;
+  std::string new_role;  // Of `confirm`. Empty: the role stays.
   PoolStateFlags state;
   std::string url = "http://127.0.0.1:30001";  // Of the website.
   bool password_stdin = false, json = false, revoke = false;
@@ -156,6 +157,14 @@ Status confirm_user(const UserOptions& options) {
   io::People people(connection);
   MUSTER_TRY(const io::Person before, find_user(people, options.name));
   MUSTER_TRY(const io::Person person, people.confirm(before.id, command_line()));
+  if (const auto role = io::to_person_role(options.new_role)) {
+    MUSTER_TRY(const auto changed,
+               people.change(person.id, {.role = role, .is_disabled = {}}, command_line()));
+    if (changed != io::People::Changed::kDone) {
+      return fail(Code::kUnsupported,
+                  person.name + " is confirmed, but stays the pool's only operator");
+    }
+  }
   if (options.json) {
     std::cout << Json{{"user", person.id}, {"name", person.name}, {"email", person.email}}.dump(
                      -1, ' ', true)
@@ -308,6 +317,11 @@ CLI::App* add_confirm_command(CLI::App& user, const std::shared_ptr<UserOptions>
   auto* command =
       add(user, "confirm", "Confirm a new account or a new address without an email", options);
   add_user_name(*command, *options);
+  command
+      ->add_option("--role", options->new_role,
+                   "Also set the role. An operator owns the runs that are submitted on the "
+                   "server's machine")
+      ->check(CLI::IsMember({"lender", "researcher", "operator"}));
   command->footer("Example:\n  muster user confirm Bob");
   return command;
 }

@@ -18,6 +18,7 @@
 #include "wire/failure.h"
 #include "wire/job_state.h"
 #include "wire/records/keys.h"
+#include "wire/records/link_key.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
 
@@ -210,6 +211,14 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
   std::shared_ptr<Watching> self_;
 };
 
+// Whether the submitter has no account with which to read the run's texts on the website.
+bool needs_link_key(const pb::Submit& submit, const Result<Peer>& peer) {
+  if (!peer || !submit.acting_for().empty()) return false;
+  // "local" owns the researcher token in the server's --token_dir.
+  return (peer->holder.role() == pb::POOL_ROLE_OPERATOR || peer->holder.owner() == "local") &&
+         wire::route_of(submit.request()).is_upload() && !submit.request().is_private();
+}
+
 }  // namespace
 
 grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* context,
@@ -231,14 +240,17 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
     reactor->Finish(grpc::Status::OK);
     return reactor;
   }
+  const bool gets_key = needs_link_key(ask.submit(), Peer::of(*context, secure_));
   return start(
       *context, std::move(ask),
-      [reply, site = settings_.website_url, release = std::move(*release)](const pb::Envelope& e) {
+      [reply, site = settings_.website_url, secret = gets_key ? settings_.link_secret : "",
+       release = std::move(*release)](const pb::Envelope& e) {
         release();
         *reply = e.submit_reply();
         if (site.empty() || reply->has_failure()) return;
         reply->set_page(site + (site.ends_with('/') ? "jobs/" : "/jobs/") + reply->job() + "/" +
-                        std::to_string(reply->run()));
+                        std::to_string(reply->run()) +
+                        (secret.empty() ? "" : "#key=" + wire::link_key(secret, reply->job())));
       });
 }
 

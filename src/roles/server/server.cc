@@ -52,7 +52,7 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
       nodes_(state.pool_epoch),
       standings_(options_.quarantine_after, write_ids_),
       coordinators_(started, options_.coordinators, std::move(state.pool), write_ids_,
-                    options_.gated_readers),
+                    options_.gated_readers, options_.link_secret),
       view_(std::move(state.view), options_.storage_nodes, start_.grace_until,
             {nodes_, loans_, standings_, kept_, jobs_, start_}, write_ids_),
       jobs_(write_ids_),

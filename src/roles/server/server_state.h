@@ -29,6 +29,7 @@ struct ServerOptions {
   LimitOptions limits;
   std::string pool_secret;  // See wire/records/record_batch.h. It must be the same after a restart.
   std::vector<std::string> gated_readers{};  // As in pb::PoolRow.
+  std::string link_secret{};                 // As in pb::PoolRow.
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

@@ -7,12 +7,14 @@
 namespace muster::roles::server {
 
 Coordinators::Coordinators(Instant started, const std::vector<std::string>& named, pb::PoolRow row,
-                           WriteIds& ids, const std::vector<std::string>& gated_readers)
+                           WriteIds& ids, const std::vector<std::string>& gated_readers,
+                           const std::string& link_secret)
     : row_(std::move(row)), pending_(ids) {
   auto& readers = *row_.mutable_gated_readers();
-  if (named.empty() &&
+  if (named.empty() && row_.link_secret() == link_secret &&
       std::equal(readers.begin(), readers.end(), gated_readers.begin(), gated_readers.end()))
     return;
+  row_.set_link_secret(link_secret);
   readers.Assign(gated_readers.begin(), gated_readers.end());
   if (!named.empty()) row_.clear_coordinators();
   for (const std::string& machine : named) row_.add_coordinators(machine);

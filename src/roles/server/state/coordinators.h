@@ -19,9 +19,10 @@ class Coordinators {
  public:
   static constexpr int kMost = 16;
 
-  // `named`, if any, replace those that the row knows. `gated_readers` always do.
+  // `named`, if any, replace those that the row knows. `gated_readers` and `link_secret` always do.
   Coordinators(Instant started, const std::vector<std::string>& named, pb::PoolRow row,
-               WriteIds& ids, const std::vector<std::string>& gated_readers = {});
+               WriteIds& ids, const std::vector<std::string>& gated_readers = {},
+               const std::string& link_secret = "");
 
   // Whether it has come as one before, or was named.
   [[nodiscard]] bool knows(const std::string& machine) const;
