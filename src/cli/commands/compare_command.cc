@@ -9,6 +9,7 @@
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/local/kept_runs.h"
 #include "client/job_pages.h"
 #include "client/pool_client.h"
 #include "results/item_scores.h"
@@ -203,8 +204,8 @@ void print_result(const TaskComparison& one, bool are_many, const char* label = 
 }
 
 Status compare(const CompareOptions& options) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
   MUSTER_TRY(const ComparedSide side_a, find_side(pool, options.a));
   MUSTER_TRY(const ComparedSide side_b, find_side(pool, options.b));
   const RunPair pair = best_pair(side_a.candidates, side_b.candidates, options.task);
@@ -276,7 +277,7 @@ void add_compare_command(CLI::App& app, Commands& commands) {
                    "muster_acc or exact_match,flexible-extract")
       ->check(line_of_text(2 * kMostNameBytes));
   command->add_flag("--json", options->json, "Print JSON instead of text");
-  add_server_flags(*command, options->server);
+  add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster compare 3fa9c2d1 8ca2d714.2 --task tinyMMLU");
   commands["compare"] = [options] { return compare(*options); };
 }

@@ -12,6 +12,7 @@
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/sweep.h"
+#include "cli/local/kept_runs.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
 #include "wire/route.h"
@@ -71,8 +72,9 @@ Status show_results(ResultsOptions options) {
   MUSTER_TRY(options.output.grading, client::parse_scorer(options.answer_scorer));
   MUSTER_TRY_STATUS(host::check_can_grade(options.output.grading));
   watch_for_interrupt();
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
+  options.output.is_local = source.is_local();
   std::vector<pb::JobRow> rows;
   for (const std::string& job : options.jobs) {
     MUSTER_TRY(auto row, find_job_row(pool, job));
@@ -120,7 +122,7 @@ void add_results_command(CLI::App& app, Commands& commands) {
       ->add_flag("--confirm_run_unsafe_code", options->scorer.confirm_run_unsafe_code,
                  "Allow a task to execute generated code on this machine")
       ->needs(score);
-  add_server_flags(*command, options->server);
+  add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster results 3fa9c2d1 8ca2d714 --wait --output_path out");
   commands["results"] = [options] { return show_results(*options); };
 }

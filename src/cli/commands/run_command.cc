@@ -25,6 +25,7 @@ JobOutput output_of(const RunCommandOptions& options, const RunPlan& plan) {
   return {.json = options.json,
           .output_path = options.lm_eval.output_path,
           .log_samples = options.lm_eval.log_samples,
+          .is_local = runs_locally(),
           .scorer = plan.chat.local,
           .grading = plan.grading.scorer ? host::Grading() : plan.grading};
 }
@@ -89,7 +90,7 @@ void add_run_command(CLI::App& app, Commands& commands, client::HubDownload down
       "Example:\n  muster run --llm_name EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   commands["run"] = [options, command] {
     const LocalRunTarget target{options->server, options->run, options->lm_eval,
-                                options->share_weights};
+                                options->share_weights, true};
     const auto submit = [&] { return run_job(*options); };
     if (options->slurm.workers == 0) return submit_to_chosen_pool(*command, target, "", submit);
     options->fill_cache = true;

@@ -13,6 +13,7 @@
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/run_lookup.h"
+#include "cli/local/kept_runs.h"
 #include "cli/output/score_output.h"
 #include "client/rescoring.h"
 #include "client/scored_responses.h"
@@ -68,8 +69,8 @@ Status score_job_texts(const ScoreOptions& options, const std::string& job,
                        const host::Grading& grading,
                        const std::function<void(const client::ScoredResponses&)>& take) {
   MUSTER_TRY(const RunName name, parse_run_name(job));
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
+  MUSTER_TRY(const auto runs, RunSource::open(options.server));
+  client::PoolClient pool(runs.access());
   MUSTER_TRY(const pb::ItemsReply found, pool.items(name.job, name.run));
   const pb::JobRow& row = found.row();
   if (wire::is_over(row.state())) return client::score_run(pool, row, options.task, grading, take);
@@ -117,7 +118,7 @@ void add_score_command(CLI::App& app, Commands& commands) {
       "--json", options->json,
       "Print a JSON line for each text instead of the summary, with the keys correct, "
       "answer and reason");
-  add_server_flags(*command, options->server);
+  add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster score answers.csv --scorer number --show no_answer");
   commands["score"] = [options] { return score_sources(*options); };
 }

@@ -6,6 +6,7 @@
 
 #include "base/cause.h"
 #include "cli/jobs/joined_runs.h"
+#include "cli/local/local_run.h"
 #include "cli/output/result_files.h"
 #include "cli/output/results.h"
 #include "client/ended_run.h"
@@ -87,10 +88,12 @@ Result<Path> write_job_files(client::PoolClient& pool, const std::vector<pb::Job
 }
 
 std::string acceptance_text(const pb::SubmitReply& reply) {
-  const char* how = !reply.attached() ? "accepted"
-                    : reply.state() == pb::JOB_STATE_DONE
-                        ? "has already finished; use --force to run it again"
-                        : "is already running; attached to it";
+  const char* finished =
+      runs_locally() ? "has already finished, so its run is reused; use --force to run it again"
+                     : "has already finished; use --force to run it again";
+  const char* how = !reply.attached()                     ? "accepted"
+                    : reply.state() == pb::JOB_STATE_DONE ? finished
+                                                          : "is already running; attached to it";
   return "job " + reply.job() + " " + how;
 }
 

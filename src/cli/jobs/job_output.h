@@ -22,6 +22,7 @@ struct JobOutput {
   bool log_samples = false;
   bool prints_ids = false;         // For --detach: the ids go to stdout, and no job is followed.
   bool detaches_silently = false;  // The calling program tells its user.
+  bool is_local = false;           // Other commands find the jobs with --local.
   std::optional<client::LocalLmEval> scorer;  // For the jobs whose tasks this command has built.
   host::Grading grading;  // Unless it is automatic, this machine applies it to each finished job.
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
+#include "cli/local/local_run.h"
 #include "cli/output/marked_text.h"
 #include "client/ended_run.h"
 #include "eval/tasks/evaluate.h"
@@ -57,15 +58,17 @@ std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
   return "";
 }
 
-std::string how_to_list_misses(const pb::JobRow& run, bool is_kept, bool has_samples_file) {
+std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output) {
   pb::TaskResult all;
   for (const pb::TaskResult& task : run.result().tasks()) wire::add_misses(task, all);
   const pb::Miss most = *std::ranges::max_element(
       wire::kMisses, {}, [&](pb::Miss miss) { return wire::count_of(miss, all); });
   if (wire::count_of(most, all) == 0) return "";
+  const bool is_kept = runs_are_kept();
+  const std::string job = printable(run.job()) + (output.is_local ? " --local" : "");
   return std::string("to read the misses") +
-         (is_kept || has_samples_file ? "" : ", add -o DIR --log_samples, and then run") +
-         ": muster score " + (is_kept ? printable(run.job()) : "SAMPLES_FILE") + " --show " +
+         (is_kept || output.log_samples ? "" : ", add -o DIR --log_samples, and then run") +
+         ": muster score " + (is_kept ? job : "SAMPLES_FILE") + " --show " +
          std::string(wire::miss_name(most));
 }
 

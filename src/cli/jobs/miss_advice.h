@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/jobs/job_output.h"
 #include "client/pool_client.h"
 #include "wire/pb.h"
 
@@ -15,8 +16,8 @@ namespace muster::cli {
 std::string quoted_disagreement(client::PoolClient& pool, const pb::JobRow& run,
                                 const std::vector<pb::ItemScores>& scores);
 
-// The command that lists the run's misses. Empty if it has none. A pool that ends with this command
-// is not `is_kept`, and only a samples file then has the texts.
-std::string how_to_list_misses(const pb::JobRow& run, bool is_kept, bool has_samples_file);
+// The command that lists the run's misses. Empty if it has none. If the run is not kept, only a
+// samples file has the texts.
+std::string how_to_list_misses(const pb::JobRow& run, const JobOutput& output);
 
 }  // namespace muster::cli

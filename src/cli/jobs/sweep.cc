@@ -177,6 +177,7 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
 }
 
 Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
+  MUSTER_TRY_STATUS(prepare_local_job(pool_, request));
   if (!interrupt_ && !output_.prints_ids) interrupt_.emplace(pool_);
   auto submitted = pool_.submit(request);
   if (!submitted && is_single()) interrupt_.reset();
@@ -443,7 +444,7 @@ void Sweep::print_model_results() {
   if (const SweepJob* job = job_with_example(jobs_)) std::printf("%s\n", job->example.c_str());
   std::fflush(stdout);
   for (const SweepJob& job : jobs_) {
-    const std::string advice = how_to_list_misses(job.row, !runs_locally(), output_.log_samples);
+    const std::string advice = how_to_list_misses(job.row, output_);
     if (!advice.empty()) view_.say(advice);
     if (job.row.state() == pb::JOB_STATE_DONE) view_.say(summary_line(job.row, job.page));
   }

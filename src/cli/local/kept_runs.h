@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "base/file.h"
 #include "base/result.h"
@@ -20,6 +21,14 @@ Path kept_runs_file();
 
 // Whether a run was ever put into the store.
 bool has_kept_runs();
+
+// The server of a local command creates this empty file when it stores a run.
+Path used_store_marker(const Path& store);
+// It creates this file in its state directory if it could not use the store.
+inline constexpr char kNotKeptMarker[] = "not-kept";
+
+// Empty unless the store is larger than 10 GB.
+std::string large_store_warning();
 
 // Declares the flags of add_server_flags(), and --local.
 void add_run_source_flags(CLI::App& command, ServerAddress& address);

@@ -20,16 +20,13 @@ Result<std::unique_ptr<LocalPool>> LocalPool::start(Options options) {
   options.variables["MUSTER_SERVER"] = "";
   std::unique_ptr<LocalPool> pool(new LocalPool(std::move(options)));
   MUSTER_TRY_STATUS(pool->start_server());
-  MUSTER_TRY_STATUS(pool->start_nodes());
+  if (pool->options_.has_nodes) MUSTER_TRY_STATUS(pool->start_nodes());
   MUSTER_TRY_STATUS(pool->start_watcher());
   return pool;
 }
 
 LocalPool::~LocalPool() {
-  if (watcher_.joinable()) {
-    ::eventfd_write(stop_watching_->fd, 1);
-    watcher_.join();
-  }
+  stop_watcher();
   for (const Part& part : parts_) {
     if (!options_.uses_slurm || part.name != "worker") continue;
     part.process->send_signal(SIGTERM);
@@ -37,6 +34,21 @@ LocalPool::~LocalPool() {
   }
   // The server ends last, so that no node warns of a lost connection.
   while (!parts_.empty()) parts_.pop_back();
+}
+
+ServerAddress LocalPool::address() const {
+  return {.ip = "127.0.0.1",
+          .token_file = (server_folder() / "operator.token").string(),
+          .port = port_};
+}
+
+Status LocalPool::wait_for_worker() {
+  if (has_waited_for_worker_) return {};
+  DaemonProcess& worker = *parts_.at(1).process;
+  if (!worker.wait_for(DaemonNotice::kConnected)) return fail(exit_error("worker", worker.wait()));
+  stop_watcher();
+  has_waited_for_worker_ = true;
+  return start_watcher();
 }
 
 Status LocalPool::start_part(const std::string& name, std::vector<std::string> arguments) {
@@ -73,9 +85,10 @@ Status LocalPool::start_nodes() {
   worker.insert(worker.end(), options_.worker_flags.begin(), options_.worker_flags.end());
   MUSTER_TRY_STATUS(start_node("worker", std::move(worker)));
   MUSTER_TRY_STATUS(start_node("coordinator", {"coordinator", "--log_level=error"}));
-  MUSTER_TRY_STATUS(
-      start_node("storage", {"worker", "--role=storage", "--device=cpu", "--log_level=error"}));
-  for (size_t i = 1; i < parts_.size(); ++i) {
+  // With an engine named, it does not start Python to look for the others.
+  MUSTER_TRY_STATUS(start_node("storage", {"worker", "--role=storage", "--device=cpu",
+                                           "--engine=native", "--log_level=error"}));
+  for (size_t i = 2; i < parts_.size(); ++i) {
     const Part& node = parts_[i];
     if (node.process->wait_for(DaemonNotice::kConnected)) continue;
     return fail(exit_error(node.name, node.process->wait()));
@@ -97,10 +110,19 @@ Status LocalPool::start_watcher() {
   return {};
 }
 
+void LocalPool::stop_watcher() {
+  if (!watcher_.joinable()) return;
+  ::eventfd_write(stop_watching_->fd, 1);
+  watcher_.join();
+}
+
 // A client waits for a lost server or node without limit, and here none would return.
 void LocalPool::exit_if_a_part_dies() const {
   std::vector<pollfd> waits;
-  for (const Part& part : parts_) waits.push_back({part.process->notice_fd(), POLLIN, 0});
+  for (const Part& part : parts_) {
+    const bool is_watched = part.name != "worker" || has_waited_for_worker_;
+    waits.push_back({is_watched ? part.process->notice_fd() : -1, POLLIN, 0});
+  }
   waits.push_back({stop_watching_->fd, POLLIN, 0});
   while (true) {
     if (::poll(waits.data(), waits.size(), -1) <= 0) continue;
@@ -112,8 +134,9 @@ void LocalPool::exit_if_a_part_dies() const {
       if (options_.uses_slurm && parts_[i].name == "worker" && error.message.empty()) {
         ::_exit(exit_code(error.code));  // It has printed the reason.
       }
-      std::fprintf(stderr, "muster: the local %s process %s; run the same command to resume\n",
-                   parts_[i].name.c_str(), process.wait().describe().c_str());
+      std::fprintf(stderr, "muster: the local %s process %s; run the same command %s\n",
+                   parts_[i].name.c_str(), process.wait().describe().c_str(),
+                   options_.has_nodes ? "to resume" : "again");
       ::_exit(exit_code(Code::kUnavailable));
     }
   }

@@ -11,6 +11,7 @@
 #include "base/address.h"
 #include "base/file.h"
 #include "base/result.h"
+#include "cli/flags/server_address.h"
 #include "cli/local/daemon_process.h"
 
 namespace muster::cli {
@@ -30,15 +31,22 @@ class LocalPool {
     Address listen{"127.0.0.1", 0};  // It must include 127.0.0.1. Port 0 selects a free one.
     // The worker only submits other workers. It reports on them, and needs time to cancel them.
     bool uses_slurm = false;
+    bool has_nodes = true;  // False: only the server runs.
   };
 
-  // Returns when all nodes have connected. If a daemon dies afterwards, this process prints the
-  // reason and exits with code 69. Call it on the main thread.
+  // Returns when all nodes but the worker have connected. If a daemon dies after it has connected,
+  // this process prints the reason and exits with code 69. Call it on the main thread.
   static Result<std::unique_ptr<LocalPool>> start(Options options);
   ~LocalPool();
 
-  [[nodiscard]] int port() const { return port_; }
-  [[nodiscard]] Path token_file() const { return options_.folder / "server" / "operator.token"; }
+  // Returns when the worker has connected too, which takes seconds on a machine with GPUs.
+  Status wait_for_worker();
+  [[nodiscard]] bool has_waited_for_worker() const { return has_waited_for_worker_; }
+
+  [[nodiscard]] ServerAddress address() const;
+  [[nodiscard]] Result<identity::Access> access() const { return address().access(); }
+
+  [[nodiscard]] Path server_folder() const { return options_.folder / "server"; }
 
  private:
   struct Part {
@@ -51,11 +59,13 @@ class LocalPool {
   Status start_server();
   Status start_nodes();
   Status start_watcher();
+  void stop_watcher();
   void exit_if_a_part_dies() const;
 
   Options options_;
   int port_ = 0;
-  std::vector<Part> parts_;  // The server is the first.
+  std::vector<Part> parts_;  // The server is the first, and the worker the second.
+  bool has_waited_for_worker_ = false;
   std::unique_ptr<Descriptor> stop_watching_;
   std::thread watcher_;
 };

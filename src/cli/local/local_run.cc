@@ -1,20 +1,27 @@
 #include "cli/local/local_run.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/digest.h"
 #include "base/engines.h"
 #include "base/gpu/visible_cards.h"
+#include "base/printable.h"
 #include "cli/flags/arguments.h"
 #include "cli/flags/duration.h"
+#include "cli/local/kept_runs.h"
 #include "cli/local/local_pool.h"
 #include "cli/local/local_run_folder.h"
+#include "cli/local/run_setup.h"
 #include "eval/bundle.h"
 #include "wire/failure.h"
+#include "wire/results/grades.h"
+#include "wire/route.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -23,7 +30,22 @@ namespace {
 // No other machine can arrive, so a job that cannot continue fails at once.
 constexpr double kLocalQuorumWaitSeconds = 0.1;
 
-bool has_local_pool = false, has_one_worker = false;
+constexpr const char *kLocalKind = "local", *kOneSlurmJobKind = "slurm1", *kSlurmKind = "slurm";
+
+// The temporary pool that this process submits to.
+struct OwnPool {
+  std::string kind;              // One of the constants above. Empty: there is no such pool.
+  std::string setup;             // For JobRequest.setup. Empty if nothing is kept.
+  LocalPool* running = nullptr;  // Null if it belongs to the parent process.
+  bool has_no_keep_flag = false;
+} own_pool;
+
+bool has_no_keep_variable() {
+  const char* value = std::getenv("MUSTER_NO_KEEP");
+  return value != nullptr && *value != '\0' && std::string_view(value) != "0";
+}
+
+bool keeps_nothing() { return own_pool.has_no_keep_flag || has_no_keep_variable(); }
 
 // Names the command, so that only a repetition of it continues its jobs.
 std::string local_run_key(const std::string& input_digest) {
@@ -33,46 +55,87 @@ std::string local_run_key(const std::string& input_digest) {
   hasher.add_field(read_file("/proc/self/cmdline", kMaxCommandBytes).value_or(""));
   hasher.add_field(std::filesystem::current_path(error).string());
   hasher.add_field(input_digest);
+  if (has_no_keep_variable()) hasher.add_field("no_keep");
   return hasher.finish_sha256().hex().substr(0, kDigits);
 }
 
-Result<LocalPool::Options> local_pool_options(const LocalRunTarget& target) {
-  LocalPool::Options options;
-  options.variables["MUSTER_PRIORITY"] = "normal";
-  const auto given = target.lm_eval.others.extract("--device");
-  MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
-  options.variables.insert(device.variables.begin(), device.variables.end());
-  options.worker_flags = {"--device=" + device.kind};
-  return options;
+void adapt_to_own_pool(const LocalRunTarget& target) {
+  target.run.options.set_setup(own_pool.setup);
+  if (computes_alone()) target.run.redundancy = "1";
+  if (own_pool.kind != kLocalKind) return;
+  target.run.quorum_wait_seconds = kLocalQuorumWaitSeconds;
+  target.share_weights = false;  // The worker reads the same files and has the same HF_TOKEN.
 }
 
-Status submit_to_own_pool(LocalPool::Options options, ServerAddress& server,
+// Whether the store has everything that a repetition of the failed command could use.
+bool has_nothing_to_resume(const LocalPool& pool, const Error& error) {
+  if (error.code == Code::kInterrupted || !runs_are_kept()) return false;
+  const auto access = pool.access();
+  if (!access) return false;
+  const auto status = client::PoolClient(*access).status();
+  return status && status->jobs().empty() && status->left_out() == 0;
+}
+
+void print_closing_notes() {
+  std::fflush(stdout);
+  if (computes_alone()) std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
+  if (!runs_are_kept() || !has_kept_runs()) return;
+  std::fprintf(stderr, "muster: the run is kept; 'muster view' shows its answers\n");
+  if (const std::string warning = large_store_warning(); !warning.empty())
+    std::fprintf(stderr, "muster: %s\n", printable(warning, 4000).c_str());
+}
+
+Status submit_to_own_pool(LocalPool::Options options, const LocalRunTarget& target,
                           const std::string& input_digest, const std::function<Status()>& submit) {
-  if (!server.proxy.empty()) options.node_flags = {"--proxy=" + server.proxy};
+  const std::string proxy = target.server.proxy;
+  if (!proxy.empty()) options.node_flags = {"--proxy=" + proxy};
+  if (!keeps_nothing()) options.server_flags.push_back("--kept_runs=" + kept_runs_file().string());
+  const bool uses_slurm = options.uses_slurm;
   MUSTER_TRY(const auto folder,
-             LocalRunFolder::open(state_home() / "local-runs", local_run_key(input_digest)));
+             LocalRunFolder::open(local_run_key(input_digest),
+                                  uses_slurm ? LocalRunFolder::Place::kStateHome
+                                             : LocalRunFolder::Place::kAnywhere));
   options.folder = folder.path();
   MUSTER_TRY(auto pool, LocalPool::start(std::move(options)));
-  has_local_pool = true;
-  server.ip = "127.0.0.1";
-  server.port = pool->port();
-  server.token_file = pool->token_file().string();
-  MUSTER_TRY_STATUS(submit());
-  std::fflush(stdout);
-  if (has_one_worker) std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
+  if (uses_slurm || !target.prepares_each_job) MUSTER_TRY_STATUS(pool->wait_for_worker());
+  adapt_to_own_pool(target);
+  target.server = pool->address();
+  target.server.proxy = proxy;
+  own_pool.running = pool.get();
+  Status done = submit();
+  if (done) print_closing_notes();
+  const bool is_finished = done || has_nothing_to_resume(*pool, done.error());
+  own_pool.running = nullptr;
   pool.reset();
-  folder.remove();
-  return {};
+  if (is_finished) folder.remove();
+  return done;
 }
 
 Status submit_to_local_pool(const LocalRunTarget& target, const std::string& input_digest,
                             const std::function<Status()>& submit) {
-  MUSTER_TRY(LocalPool::Options options, local_pool_options(target));
-  has_one_worker = true;
-  target.run.redundancy = "1";
-  target.run.quorum_wait_seconds = kLocalQuorumWaitSeconds;
-  target.share_weights = false;  // The worker reads the same files and has the same HF_TOKEN.
-  return submit_to_own_pool(std::move(options), target.server, input_digest, submit);
+  const auto given = target.lm_eval.others.extract("--device");
+  MUSTER_TRY(const DeviceChoice device, parse_device(given.empty() ? "auto" : given.mapped()));
+  LocalPool::Options options{.worker_flags = {"--device=" + device.kind},
+                             .variables = {{"MUSTER_PRIORITY", "normal"}}};
+  options.variables.insert(device.variables.begin(), device.variables.end());
+  own_pool.kind = kLocalKind;
+  if (!keeps_nothing()) own_pool.setup = local_setup(device);
+  return submit_to_own_pool(std::move(options), target, input_digest, submit);
+}
+
+// A server without a worker also attaches to a run whose scores it would otherwise correct.
+bool is_answered_by_kept_run(client::PoolClient& pool, const pb::JobRequest& request) {
+  // The check would start lm-eval a second time, which takes longer than the worker's start.
+  if (request.force() || wire::route_of(request).needs_lm_eval() || !runs_are_kept() ||
+      !has_kept_runs())
+    return false;
+  pb::Submit check;
+  *check.mutable_request() = request;
+  check.set_check_only(true);
+  const auto reply = pool.submit(std::move(check));
+  if (!reply || !reply->attached() || reply->state() != pb::JOB_STATE_DONE) return false;
+  const auto run = pool.items(reply->job(), reply->run());
+  return run && std::ranges::none_of(run->row().result().tasks(), wire::has_outdated_metrics);
 }
 
 }  // namespace
@@ -87,12 +150,36 @@ void add_local_flag(CLI::App& command) {
   for (const char* name : {"--ip", "--port", "--token_file", "--insecure", "--detach"}) {
     if (CLI::Option* other = command.get_option_no_throw(name)) local->excludes(other);
   }
+  command
+      .add_flag_callback(
+          "--no_keep", [] { own_pool.has_no_keep_flag = true; },
+          "With --local or --slurm, do not keep the run, and reuse no kept run (default: "
+          "MUSTER_NO_KEEP)")
+      ->disable_flag_override()
+      ->group("Job");
+  command
+      .add_option_function<std::string>("--own_pool",
+                                        [](const std::string& text) {
+                                          const size_t colon = text.find(':');
+                                          own_pool.kind = text.substr(0, colon);
+                                          own_pool.setup = text.substr(colon + 1);
+                                        })
+      ->excludes(local)
+      ->group("");
 }
 
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,
                              const std::string& input_digest,
                              const std::function<Status()>& submit) {
+  if (command.count("--own_pool") > 0) {
+    adapt_to_own_pool(target);
+    return submit();
+  }
   if (command.count("--local") == 0) {
+    if (own_pool.has_no_keep_flag) {
+      return fail(Code::kInvalidArgument,
+                  "--no_keep requires --local or --slurm; a pool keeps a run until 'muster rm'");
+    }
     Status done = submit();
     if (!done && done.error().cause == Cause::kNoServer) {
       done.error().message.insert(
@@ -132,8 +219,7 @@ Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& ta
     return fail(Code::kInvalidArgument,
                 "--redundancy " + redundancy + " requires at least --slurm " + redundancy);
   }
-  has_one_worker = slurm.workers == 1;
-  if (has_one_worker) target.run.redundancy = "1";
+  own_pool.kind = slurm.workers == 1 ? kOneSlurmJobKind : kSlurmKind;
   LocalPool::Options options{.server_flags = {"--shared_weights_gb=1000000"},
                              .worker_flags = as_sbatch_flags(slurm.sbatch_args),
                              .worker_variables = {{"HF_HUB_OFFLINE", "1"}},
@@ -147,20 +233,45 @@ Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& ta
                                "--idle_exit=" + slurm.idle_exit,
                                "--slurm_address=" + Address{own.host, options.listen.port}.text()});
   // Slurm chooses the GPU, so cuda:N only means cuda.
-  if (const auto device = target.lm_eval.others.extract("--device")) {
-    options.worker_flags.push_back("--device=" +
-                                   device.mapped().substr(0, device.mapped().find(':')));
+  std::string device = "auto";
+  if (const auto given = target.lm_eval.others.extract("--device")) {
+    device = given.mapped().substr(0, given.mapped().find(':'));
+    options.worker_flags.push_back("--device=" + device);
   }
-  return submit_to_own_pool(std::move(options), target.server, "", submit);
+  if (!keeps_nothing()) own_pool.setup = slurm_setup(device, slurm.sbatch_args);
+  return submit_to_own_pool(std::move(options), target, "", submit);
 }
 
-bool computes_alone() { return has_one_worker; }
+std::vector<std::string> flags_for_own_pool() {
+  if (own_pool.running == nullptr) return {};
+  const ServerAddress server = own_pool.running->address();
+  return {"--ip=" + server.ip, "--port=" + std::to_string(server.port),
+          "--token_file=" + server.token_file,
+          "--own_pool=" + own_pool.kind + ":" + own_pool.setup};
+}
 
-bool runs_locally() { return has_local_pool; }
+Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request) {
+  if (own_pool.running == nullptr || own_pool.running->has_waited_for_worker() ||
+      is_answered_by_kept_run(pool, request))
+    return {};
+  return own_pool.running->wait_for_worker();
+}
+
+bool runs_are_kept() {
+  if (!runs_locally()) return true;
+  if (own_pool.setup.empty()) return false;
+  std::error_code error;
+  return own_pool.running == nullptr ||
+         !std::filesystem::exists(own_pool.running->server_folder() / kNotKeptMarker, error);
+}
+
+bool computes_alone() { return own_pool.kind == kLocalKind || own_pool.kind == kOneSlurmJobKind; }
+
+bool runs_locally() { return !own_pool.kind.empty(); }
 
 Status check_can_run_locally(const pb::JobRow& row) {
-  if (has_local_pool && wire::needs_bundle(row.request())) MUSTER_TRY_STATUS(eval::check_bundle());
-  if (!has_local_pool || wire::waiting_cause(row) != Cause::kNoSuitableMachine) return {};
+  if (runs_locally() && wire::needs_bundle(row.request())) MUSTER_TRY_STATUS(eval::check_bundle());
+  if (!runs_locally() || wire::waiting_cause(row) != Cause::kNoSuitableMachine) return {};
   const std::string conflict = transformers_engine_conflict();
   if (conflict.empty()) return fail(Code::kUnsupported, row.reason());
   return fail(Code::kUnsupported,

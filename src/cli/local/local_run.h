@@ -3,17 +3,19 @@
 #include <CLI/CLI.hpp>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "cli/flags/lm_eval_flags.h"
 #include "cli/flags/server_address.h"
 #include "cli/slurm/slurm_flags.h"
 #include "client/job_request.h"
+#include "client/pool_client.h"
 
 // The flag --local of `muster run` and `muster ask`, and `muster run --slurm`.
 namespace muster::cli {
 
-// Declares --local. Call it after the command's other flags, since it excludes some of them.
+// Declares --local and --no_keep. Call it after the command's other flags, since it excludes some.
 void add_local_flag(CLI::App& command);
 
 // The options of a command that --local changes.
@@ -22,11 +24,15 @@ struct LocalRunTarget {
   client::RunOptions& run;
   LmEvalFlags& lm_eval;  // Its --device goes to the worker.
   bool& share_weights;
+  // `submit` starts before the worker has connected, and calls prepare_local_job() for each job.
+  bool prepares_each_job = false;
 };
 
 // Calls `submit`. If the parsed `command` has --local, a LocalPool runs meanwhile, and `target`
-// is changed to ask it for one vote. The pool's state is deleted when `submit` succeeds. Otherwise
-// the next process with the same arguments, working directory and `input_digest` resumes it.
+// is changed to ask it for one vote. Each run that ends is kept (kept_runs.h), unless --no_keep or
+// MUSTER_NO_KEEP is set. The pool's state is deleted when `submit` succeeds, or when all its runs
+// are kept. Otherwise the next process with the same arguments, working directory and
+// `input_digest` resumes it.
 //
 // Without --local, the error for a missing server also suggests the flag.
 Status submit_to_chosen_pool(const CLI::App& command, const LocalRunTarget& target,
@@ -43,6 +49,15 @@ void add_slurm_run_flags(CLI::App& command, SlurmRunFlags& flags);
 Status submit_to_slurm_pool(const SlurmRunFlags& slurm, const LocalRunTarget& target,
                             const std::function<Status()>& submit);
 
+// Inside `submit`: the flags with which a child process that has called add_local_flag() uses this
+// process's own pool as its own. Empty if there is no such pool.
+std::vector<std::string> flags_for_own_pool();
+
+// Waits for the worker of this process's own pool, unless a kept run answers the request.
+Status prepare_local_job(client::PoolClient& pool, const pb::JobRequest& request);
+
+// False if the runs that this process submits are deleted when it exits.
+bool runs_are_kept();
 // Whether this process's own pool has only one worker.
 bool computes_alone();
 // Whether this process submits to its own pool, whose jobs stop when it exits.

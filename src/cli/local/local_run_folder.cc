@@ -3,9 +3,13 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
+#include <csignal>
+#include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 
@@ -15,6 +19,7 @@ namespace muster::cli {
 namespace {
 
 constexpr std::chrono::days kKeepUnfinishedRuns{7};
+constexpr uintmax_t kMinFreePoolBytes = 64'000'000;
 
 // kUnavailable: another process holds the lock, or has just deleted the directory.
 Result<Descriptor> lock_run_folder(const Path& folder) {
@@ -55,9 +60,48 @@ Error with_state_advice(const std::string& what) {
                            "XDG_STATE_HOME to a writable directory"};
 }
 
+// Only a write shows that a quota is used up.
+bool has_room_for_pool(const Path& parent) {
+  std::error_code error;
+  std::filesystem::create_directories(parent, error);
+  if (error || std::filesystem::space(parent, error).available < kMinFreePoolBytes) return false;
+  std::string name = (parent / "probe-XXXXXX").string();
+  const Descriptor probe(::mkostemp(name.data(), O_CLOEXEC));
+  if (probe.fd < 0) return false;
+  ::unlink(name.c_str());
+  const std::string block(4096, 'x');
+  const auto on_size_limit = std::signal(SIGXFSZ, SIG_IGN);
+  const bool is_written = ::write(probe.fd, block.data(), block.size()) == std::ssize(block) &&
+                          ::fdatasync(probe.fd) == 0;
+  std::signal(SIGXFSZ, on_size_limit);
+  return is_written;
+}
+
+// Empty if there is none. Another user may have created a file with this name first.
+Path private_temporary_folder() {
+  std::error_code error;
+  Path folder = std::filesystem::temp_directory_path(error);
+  if (error) return {};
+  folder /= "muster-" + std::to_string(::geteuid());
+  ::mkdir(folder.c_str(), 0700);
+  struct stat status {};
+  const bool is_private = ::lstat(folder.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
+                          status.st_uid == ::geteuid() && (status.st_mode & 077) == 0;
+  return is_private ? folder : Path();
+}
+
+Path parent_of_run_folders(LocalRunFolder::Place place) {
+  Path usual = state_home() / "local-runs";
+  if (place == LocalRunFolder::Place::kStateHome || has_room_for_pool(usual)) return usual;
+  const Path temporary = private_temporary_folder();
+  Path other = temporary / "local-runs";
+  return !temporary.empty() && has_room_for_pool(other) ? other : usual;
+}
+
 }  // namespace
 
-Result<LocalRunFolder> LocalRunFolder::open(const Path& parent, const std::string& key) {
+Result<LocalRunFolder> LocalRunFolder::open(const std::string& key, Place place) {
+  const Path parent = parent_of_run_folders(place);
   std::error_code error;
   std::filesystem::create_directories(parent, error);
   if (error) return fail(with_state_advice(parent.string() + ": " + error.message()));

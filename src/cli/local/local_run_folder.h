@@ -12,9 +12,14 @@ namespace muster::cli {
 // stays on disk unless remove() is called, so that the same command can resume.
 class LocalRunFolder {
  public:
-  // Opens PARENT/KEY-0, or KEY-1 and so on while other processes use those. It also deletes the
-  // directories in `parent` that no command has opened for 7 days. kDisk.
-  static Result<LocalRunFolder> open(const Path& parent, const std::string& key);
+  enum class Place {
+    kStateHome,  // Other hosts must see the directory.
+    kAnywhere,   // The temporary directory serves if the state home is read-only or full.
+  };
+
+  // Opens local-runs/KEY-0, or KEY-1 and so on while other processes use those. It also deletes the
+  // directories beside it that no command has opened for 7 days. kDisk.
+  static Result<LocalRunFolder> open(const std::string& key, Place place);
 
   [[nodiscard]] const Path& path() const { return path_; }
   void remove() const;

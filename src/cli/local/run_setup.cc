@@ -1,0 +1,73 @@
+#include "cli/local/run_setup.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <set>
+
+#include "base/digest.h"
+#include "base/engines.h"
+
+namespace muster::cli {
+namespace {
+
+constexpr size_t kSetupDigits = 16, kMaxCardInformationBytes = 4096;
+
+bool has_gpu_driver(const Path& root) {
+  constexpr const char* kDriverFiles[] = {"dev/nvidiactl", "dev/kfd", "dev/dxg"};
+  return std::ranges::any_of(kDriverFiles, [&](const char* file) {
+    std::error_code error;
+    return std::filesystem::exists(root / file, error);
+  });
+}
+
+// The first line of each card's file is "Model: NAME".
+std::set<std::string> nvidia_models(const Path& root) {
+  std::set<std::string> models;
+  std::error_code error;
+  auto card = std::filesystem::directory_iterator(root / "proc/driver/nvidia/gpus", error);
+  for (; !error && card != std::filesystem::directory_iterator(); card.increment(error)) {
+    const std::string text =
+        read_file(card->path() / "information", kMaxCardInformationBytes).value_or("");
+    models.insert(text.substr(0, text.find('\n')));
+  }
+  return models;
+}
+
+void hash_cards(const DeviceChoice& device, const Path& root, Hasher& hasher) {
+  for (const char* name : {"CUDA_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES"}) {
+    const auto chosen = device.variables.find(name);
+    const char* cards =
+        chosen != device.variables.end() ? chosen->second.c_str() : std::getenv(name);
+    hasher.add_field(cards != nullptr ? cards : "all");
+  }
+  for (const std::string& model : nvidia_models(root)) hasher.add_field(model);
+}
+
+std::string finish_setup(bool may_use_gpus, Hasher& hasher) {
+  for (const EngineSpec& engine : kEngines) {
+    if (engine.is_native() || (engine.is_for_generation && !may_use_gpus)) continue;
+    hasher.add_field(engine.find_program().string());
+  }
+  return hasher.finish_sha256().hex().substr(0, kSetupDigits);
+}
+
+}  // namespace
+
+std::string local_setup(const DeviceChoice& device, const Path& root) {
+  const bool may_use_gpus =
+      device.kind == "cuda" || (device.kind == "auto" && has_gpu_driver(root));
+  Hasher hasher;
+  hasher.add_field(may_use_gpus ? device.kind : "cpu");
+  if (may_use_gpus) hash_cards(device, root, hasher);
+  return finish_setup(may_use_gpus, hasher);
+}
+
+std::string slurm_setup(const std::string& device, const std::vector<std::string>& sbatch_args) {
+  Hasher hasher;
+  hasher.add_field("slurm " + device);
+  for (const std::string& argument : sbatch_args) hasher.add_field(argument);
+  return finish_setup(device != "cpu", hasher);
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/file.h"
+#include "base/gpu/visible_cards.h"
+
+// The value of JobRequest.setup: a digest of what decides the device and the engine of a temporary
+// pool. Kept runs and answers are reused only by a command with the same digest.
+namespace muster::cli {
+
+// It covers the visible GPUs, their models, and the programs of the installed engines. Without a
+// GPU, "auto" is the same as "cpu". It loads no driver; it looks at /dev and /proc under `root`.
+std::string local_setup(const DeviceChoice& device, const Path& root = "/");
+
+// Slurm chooses the nodes, so the arguments of sbatch stand for the GPUs.
+std::string slurm_setup(const std::string& device, const std::vector<std::string>& sbatch_args);
+
+}  // namespace muster::cli
