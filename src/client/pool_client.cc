@@ -127,7 +127,10 @@ class PoolClient::Watching final : public grpc::ClientReadReactor<pb::JobUpdate>
     {
       std::lock_guard lock(mutex_);
       updates_.push_back(std::move(update_));
-      if (updates_.size() > kMostAhead) take_oldest();
+      if (updates_.size() > kMostAhead) {
+        const pb::JobUpdate dropped = take_oldest();
+        updates_.front().mutable_committed_items()->MergeFrom(dropped.committed_items());
+      }
       changed_.notify_all();
     }
     update_.Clear();
@@ -229,7 +232,7 @@ Status PoolClient::Line::prove() {
   MUSTER_TRY(auto held, login          ? renewed(*login, dialer, given_up)
                         : access.login ? renewed_and_kept(*access.login, dialer, given_up, on_news)
                                        : log_in(access, dialer, given_up));
-  if (login && login->certificate == held.certificate) return {};
+  if (credentials && login && login->certificate == held.certificate) return {};
   MUSTER_TRY(const auto key, identity::openssl::machine_key(held.secret_key));
   credentials = identity::client_credentials(
       held.authority, {held.certificate, identity::openssl::to_pem(key.get())});
@@ -250,6 +253,13 @@ PoolClient::PoolClient(identity::Access access)
     : on_news(say_on_stderr), line_(std::make_unique<Line>(std::move(access), on_news)) {}
 
 PoolClient::~PoolClient() = default;
+
+std::unique_ptr<PoolClient> PoolClient::clone() const {
+  auto other = std::make_unique<PoolClient>(line_->access);
+  other->on_news = on_news;
+  other->line_->login = line_->login;
+  return other;
+}
 
 bool PoolClient::is_refused_by_proxy() const {
   const auto trouble = line_->dialer.trouble();
@@ -459,6 +469,12 @@ Result<pb::CancelReply> PoolClient::cancel(const pb::CancelJob& asked) {
       [&](auto& stub, auto* context, auto* out) { return stub.Cancel(context, asked, out); });
 }
 
+Result<pb::AppendReply> PoolClient::append(const pb::Append& asked) {
+  return call<pb::AppendReply>(
+      [&](auto& stub, auto* context, auto* out) { return stub.Append(context, asked, out); },
+      kTries);
+}
+
 Result<pb::WhyReply> PoolClient::why(const std::string& what) {
   pb::Why request;
   request.set_what(what);
@@ -655,7 +671,8 @@ bool PoolClient::follow(Watching& watching,
   std::string shown;
   while (const auto update = watching.next()) {
     std::string row = update->row().SerializeAsString();
-    const bool again = row == shown && update->message().empty() && !update->has_failure();
+    const bool again = row == shown && update->message().empty() && !update->has_failure() &&
+                       update->committed_items().empty();
     shown = std::move(row);
     if (again && on_unchanged) on_unchanged();
     if (!again && !visit(*update)) return false;

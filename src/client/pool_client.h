@@ -35,6 +35,9 @@ class PoolClient {
   explicit PoolClient(identity::Access access);
   ~PoolClient();
 
+  // A client for another thread. It has this one's certificate, and a connection of its own.
+  [[nodiscard]] std::unique_ptr<PoolClient> clone() const;
+
   // A sentence for a person, of what keeps nobody from going on. Else it goes to stderr.
   std::function<void(const std::string&)> on_news;
 
@@ -70,6 +73,8 @@ class PoolClient {
   // A worker's certificate may ask this too. Release 3.
   Result<pb::Demand> demand(bool has_queued_workers = false);
   Result<pb::CancelReply> cancel(const pb::CancelJob& asked);
+  // Extends or closes an open job, or shows that its client is alive.
+  Result<pb::AppendReply> append(const pb::Append& asked);
   Result<pb::WhyReply> why(const std::string& what);
   // What became of the items of a run; `run` 0: of the latest.
   Result<pb::ItemsReply> items(const std::string& job, uint32_t run);

@@ -61,13 +61,14 @@ bool is_wide(const pb::ResolvedTasks& tasks) { return is_wide_selection(tasks); 
 bool has_many_tasks(const pb::JobRow& row) { return row.request().tasks_size() > kMaxNarrowTasks; }
 
 pb::JobRow without_tasks(const pb::JobRow& row) {
-  pb::JobRow copy = copy_without(row, {"request", "result", "partial"});
+  pb::JobRow copy = copy_without(row, {"request", "result", "partial", "appended"});
   *copy.mutable_request() = copy_without(row.request(), {"tasks", "groups"});
   return copy;
 }
 
 pb::JobRow abridged(const pb::JobRow& row) {
-  if (!has_many_tasks(row) && row.ByteSizeLong() <= kMaxListedBytes) return row;
+  if (!has_many_tasks(row) && row.ByteSizeLong() <= kMaxListedBytes)
+    return row.appended().empty() ? row : copy_without(row, {"appended"});
   pb::JobRow copy = without_tasks(row);
   const int tasks = row.request().tasks_size();
   copy.mutable_abridged()->set_tasks(static_cast<uint32_t>(tasks));

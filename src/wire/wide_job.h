@@ -12,14 +12,14 @@ bool is_wide(const pb::ResolvedTasks& tasks);
 // More than 256.
 bool has_many_tasks(const pb::JobRow& row);
 
-// A copy without the request's tasks and groups, and without `result` and `partial`. Its cost does
-// not depend on them.
+// A copy without the request's tasks and groups, and without `result`, `partial` and `appended`.
+// Its cost does not depend on them.
 pb::JobRow without_tasks(const pb::JobRow& row);
 
 // The row itself, unless it has many tasks or would nearly fill a list. Otherwise it has
 // `abridged`, only the first few tasks and their scores, and no scores of groups. The request's
 // last task is then a phrase such as "and 2492 more", so that no client of any release presents the
-// list as complete.
+// list as complete. No abridged row has `appended`.
 pb::JobRow abridged(const pb::JobRow& row);
 
 }  // namespace muster::wire

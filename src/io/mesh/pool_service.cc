@@ -132,14 +132,17 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
     std::lock_guard lock(mutex_);
     if (finished_) return;
     if (envelope.has_refused()) return finish(denied(envelope.refused().reason()));
-    const pb::JobUpdate& update = envelope.job_update();
+    pb::JobUpdate update = envelope.job_update();
     // Only the newest state matters to a slow reader; what was said in words is kept.
-    if (!queue_.empty() && supersedes(update, queue_.back().update)) queue_.pop_back();
+    if (!queue_.empty() && supersedes(update, queue_.back().update)) {
+      update.mutable_committed_items()->MergeFrom(queue_.back().update.committed_items());
+      queue_.pop_back();
+    }
     auto reserved = lines_.replies.reserve(user_, update.ByteSizeLong());
     // No change may be dropped. The client watches again, and gets the whole row.
     if (!reserved || (takes_changes_ && queue_.size() >= kMostWaiting))
       return finish({grpc::StatusCode::UNAVAILABLE, kBehind});
-    queue_.push_back({update, *std::move(reserved)});
+    queue_.push_back({std::move(update), *std::move(reserved)});
     if (queue_.size() > kMostWaiting) queue_.pop_front();
     write_next();
   }
@@ -160,6 +163,8 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
       outgoing_.set_is_change(true);
       outgoing_.mutable_row()->clear_request();
       outgoing_.mutable_row()->clear_partial();
+      outgoing_.mutable_row()->clear_appended();
+      outgoing_.clear_committed_items();
     }
     reserved_.reset();
     write_next();
@@ -176,6 +181,7 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
 
  private:
   static constexpr size_t kMostWaiting = 100;  // Then the oldest words are left out.
+  static constexpr int kMaxMergedItems = 1024;
 
   struct Waiting {
     pb::JobUpdate update;
@@ -184,7 +190,8 @@ class Watching final : public grpc::ServerWriteReactor<pb::JobUpdate>, public Ca
 
   static bool supersedes(const pb::JobUpdate& later, const pb::JobUpdate& earlier) {
     const bool has_only_progress = earlier.is_change() && !earlier.row().has_partial();
-    return earlier.message().empty() && (!later.is_change() || has_only_progress);
+    return earlier.message().empty() && (!later.is_change() || has_only_progress) &&
+           earlier.committed_items_size() < kMaxMergedItems;
   }
   void write_next() {
     if (writing_ || finished_ || queue_.empty()) return;
@@ -276,6 +283,14 @@ grpc::ServerUnaryReactor* PoolService::Cancel(grpc::CallbackServerContext* conte
   *ask.mutable_cancel_job() = *request;
   return start(*context, std::move(ask),
                [reply](const pb::Envelope& e) { *reply = e.cancel_reply(); });
+}
+
+grpc::ServerUnaryReactor* PoolService::Append(grpc::CallbackServerContext* context,
+                                              const pb::Append* request, pb::AppendReply* reply) {
+  pb::Envelope ask;
+  *ask.mutable_append() = *request;
+  return start(*context, std::move(ask),
+               [reply](const pb::Envelope& e) { *reply = e.append_reply(); });
 }
 
 grpc::ServerUnaryReactor* PoolService::Why(grpc::CallbackServerContext* context,

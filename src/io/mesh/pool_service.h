@@ -25,6 +25,8 @@ class PoolService final : public pb::Pool::CallbackService {
                                    pb::PoolStatus* reply) override;
   grpc::ServerUnaryReactor* Cancel(grpc::CallbackServerContext*, const pb::CancelJob* request,
                                    pb::CancelReply* reply) override;
+  grpc::ServerUnaryReactor* Append(grpc::CallbackServerContext*, const pb::Append* request,
+                                   pb::AppendReply* reply) override;
   grpc::ServerUnaryReactor* Why(grpc::CallbackServerContext*, const pb::Why* request,
                                 pb::WhyReply* reply) override;
   grpc::ServerUnaryReactor* Items(grpc::CallbackServerContext*, const pb::GetItems* request,

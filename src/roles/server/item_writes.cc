@@ -26,11 +26,11 @@ ItemWrites::ChunkKey ItemWrites::key_of(const SaveItems& save) {
   return {save.job, save.run, save.chunk.task(), save.chunk.chunk()};
 }
 
-bool ItemWrites::has_room(const SaveItems& save) const {
+bool ItemWrites::has_room(const SaveItems& save, size_t limit) const {
   const auto of_job = of_job_.find(save.job);
   if (of_job == of_job_.end()) return true;
   const ChunkKey key = key_of(save);
-  return of_job->second < kMostOfARun &&
+  return of_job->second < limit &&
          !pending_.holds([&](const ItemsChange& change) { return key_of(change.save) == key; });
 }
 
@@ -39,7 +39,8 @@ void ItemWrites::write(const pb::JobRow& run, const pb::CommitItems& commit, int
   if (commit.has_begun() && pending_.size() >= kMostBefore) return;
   SaveItems save{run.job(), run.run(), at_ms, commit.has_begun() ? commit.begun() : commit.chunk(),
                  reuse_scope(run)};
-  if (!fits(run, save.chunk) || !has_room(save)) return;
+  const size_t limit = run.request().is_open() ? kMaxOfOpenRun : kMostOfARun;
+  if (!fits(run, save.chunk) || !has_room(save, limit)) return;
   for (pb::ItemResult& result : *save.chunk.mutable_results()) {
     if (!result.failure().empty()) result.set_failure(without_paths(result.failure(), run.model()));
   }
@@ -53,7 +54,8 @@ void ItemWrites::write(const pb::JobRow& run, const pb::CommitItems& commit, int
   pending_.write(ItemsChange{std::move(save), std::move(reply)}, effects);
 }
 
-bool ItemWrites::settle(Instant now, const Stored& stored, Effects& effects) {
+bool ItemWrites::settle(Instant now, const Stored& stored, Effects& effects,
+                        const std::function<void(const SaveItems&)>& on_committed) {
   const auto settled = pending_.settle(now, stored);
   if (!settled) return false;
   if (!settled->row) return true;  // Written again until it is known.
@@ -63,6 +65,7 @@ bool ItemWrites::settle(Instant now, const Stored& stored, Effects& effects) {
   if (settled->outcome == Outcome::kDone) {
     effects.send.push_back({settled->row->reply});
     forget_failure(job);
+    if (on_committed) on_committed(settled->row->save);
   } else if (failures_.insert_or_assign(job, stored.why).second) {
     effects.warn("the answers of job " + short_id(job) + " cannot be stored: " + stored.why,
                  {.job = job});
@@ -78,7 +81,7 @@ std::string ItemWrites::failure(const std::string& job) const {
 void ItemWrites::check() const {
   size_t sum = 0;
   for (const auto& [job, count] : of_job_) {
-    MUSTER_CHECK(count > 0 && count <= kMostOfARun);
+    MUSTER_CHECK(count > 0 && count <= kMaxOfOpenRun);
     sum += count;
   }
   MUSTER_CHECK(sum == pending_.size());

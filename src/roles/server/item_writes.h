@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <tuple>
@@ -26,6 +27,7 @@ inline SaveItems to_change(const ItemsChange& change) { return change.save; }
 class ItemWrites {
  public:
   static constexpr size_t kMostOfARun = 8, kMostBefore = 8;
+  static constexpr size_t kMaxOfOpenRun = 64;  // Each of its items is a chunk.
 
   explicit ItemWrites(WriteIds& ids) : pending_(ids) {}
 
@@ -33,7 +35,8 @@ class ItemWrites {
   // left out. `at_ms`: Unix time.
   void write(const pb::JobRow& run, const pb::CommitItems& commit, int64_t at_ms, Effects& effects);
   // Whether the write was one of these; who waits for it is answered when it is done.
-  bool settle(Instant now, const Stored& stored, Effects& effects);
+  bool settle(Instant now, const Stored& stored, Effects& effects,
+              const std::function<void(const SaveItems&)>& on_committed = nullptr);
   void keep(Instant now, Effects& effects) { pending_.keep(now, effects); }
   [[nodiscard]] size_t writing() const { return pending_.size(); }
   // Why the job's latest chunk could not be written; empty if it could.
@@ -45,7 +48,7 @@ class ItemWrites {
  private:
   using ChunkKey = std::tuple<std::string, uint32_t, std::string, uint32_t>;  // job, run, task, no.
   static ChunkKey key_of(const SaveItems& save);
-  [[nodiscard]] bool has_room(const SaveItems& save) const;
+  [[nodiscard]] bool has_room(const SaveItems& save, size_t limit) const;
 
   Pending<ItemsChange> pending_;
   std::map<std::string, size_t> of_job_;         // How many are on their way; none is 0.

@@ -19,6 +19,7 @@ bool is_for_operators(const pb::Envelope& call) {
     case pb::Envelope::kCancelJob:
     case pb::Envelope::kWhy:
     case pb::Envelope::kGetItems:
+    case pb::Envelope::kAppend:
     case pb::Envelope::kAskWeights:
     case pb::Envelope::kAskPages:
       return false;

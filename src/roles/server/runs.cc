@@ -29,6 +29,7 @@ const char* how_it_ended(pb::JobState state) {
 
 // The database's words come behind what whoever asked for the row is told.
 pb::Envelope with_words(pb::Envelope answer, const std::string& why) {
+  if (answer.has_append_reply()) return answer;  // Its client only tries again.
   pb::Failure& failure = answer.has_submit_reply()
                              ? *answer.mutable_submit_reply()->mutable_failure()
                              : *answer.mutable_cancel_reply()->mutable_failure();
@@ -158,7 +159,7 @@ void Runs::on_commit_frozen(Instant now, const std::string& from, const pb::Comm
     row.mutable_request()->add_features(pb::FEATURE_MANIFEST_SECTIONS);
   }
   if (commit.large_prompts()) add_need(pb::FEATURE_LARGE_PROMPTS, *row.mutable_model());
-  row.set_total_items(std::max<int64_t>(commit.items(), 0));
+  if (!row.request().is_open()) row.set_total_items(std::max<int64_t>(commit.items(), 0));
   const auto items = static_cast<uint64_t>(row.total_items());
   if (const Status may = parts_.limits.add(counted_run(row, items)); !may) {
     row = ended(job->row, pb::JOB_STATE_FAILED, may.error().message, start_.unix_ms(now));
@@ -200,7 +201,7 @@ void Runs::on_commit_scores(const std::string& from, const pb::CommitScores& com
   pb::Envelope answer = envelope_to(address(pb::ROLE_COORDINATOR, from));
   *answer.mutable_scores_committed()->mutable_key() = commit.key();
   answer.mutable_scores_committed()->set_revision(commit.revision());
-  JobChange change{.row = job->row, .replies = {std::move(answer)}, .only_adds_scores = true};
+  JobChange change{.row = job->row, .replies = {std::move(answer)}, .only_adds = true};
   add_partial_scores(commit.scores(), change.row);
   parts_.jobs.write(std::move(change), effects);
 }
@@ -294,7 +295,12 @@ void Runs::keep(Instant now, Effects& effects) {
 }
 
 std::optional<Runs::Settled> Runs::settle(Instant now, const Stored& stored, Effects& effects) {
-  if (items_.settle(now, stored, effects)) return std::nullopt;
+  const auto announce = [&](const SaveItems& saved) {
+    const JobTable::Job* job = parts_.jobs.find(saved.job);
+    if (job != nullptr && job->row.run() == saved.run && job->row.request().is_open())
+      parts_.watchers.tell_committed(job->row, saved.chunk, effects);
+  };
+  if (items_.settle(now, stored, effects, announce)) return std::nullopt;
   const auto settled = parts_.jobs.settle(now, stored);
   if (!settled) return std::nullopt;
   if (settled->outcome == Outcome::kUnknown) {

@@ -97,11 +97,13 @@ Effects Server::step(Instant now, const Event& event) {
                    nodes_.excuse(now);
                    view_.excuse(now);
                    calls_.excuse(now);
+                   open_jobs_.excuse(now);
                  },
                  Ignores<Tick, LineUp, LineDown, ModelPinned, RequestsFrozen, AppendedRead,
                          Evaluated, ModelLoading, ModelLoaded, Scoring, ItemScored, RecordsRead,
                          DigestsRead, MailsTaken, MailSent>{}},
       event);
+  for (const pb::Envelope& message : open_jobs_.take_deferred()) on_message(now, message, effects);
   const bool is_tick = std::holds_alternative<Tick>(event);
   if (is_tick) watch_nodes(now, effects);
   if (was_in_grace && !in_grace_) note_missing(now, start_.at_ms, standings_, sightings_, notices_);
@@ -117,6 +119,7 @@ Effects Server::step(Instant now, const Event& event) {
   }
   advance_queue(now, effects);
   runs_.assign(now, effects);
+  open_jobs_.keep(now, effects);
   lender_.lend(now, effects);
   end_drains(now, effects);
   send_to_stale(now, is_tick, effects);
@@ -128,7 +131,7 @@ Effects Server::step(Instant now, const Event& event) {
 size_t Server::pending() const {
   return runs_.writing() + calls_.size() + view_.writing() + coordinators_.writing() +
          nodes_.unseen() + standings_.writing() + sightings_.writing() + tokens_.writing() +
-         notices_.writing() + loans_.size();
+         notices_.writing() + loans_.size() + open_jobs_.waiting();
 }
 
 void Server::measure(Gauges& gauges) const { count_all(situation(), gauges); }
@@ -159,7 +162,9 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
         {dismissal(from, "the server has dropped this connection; connect again")});
   }
   if (is_client && envelope.get_status().demand_only()) lender_.on_queue_report(now, envelope);
+  if (is_client && envelope.has_append()) return open_jobs_.on_append(now, envelope, effects);
   if (is_client) return calls_.on_call(now, envelope, effects);
+  if (open_jobs_.defer(envelope)) return;
   switch (envelope.body_case()) {
     case pb::Envelope::kHeartbeat:
       if (envelope.heartbeat().has_abilities())
@@ -193,6 +198,8 @@ void Server::on_message(Instant now, const pb::Envelope& envelope, Effects& effe
       return runs_.on_commit_items(now, from, envelope.commit_items(), effects);
     case pb::Envelope::kCommitScores:
       return runs_.on_commit_scores(from, envelope.commit_scores(), effects);
+    case pb::Envelope::kAppendedSeen:
+      return open_jobs_.on_seen(from, envelope.appended_seen());
     case pb::Envelope::kReportCharge:
       return runs_.on_report_charge(now, from, envelope.report_charge(), effects);
     case pb::Envelope::kWantWorkers:

@@ -7,6 +7,7 @@
 #include "roles/server/lending/lender.h"
 #include "roles/server/limits.h"
 #include "roles/server/notices.h"
+#include "roles/server/open_jobs.h"
 #include "roles/server/runs.h"
 #include "roles/server/server_state.h"
 #include "roles/server/state/coordinators.h"
@@ -117,6 +118,7 @@ class Server final : public Role {
   Reasons reasons_{write_ids_};
   Notices notices_{write_ids_};
 
+  OpenJobs open_jobs_{jobs_, limits_, tokens_};
   Lender lender_;
   Runs runs_;
   Calls calls_;

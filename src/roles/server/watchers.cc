@@ -89,6 +89,19 @@ void Watchers::tell_progress(const pb::JobRow& row, Effects& effects) {
     effects.send.push_back({update_for(client, watcher, row, change)});
 }
 
+void Watchers::tell_committed(const pb::JobRow& row, const pb::ItemChunk& chunk, Effects& effects) {
+  const auto found = by_job_.find(row.job());
+  if (found == by_job_.end()) return;
+  const std::optional change = wire::without_tasks(row);
+  for (auto& [client, watcher] : found->second.clients) {
+    if (!watcher.takes_changes || !wire::may_read_restricted(watcher.viewer, row, {})) continue;
+    pb::Envelope update = update_for(client, watcher, row, change);
+    for (int i = 0; i < chunk.results_size(); ++i)
+      update.mutable_job_update()->add_committed_items(chunk.first() + static_cast<uint32_t>(i));
+    effects.send.push_back({std::move(update)});
+  }
+}
+
 size_t Watchers::size() const {
   size_t count = 0;
   for (const auto& [job, watched] : by_job_) count += watched.clients.size();

@@ -34,6 +34,8 @@ class Watchers {
   void tell(const pb::JobRow& row, const std::string& message, Effects& effects);
   // The same if no score has changed. Its cost does not depend on the number of tasks.
   void tell_progress(const pb::JobRow& row, Effects& effects);
+  // Tells those who may read an open job's items that this chunk is committed.
+  void tell_committed(const pb::JobRow& row, const pb::ItemChunk& chunk, Effects& effects);
   // The job is not there, after all. They hear no more.
   void fail(const std::string& job, const Error& error, Effects& effects);
   // Whom this token let in hears why he hears no more.

@@ -35,10 +35,11 @@ std::map<std::string, Share> shares_of(const Situation& pool) {
   for (const std::string& id : pool.jobs.live()) {
     const pb::JobRow& row = pool.jobs.at(id).row;
     Share& share = shares[key_of(row.researcher())];
-    const size_t lent = pool.loans.lent(id).size(), wants = pool.loans.wants(id);
+    const size_t lent = pool.loans.lent(id).size(), wants = pool.loans.claims(id);
     share.has += lent;
     share.jobs.insert(id);
-    if (!row.coordinator().empty() && wants > lent) share.lacks[id] = wants - lent;
+    if (!row.coordinator().empty() && !pool.loans.is_idle(id) && wants > lent)
+      share.lacks[id] = wants - lent;
   }
   return shares;
 }

@@ -22,7 +22,7 @@ constexpr size_t kMaxSpareSweepJobs = 8;
 // A job leaves when a busy machine is planned for it (next_jobs.h), when an idle machine has no
 // other job in sight, or when its researcher has fewer than kMinActiveJobs that can use machines.
 // Stalled jobs do not count, so they block nothing outside their own sweep. A sweep is a
-// researcher's jobs with the same tasks and votes.
+// researcher's jobs with the same tasks and votes. Open jobs never queue, and do not count.
 //
 // The cost is at most the number of jobs times the number of nodes.
 [[nodiscard]] std::map<std::string, WaitReason> queued_jobs(const Situation& pool);

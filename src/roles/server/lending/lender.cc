@@ -64,7 +64,9 @@ void Lender::on_queue_report(Instant now, const pb::Envelope& call) {
 }
 
 void Lender::lend(Instant now, Effects& effects) {
+  if (next_open_plan_ && now >= *next_open_plan_) loans_.note_change();
   if (loans_.take_changed()) change_loans(now, effects);
+  if (next_open_plan_) effects.wake_by(*next_open_plan_);
   report_losses(now, effects);
   for (const std::string& id : std::exchange(stale_, {})) tell(now, jobs_.at(id).row, effects);
 }
@@ -81,20 +83,33 @@ void Lender::report_losses(Instant now, Effects& effects) {
   stale_.merge(lost_);
 }
 
+bool Lender::plan_open_jobs(Instant now) {
+  constexpr Duration kPlanInterval = seconds(1);
+  OpenShares::Plan plan = open_shares_.plan(now, pool_);
+  loans_.set_limits(std::move(plan.limits));
+  next_open_plan_ = plan.depends_on_time ? std::optional(now + kPlanInterval) : std::nullopt;
+  return std::exchange(open_recalls_, plan.recalls) != plan.recalls;
+}
+
 void Lender::change_loans(Instant now, Effects& effects) {
-  for (const auto& [machine, job] : next_loans(pool_, !start_.in_grace(now), rng_)) {
+  bool has_new_recalls = plan_open_jobs(now);
+  const std::vector<NextLoan> loans = next_loans(pool_, !start_.in_grace(now), rng_);
+  for (const auto& [machine, job] : loans) {
     loans_.lend(machine, job);
     stale_.insert(job);
     effects.note("machine " + short_id(machine) + " is lent to job " + short_id(job),
                  {.job = job, .machine = machine});
     nodes_.mark_stale(machine);
   }
-  if (!loans_.take_moved()) return;
+  if (!loans.empty()) has_new_recalls |= plan_open_jobs(now);
+  if (!loans_.take_moved() && !has_new_recalls) return;
   for (const auto& [machine, job] : plan_next_jobs(pool_, rng_)) {
     loans_.plan(machine, job);
     nodes_.mark_stale(machine);
   }
   auto recalled = recalls(pool_);
+  for (const auto& [id, machines] : open_recalls_)
+    recalled[id].insert(machines.begin(), machines.end());
   for (const std::string& id : jobs_.live()) {
     if (!loans_.recall(id, recalled[id])) continue;
     if (!loans_.recalled(id).empty()) MUSTER_PROBE("a machine is to go to another researcher");

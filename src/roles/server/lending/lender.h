@@ -1,10 +1,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
 #include "base/rng.h"
+#include "roles/server/lending/open_shares.h"
 #include "roles/server/state/situation.h"
 #include "roles/server/state/start.h"
 
@@ -54,6 +56,8 @@ class Lender {
 
  private:
   void change_loans(Instant now, Effects& effects);
+  // Returns whether other machines than before are recalled from open jobs.
+  bool plan_open_jobs(Instant now);
   void report_losses(Instant now, Effects& effects);
 
   const Start& start_;
@@ -62,6 +66,9 @@ class Lender {
   Loans& loans_;
   JobTable& jobs_;
   Rng rng_;
+  OpenShares open_shares_;
+  std::map<std::string, std::set<std::string>> open_recalls_;  // Of its last plan.
+  std::optional<Instant> next_open_plan_;
   std::set<std::string> stale_;  // Jobs, by the end of lend().
   std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
   Instant next_loss_report_{};

@@ -87,10 +87,11 @@ struct Wish {
   size_t next = 0;  // Of the free machines: those before it are taken, or of no use to the job.
 };
 
-std::vector<Wish> all_wishes(const Situation& pool) {
+std::vector<Wish> all_wishes(const Situation& pool, bool of_idle_jobs) {
   std::vector<Wish> wishes;
   for (const std::string& id : pool.jobs.live()) {
-    const size_t wants = pool.loans.wants(id);
+    if (pool.loans.is_idle(id) != of_idle_jobs) continue;
+    const size_t wants = pool.loans.claims(id);
     if (wants == 0 || pool.jobs.at(id).row.coordinator().empty()) continue;
     const size_t lent = pool.loans.lent(id).size();
     if (wants > lent) wishes.push_back({id, lent, wants});
@@ -197,6 +198,33 @@ std::set<std::string> storage_owners(const Situation& pool) {
   return owners;
 }
 
+std::vector<NextLoan> loans_for(const Situation& pool, std::vector<Wish> wishes, bool with_stores,
+                                const Rng& rng) {
+  if (wishes.empty()) return {};
+  auto free = free_machines(pool);
+  if (free.empty()) return {};
+  auto have = lent_by_researcher(pool);
+  for (Wish& wish : wishes) {
+    const pb::JobRow& row = pool.jobs.at(wish.job).row;
+    wish.of_researcher = &have[key_of(row.researcher())];
+    wish.takes_stores = free.back().stores &&
+                        (!has_plain_answers(pool, row) || (with_stores && needs_stores(pool, row)));
+  }
+  std::vector<NextLoan> loans;
+  std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
+  while (Wish* wish = neediest(pool, free, wishes)) {
+    Free& next = free[wish->next];
+    const auto chooser =
+        choosers.try_emplace(wish->of_researcher, pool, wishes, *wish, free.size());
+    wish = chooser.first->second.choose(next, wish, rng);
+    next.is_taken = true;
+    ++wish->lent;
+    ++*wish->of_researcher;
+    loans.push_back({next.machine, wish->job});
+  }
+  return loans;
+}
+
 }  // namespace
 
 bool may_change_lending(const Event& event) {
@@ -206,7 +234,8 @@ bool may_change_lending(const Event& event) {
   const auto body = received->envelope.body_case();
   return body != pb::Envelope::kHeartbeat && body != pb::Envelope::kPoolStateSeen &&
          body != pb::Envelope::kJobProgress && body != pb::Envelope::kWantWorkers &&
-         body != pb::Envelope::kCommitItems;
+         body != pb::Envelope::kCommitItems && body != pb::Envelope::kAppend &&
+         body != pb::Envelope::kAppendedSeen;
 }
 
 bool may_compute(const Situation& pool, const std::string& machine, const Nodes::Node& node) {
@@ -252,30 +281,9 @@ bool has_plain_answers(const Situation& pool, const pb::JobRow& job) {
 // who is lent already is not looked at.
 std::vector<NextLoan> next_loans(const Situation& pool, bool with_stores, const Rng& rng) {
   if (pool.loans.idle().empty()) return {};
-  auto wishes = all_wishes(pool);
-  if (wishes.empty()) return {};
-  auto free = free_machines(pool);
-  if (free.empty()) return {};
-  auto have = lent_by_researcher(pool);
-  for (Wish& wish : wishes) {
-    const pb::JobRow& row = pool.jobs.at(wish.job).row;
-    wish.of_researcher = &have[key_of(row.researcher())];
-    wish.takes_stores = free.back().stores &&
-                        (!has_plain_answers(pool, row) || (with_stores && needs_stores(pool, row)));
-  }
-  std::vector<NextLoan> loans;
-  std::map<const size_t*, JobChooser> choosers;  // By Wish::of_researcher.
-  while (Wish* wish = neediest(pool, free, wishes)) {
-    Free& next = free[wish->next];
-    const auto chooser =
-        choosers.try_emplace(wish->of_researcher, pool, wishes, *wish, free.size());
-    wish = chooser.first->second.choose(next, wish, rng);
-    next.is_taken = true;
-    ++wish->lent;
-    ++*wish->of_researcher;
-    loans.push_back({next.machine, wish->job});
-  }
-  return loans;
+  auto loans = loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/false), with_stores, rng);
+  if (!loans.empty()) return loans;
+  return loans_for(pool, all_wishes(pool, /*of_idle_jobs=*/true), with_stores, rng);
 }
 
 pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {

@@ -56,13 +56,15 @@ const JobTable::Job* JobTable::current(const pb::JobKey& key, const std::string&
 
 bool JobTable::note_progress(const std::string& id, const pb::JobProgress& progress) {
   pb::JobRow& row = jobs_.at(id).row;
+  // The coordinator of an open job may not have read its last pages yet.
+  const int64_t total = row.request().is_open() ? row.total_items() : progress.total();
   const bool changed =
-      row.settled_items() != progress.settled() || row.total_items() != progress.total() ||
+      row.settled_items() != progress.settled() || row.total_items() != total ||
       row.reason() != progress.reason() ||
       row.activity().SerializeAsString() != progress.activity().SerializeAsString();
   if (progress.has_activity()) *row.mutable_activity() = progress.activity();
   row.set_settled_items(progress.settled());
-  row.set_total_items(progress.total());
+  row.set_total_items(total);
   row.set_reason(progress.reason());
   row.set_cause(progress.cause());
   return changed;
@@ -97,7 +99,7 @@ void JobTable::write(JobChange change, Effects& effects) {
     if (change.row.request().is_private()) job.row.mutable_request()->set_is_private(true);
   }
   job.is_writing = true;
-  job.is_changing = !change.only_adds_scores;
+  job.is_changing = !change.only_adds;
   pending_.write(std::move(change), effects);
 }
 

@@ -20,7 +20,7 @@ struct JobChange {
   std::vector<pb::Envelope> replies;  // Sent when it is durable.
   pb::Envelope on_failure;            // Sent when it is not; `to` unset: nothing.
   std::vector<pb::Tally> tallies;     // Of a run that ends by this.
-  bool only_adds_scores = false;
+  bool only_adds = false;             // Scores, or an open job's pages or their end.
 };
 inline SaveJob to_change(const JobChange& change) { return {change.row}; }
 
@@ -42,7 +42,7 @@ class JobTable {
   struct Job {
     pb::JobRow row;            // As committed; progress and coordinator as known.
     bool is_writing = false;   // A change of the row is under way.
-    bool is_changing = false;  // That change does more than add scores.
+    bool is_changing = false;  // That change is not JobChange::only_adds.
     // Why that could not be committed the last time; empty: it could, or was only asked for.
     std::string cannot_write;
     Tenure tenure;

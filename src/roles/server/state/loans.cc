@@ -83,10 +83,12 @@ std::string Loans::take_back(const std::string& machine) {
 std::vector<std::string> Loans::want(const std::string& job, const pb::WantWorkers& want) {
   Job& wish = jobs_[job];
   std::set<std::string> released(want.released().begin(), want.released().end());
-  const bool is_news = wish.wants != want.count() || wish.released != released;
+  const bool is_news =
+      wish.wants != want.count() || wish.is_idle != want.is_idle() || wish.released != released;
   changed_ |= is_news;
   moved_ |= is_news;
   wish.wants = want.count();
+  wish.is_idle = want.is_idle();
   wish.stage = std::max(wish.stage, wish.wants > 0 ? Stage::kComputing : Stage::kReading);
   wish.late = {want.late().begin(), want.late().end()};
   wish.released = std::move(released);
@@ -143,6 +145,16 @@ const std::set<std::string>& Loans::lent(const std::string& job) const {
 }
 
 uint32_t Loans::wants(const std::string& job) const { return this->job(job).wants; }
+
+size_t Loans::claims(const std::string& id) const {
+  const auto limit = limits_.find(id);
+  return limit == limits_.end() ? wants(id) : std::min<size_t>(wants(id), limit->second);
+}
+
+void Loans::set_limits(std::map<std::string, size_t> by_job) {
+  moved_ |= by_job != limits_;
+  limits_ = std::move(by_job);
+}
 
 bool Loans::has_released(const std::string& job, const std::string& machine) const {
   return this->job(job).released.contains(machine);

@@ -83,6 +83,11 @@ class Loans {
   std::vector<std::string> end_run(const std::string& job);
   [[nodiscard]] const std::set<std::string>& lent(const std::string& job) const;
   [[nodiscard]] uint32_t wants(const std::string& job) const;
+  // As in pb::WantWorkers.
+  [[nodiscard]] bool is_idle(const std::string& id) const { return job(id).is_idle; }
+  // What it wants, within its limit. Only open jobs have one (lending/open_shares.h).
+  [[nodiscard]] size_t claims(const std::string& id) const;
+  void set_limits(std::map<std::string, size_t> by_job);
   [[nodiscard]] bool has_released(const std::string& job, const std::string& machine) const;
 
   // When its coordinator is told anew, should it say what it wants: once in a while, or at once.
@@ -110,6 +115,7 @@ class Loans {
   };
   struct Job {
     uint32_t wants = 0;
+    bool is_idle = false;
     Stage stage = Stage::kBuilding;
     size_t times_lent = 0;
     std::set<std::string> lent, late;
@@ -124,6 +130,7 @@ class Loans {
   std::set<std::string> idle_;               // Of those: who is known, and lent to no job.
   std::map<std::string, Job> jobs_;
   std::map<std::string, std::string> next_jobs_;  // By machine.
+  std::map<std::string, size_t> limits_;          // By job.
   bool changed_ = true, moved_ = true;
 };
 
