@@ -49,6 +49,7 @@ struct ReadAppended {
   // The items of all earlier pages, for those that name a parent. The result must not keep this
   // list, because the list keeps the result.
   std::shared_ptr<const eval::ItemList> earlier;
+  uint64_t call = 0;
 };
 // The settled responses of a job: per task, per item, per request.
 using SettledResponses = std::vector<std::vector<Responses>>;
@@ -171,6 +172,7 @@ struct AppendedRead {
   Result<std::shared_ptr<const eval::ItemList>> items;
   ReusableAnswers reusable{};
   std::map<uint32_t, std::string> refused{};  // Why these items cannot run. They fail alone.
+  uint64_t call = 0;                          // As in the command, also after an error.
 };
 // Has the metrics and the note of each task, and the groups.
 struct Evaluated {
