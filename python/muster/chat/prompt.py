@@ -19,9 +19,9 @@ def render_prompt(
     messages: Messages,
     add_generation_prompt: bool | None,
     arguments: dict[str, Any],
-    note: Callable[[str], None],
+    note: Callable[[str], None] | None,
 ) -> Prompt:
-    """If the template refuses the conversation, this drops the system message and reports that to `note`.
+    """If the template refuses the conversation and there is a `note`, this drops the system message and reports that.
 
     Without a generation prompt the last message is continued, unless the argument is None. It is then finished.
     """
@@ -31,7 +31,7 @@ def render_prompt(
         prompt = Prompt(tokenizer.apply_chat_template(messages, tokenize=False, **ending, **arguments))
     except TemplateError as error:
         others = [message for message in messages if message["role"] != "system"]
-        if isinstance(error, SecurityError) or len(others) in (0, len(messages)):
+        if note is None or isinstance(error, SecurityError) or len(others) in (0, len(messages)):
             raise
         note("the chat template refused a conversation, so it was rendered without the system message")
         return render_prompt(tokenizer, others, add_generation_prompt, arguments, note)

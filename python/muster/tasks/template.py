@@ -4,6 +4,7 @@ import contextlib
 import functools
 import itertools
 import re
+import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -20,6 +21,8 @@ from muster.tasks.tokenizer_files import TokenizerFiles
 
 # For one conversation, and again for each full _LENGTH_UNIT of its characters.
 MAX_CPU_SECONDS = 3.0
+# On a coordinator, all conversations together get the first, and the second for each unit and each of their messages.
+MAX_TOTAL_CPU_SECONDS, _CPU_SECONDS_PER_PART = 30.0, 0.005
 _MAX_MEMORY_BYTES = 256 << 20
 _LENGTH_UNIT = 1 << 20
 _MAX_ADDED_CHARACTERS = 256 << 10
@@ -30,15 +33,17 @@ _RESERVED_ARGUMENTS = {"add_generation_prompt", "continue_final_message", "conve
 class ChatTemplate:
     """A function like `apply_chat_template` of lm-eval's models. Creating it checks that the template exists."""
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: Request, tokenizer: Any = None) -> None:
+        """Without `tokenizer`, it loads one if the template needs it."""
         source, arguments = request.tokenizer, request.template_args
         self._subject = f"the chat template of {source.name}"
         self._request = request
+        self._cpu_seconds_left = MAX_TOTAL_CPU_SECONDS
         if reserved := sorted(_RESERVED_ARGUMENTS & arguments.keys()):
             raise TaskError(Code.INVALID, f"chat_template_args cannot set {reserved[0]}; remove it")
         if request.stock_only and "chat_template" in arguments:
             raise TaskError(Code.UNSUPPORTED, "a coordinator renders only the model's own template", needs_client=True)
-        text, tokens, self._look_up = self._read(request)
+        text, tokens, self._look_up = self._read(request, tokenizer)
         if not text and request.template_name:
             raise TaskError(Code.INVALID, f"{source.name} has no chat template named '{request.template_name}'")
         if not text:
@@ -55,6 +60,10 @@ class ChatTemplate:
         self._last_prompt = self._render(messages, add_generation_prompt, self._request.template_args, self._notes.add)
         self._notes.see(messages, add_generation_prompt, self._last_prompt)
         return self._last_prompt
+
+    def render(self, messages: Messages, add_generation_prompt: bool | None, arguments: Mapping[str, Any]) -> str:
+        """Renders with further template arguments. It collects no notes, and never drops a system message."""
+        return self._render(messages, add_generation_prompt, {**self._request.template_args, **arguments}, None)
 
     def take_notes(self) -> list[str]:
         """The notes on the prompts since the last call."""
@@ -98,14 +107,18 @@ class ChatTemplate:
         messages: Messages,
         add_generation_prompt: bool | None,
         given: Mapping[str, Any],
-        note: Callable[[str], None],
+        note: Callable[[str], None] | None,
     ) -> str:
         arguments = {**self._tokens, **given, "chat_template": self.text}
         renderer, quote = _renderer(), ""
-        length = len(str(messages))
+        length = len(str(messages)) + len(str(given.get("tools") or ""))
         units = 1 + length // _LENGTH_UNIT
         cpu_seconds, memory_bytes = MAX_CPU_SECONDS * units, _MAX_MEMORY_BYTES * units
         progress.report()
+        self._cpu_seconds_left += _CPU_SECONDS_PER_PART * (units + len(messages))
+        if self._request.stock_only and self._cpu_seconds_left < 0:
+            raise TaskError(Code.UNSUPPORTED, f"{self._subject} is too slow for a coordinator", needs_client=True)
+        started = time.thread_time()
         try:
             with process.memory_limit(process.allocated_bytes() + memory_bytes), process.cpu_limit(cpu_seconds):
                 prompt = render_prompt(renderer, messages, add_generation_prompt, arguments, note)
@@ -121,9 +134,11 @@ class ChatTemplate:
             if len(prompt) <= length + _MAX_ADDED_CHARACTERS:
                 return prompt
             problem = f"adds more than {_MAX_ADDED_CHARACTERS} characters to a prompt"
+        finally:
+            self._cpu_seconds_left -= time.thread_time() - started
         raise TaskError(Code.INVALID, f"{self._subject} {problem}", quote=quote)
 
-    def _read(self, request: Request) -> tuple[str, dict[str, Any], TokenLookup]:
+    def _read(self, request: Request, tokenizer: Any) -> tuple[str, dict[str, Any], TokenLookup]:
         """The template, the special tokens, and a way to find others."""
         name, text = request.template_name or "default", str(request.template_args.get("chat_template") or "")
         if not request.tokenizer.gguf_file:
@@ -140,7 +155,8 @@ class ChatTemplate:
         if request.stock_only:
             message = f"{self._subject} needs the whole tokenizer, which a coordinator does not load"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
-        tokenizer = _load_tokenizer(request.tokenizer)
+        if tokenizer is None:
+            tokenizer = _load_tokenizer(request.tokenizer)
         own = tokenizer.chat_template
         text = text or (own if isinstance(own, dict) else {"default": own}).get(name) or ""
         return text, tokenizer.special_tokens_map, lookup_in(tokenizer)
