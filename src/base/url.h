@@ -6,6 +6,22 @@
 
 namespace muster {
 
+// Percent-encodes all but the unreserved characters of RFC 3986 and those in `kept`.
+inline std::string url_encoded(std::string_view text, std::string_view kept) {
+  std::string out;
+  for (const char c : text) {
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    if (is_letter || (c >= '0' && c <= '9') || std::string_view("-._~").find(c) != text.npos ||
+        kept.find(c) != text.npos) {
+      out += c;
+    } else {
+      const auto byte = static_cast<unsigned char>(c);
+      out += {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
+    }
+  }
+  return out;
+}
+
 // Replaces each %XY with its byte. A percent sign without two hexadecimal digits stays.
 inline std::string percent_decoded(std::string_view text) {
   std::string decoded;

@@ -14,22 +14,6 @@ namespace {
 constexpr size_t kMaxListedEntries = 100'000;
 constexpr int kMaxListingPages = 200;
 
-// Percent-encodes all but the unreserved characters of RFC 3986 and those in `kept`.
-std::string url_encoded(std::string_view text, std::string_view kept) {
-  std::string out;
-  for (const char c : text) {
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (is_letter || (c >= '0' && c <= '9') || std::string_view("-._~").find(c) != text.npos ||
-        kept.find(c) != text.npos) {
-      out += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out += {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
-    }
-  }
-  return out;
-}
-
 bool has_content(const HttpHead& head) { return head.status == 200 || head.status == 206; }
 
 }  // namespace
