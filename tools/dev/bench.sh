@@ -13,6 +13,8 @@
 #:                     then the time to recover under another server, and to disconnect a revoked machine
 #: bench machines      a server's CPU and memory with many idle machines, and their time to reconnect: COUNT
 #: bench website       the website's reads per second, event streams, latency and memory with many results: MODELS STREAMS
+#: bench search        the time to filter 100,000 generated answers on the website: --samples N --prompt_bytes N --answer_bytes N
+#: bench view          the time until 'muster view' shows its first page in a browser, with many kept runs: RUNS
 #: bench share         a 1 GB model shared with three workers: time, dropped connections, the server's memory; --gigabytes N
 #: bench scale         pools of 4 to 1,000 machines beside Dask, and generation beside fixed shards: --cases A,B
 #: bench cards         a worker with eight stand-in GPUs against a worker with one: --items N
@@ -63,6 +65,8 @@ cmd_bench() {
     cards | share) setup_models; measure python3 "$name" "$@" ;;
     slurm) with_slurm bench.slurm "$@" ;;
     steps) setup_models; setup_transformers; PYTHONPATH=python run $transformers -m bench.steps "$@" ;;
+    search) measure python3 search "$@" ;;
+    view) setup_models; setup_site; debian "${BROWSER[@]}"; measure python3 view "$@" ;;
     website) debian wrk; measure python3 website "$@" ;;
     *) usage_error ;;
   esac
