@@ -1,6 +1,9 @@
 """Where the programs under test and the models of the tests lie. MUSTER_BIN and MUSTER_MODELS name the two folders, as
 CMake sets them; without them they are those of the release build, seen from the top of the tree."""
+import atexit
 import os
+import shutil
+import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -15,6 +18,10 @@ os.environ["MUSTER_LM_EVAL"] = ""
 os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
 # Engines at low priority would starve beside a build. Workers of release 1 ignore the variable.
 os.environ["MUSTER_PRIORITY"] = "normal"
+# A program that is started outside a Pool must not read or write the user's kept runs either.
+os.environ["XDG_STATE_HOME"] = tempfile.mkdtemp(prefix="muster-state-")
+atexit.register(shutil.rmtree, os.environ["XDG_STATE_HOME"], ignore_errors=True)
+os.environ.pop("MUSTER_NO_KEEP", None)
 # A --data_dir with every split of every built-in task (tests/data/README.md).
 DATASETS = os.path.join(os.path.dirname(MODELS), "deps/datasets")
 # A pool downloads no benchmark data unless a test points it at a stand-in.
