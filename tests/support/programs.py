@@ -19,7 +19,7 @@ os.environ["MUSTER_TRANSFORMERS_ENGINE"] = os.environ["MUSTER_VLLM_ENGINE"] = ""
 # Engines at low priority would starve beside a build. Workers of release 1 ignore the variable.
 os.environ["MUSTER_PRIORITY"] = "normal"
 # A program that is started outside a Pool must not read or write the user's kept runs either.
-os.environ["XDG_STATE_HOME"] = tempfile.mkdtemp(prefix="muster-state-")
+os.environ["XDG_STATE_HOME"] = os.path.join(tempfile.gettempdir(), "muster-state-" + os.urandom(8).hex())
 atexit.register(shutil.rmtree, os.environ["XDG_STATE_HOME"], ignore_errors=True)
 os.environ.pop("MUSTER_NO_KEEP", None)
 # A --data_dir with every split of every built-in task (tests/data/README.md).
