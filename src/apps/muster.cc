@@ -39,8 +39,9 @@ static void group_commands(CLI::App& app) {
   const auto group = [&](const char* heading, std::initializer_list<const char*> names) {
     for (const char* name : names) app.get_subcommand(name)->group(heading);
   };
-  group(muster::cli::kForResearchers, {"run", "ls", "status", "jobs", "cancel", "why", "results",
-                                       "score", "compare", "ask", "report", "login", "logout"});
+  group(muster::cli::kForResearchers,
+        {"run", "ls", "status", "jobs", "cancel", "why", "results", "score", "compare", "rename",
+         "private", "rm", "view", "ask", "report", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
                                      "token", "machine", "pardon", "user", "backup", "restore"});
@@ -77,9 +78,11 @@ int main(int argc, char** argv) {
   muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);
+  muster::cli::add_change_commands(app, commands);
   muster::cli::add_results_command(app, commands);
   muster::cli::add_score_command(app, commands);
   muster::cli::add_compare_command(app, commands);
+  muster::apps::add_view_command(app, commands);
   muster::cli::add_machine_commands(app, commands);
   muster::cli::add_token_commands(app, commands);
   muster::cli::add_login_commands(app, commands);

@@ -22,7 +22,7 @@ struct RunOptions {
   pb::JobRequest options;  // Only the fields of wire::kJobOptions, except the two above.
   bool lm_eval = false;    // lm-eval makes the prompts, so no name in `tasks` is a built-in task.
   std::string redundancy;  // Votes per item, "auto", or empty for the pool's default.
-  double quorum_wait_seconds = 30;
+  double quorum_wait_seconds = 0;  // 0: the pool's default.
   std::string username;
   bool force = false;
   bool is_private = false;

@@ -322,10 +322,10 @@ Result<Reply> PoolClient::call(Call&& send, int tries, bool is_repeated) {
 
 // The server refuses to change a record while it writes an earlier change to it.
 template <typename Reply, typename Call>
-Result<Reply> PoolClient::call_to_change(const Call& send) {
+Result<Reply> PoolClient::call_to_change(const Call& send, bool may_repeat) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   for (std::chrono::milliseconds pause(20);; pause *= 2) {
-    auto reply = call<Reply>(send, kTries);
+    auto reply = call<Reply>(send, may_repeat ? kTries : 1);
     const bool is_busy = !reply && reply.error().code == Code::kTryLater;
     if (!is_busy || std::chrono::steady_clock::now() >= deadline) return reply;
     std::this_thread::sleep_for(pause);
@@ -412,9 +412,9 @@ Result<pb::JobList> PoolClient::list(const std::string& name) {
 // submitters too.
 Result<pb::ChangeJobReply> PoolClient::change_job(const pb::ChangeJob& asked) {
   MUSTER_TRY_STATUS(require_feature(pb::FEATURE_MANAGED_RUNS, "rename, hide or remove runs"));
-  return call<pb::ChangeJobReply>(
+  return call_to_change<pb::ChangeJobReply>(
       [&](auto& stub, auto* context, auto* out) { return stub.ChangeJob(context, asked, out); },
-      asked.remove() ? 1 : kTries);
+      !asked.remove());
 }
 
 Result<pb::Demand> PoolClient::demand(bool has_queued_workers) {

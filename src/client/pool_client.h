@@ -124,7 +124,7 @@ class PoolClient {
   template <typename Reply, typename Call>
   Result<Reply> call(Call&& send, int tries, bool is_repeated = false);
   template <typename Reply, typename Call>
-  Result<Reply> call_to_change(const Call& send);
+  Result<Reply> call_to_change(const Call& send, bool may_repeat = true);
   template <typename Reply, typename Call>
   Result<Reply> call_pages(const Call& send);
   bool follow(Watching& watching, const std::function<bool(const pb::JobUpdate&)>& visit) const;

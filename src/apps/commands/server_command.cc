@@ -7,6 +7,7 @@
 
 #include "apps/commands/commands.h"
 #include "apps/daemon/daemon.h"
+#include "apps/daemon/kept_run_flags.h"
 #include "apps/daemon/pool_state.h"
 #include "apps/daemon/wait_for_database.h"
 #include "base/address.h"
@@ -16,6 +17,7 @@
 #include "identity/certificate.h"
 #include "identity/local_token.h"
 #include "io/database/jobs/page_archive.h"
+#include "io/database/kept/kept_pages.h"
 #include "io/database/pool_authority.h"
 #include "io/database/schema/schema.h"
 #include "io/database/server_database.h"
@@ -45,9 +47,11 @@ struct ServerOptions {
   std::vector<std::string> coordinators, gated_readers;
   roles::server::LimitOptions limits;
   PoolStateFlags state;
+  KeptRunFlags kept_runs;
   std::string token_dir, operator_dir;
   std::string redundancy = "2", website_url;
   bool insecure = false, no_reuse = false, private_runs = false, idle_after_takeover = false;
+  bool own_worker = false;
 };
 
 // CLI11's way to say no: a sentence.
@@ -63,7 +67,8 @@ struct Pool {
 };
 Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
                        const std::optional<identity::PoolKey>& key, host::Inbox& inbox,
-                       const io::ServerDatabase::Listener& listener) {
+                       const io::ServerDatabase::Listener& listener,
+                       io::EndedRunStore* ended_runs) {
   long long schema = 0;
   MUSTER_TRY(auto authority,
              io::open_authority(address, folder, key, io::unix_ms_now() / 1000, &schema));
@@ -71,7 +76,8 @@ Result<Pool> open_pool(const io::DatabaseAddress& address, const Path& folder,
     spdlog::info("migrated the database from schema {} to {}; older servers can no longer open it",
                  schema, io::kSchema);
   }
-  MUSTER_TRY(auto database, io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now()));
+  MUSTER_TRY(auto database,
+             io::ServerDatabase::open(address, inbox, listener, io::unix_ms_now(), ended_runs));
   return Pool{std::move(authority), std::move(database)};
 }
 
@@ -161,7 +167,8 @@ roles::server::ServerOptions role_options(const ServerOptions& options,
           // Every server of the pool has this key, also after a restore or a takeover.
           .pool_secret = sha256("muster records " + authority.credentials().key).hex(),
           .gated_readers = std::move(gated_readers),
-          .link_secret = link_secret_of(authority)};
+          .link_secret = link_secret_of(authority),
+          .has_own_worker = options.own_worker};
 }
 
 io::SubmitSettings submit_settings(const ServerOptions& options) {
@@ -206,15 +213,23 @@ Status serve_pool(const ServerOptions& options) {
   std::atomic<bool> superseded = false;
   MUSTER_TRY(const auto address_of_database, options.state.address(daemon->folder()));
   MUSTER_TRY(const auto key, options.state.key());
+  io::WeightStore weights(
+      daemon->folder() / "shared-weights",
+      {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb.value_or(50) * 1e9),
+       .is_quota_soft = !options.shared_weights_gb});
   const io::ServerDatabase::Listener listener{
       .superseded =
           [&] {
             superseded = true;
             loop.stop();
           },
-      .news = [](const std::string& news) { spdlog::warn(news); }};
+      .news = [](const std::string& news) { spdlog::warn(news); },
+      .unused_weights =
+          [&](const auto& keys) { weights.discard(keys, io::WeightStore::Clock::now()); }};
+  MUSTER_TRY(const auto kept_runs, options.kept_runs.open(daemon->folder(), address_of_database));
   MUSTER_TRY(const auto opened, wait_for_database<Pool>(signal, [&] {
-               return open_pool(address_of_database, daemon->folder(), key, loop, listener);
+               return open_pool(address_of_database, daemon->folder(), key, loop, listener,
+                                kept_runs.get());
              }));
   if (!opened) return {};
   const auto& [authority, database] = *opened;
@@ -224,16 +239,14 @@ Status serve_pool(const ServerOptions& options) {
   const io::StopSignal::Ending ending_database(signal, "the database");
   MUSTER_TRY(const auto pool, identity::fingerprint(authority.certificate()));
   const LocalTokens tokens(pool);
-  io::WeightStore weights(
-      daemon->folder() / "shared-weights",
-      {.quota_bytes = static_cast<uint64_t>(options.shared_weights_gb.value_or(50) * 1e9),
-       .is_quota_soft = !options.shared_weights_gb});
   io::PageArchive pages(
       address_of_database,
       {.retain = std::chrono::ceil<std::chrono::milliseconds>(retention_of(options, *database)),
        .reuse = !options.no_reuse});
+  std::optional<io::KeptPages> kept_pages;
   io::MeshServer mesh(loop);
   mesh.pages = &pages;
+  if (kept_runs != nullptr) mesh.pages = &kept_pages.emplace(pages, *kept_runs);
   mesh.submit_settings = submit_settings(options);
   mesh.submit_settings.link_secret = link_secret_of(authority);
   if (options.shared_weights_gb != 0.0) mesh.weights = &weights;
@@ -326,6 +339,7 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
       ->capture_default_str();
   add_database_flag(*command, options->state);
   add_pool_key_flag(*command, options->state);
+  add_kept_run_flags(*command, options->kept_runs);
   command->add_option(
       "--token_dir", options->token_dir,
       "An existing directory in which to write worker.token, coordinator.token and "
@@ -370,6 +384,9 @@ void add_server_command(CLI::App& app, cli::Commands& commands) {
       ->check(cli::line_of_text(kMaxReaderNameBytes));
   command->add_flag("--private_runs", options->private_runs,
                     "Make every new run private, so that only its owner and operators see it");
+  command->add_flag("--own_worker", options->own_worker,
+                    "Until a second worker has joined the pool, let no job wait for another vote "
+                    "unless it has --quorum_wait. 'muster up' sets this");
   command->add_flag("--idle_after_takeover", options->idle_after_takeover,
                     "When another server takes over the pool, stay idle instead of exiting. Use it "
                     "with a restart policy that also restarts after exit code 0");

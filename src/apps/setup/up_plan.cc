@@ -79,6 +79,7 @@ class UpPlanner {
     const std::string token = "--token_file=" + plan_.token_file().string();
     const std::string database = "--server_state_dir=" + plan_.server_state_dir.string();
     add_command({"server", "--ip=" + plan_.server.text(), port, "--website_url=" + public_url()});
+    if (!flags_.no_worker) plan_.commands.back().emplace_back("--own_worker");
     if (!flags_.redundancy.empty())
       plan_.commands.back().push_back("--redundancy=" + flags_.redundancy);
     // The whole pool stops together, so a node has nobody to hand its work to.

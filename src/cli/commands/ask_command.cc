@@ -122,7 +122,8 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   if (options.share_weights) share.emplace(options.share).proxy = options.server.proxy;
   MUSTER_TRY(request, client::upload_job_data(pool, std::move(request), asked.tasks, share));
   if (options.prefer_model_limit) request.clear_keeps_token_limit();
-  Sweep sweep(pool, {.json = options.json, .detaches_silently = options.json}, {SweepJob()});
+  Sweep sweep(pool, {.json = options.json, .detaches_silently = options.json},
+              {SweepJob{.run_name = run.name}});
   MUSTER_TRY_STATUS(sweep.submit(sweep.jobs().front(), request));
   MUSTER_TRY_STATUS(sweep.wait());
   const pb::JobRow& row = sweep.jobs().front().row;

@@ -13,7 +13,8 @@ namespace muster::cli {
 // under its name.
 using Commands = std::map<std::string, std::function<Status()>>;
 
-void add_pool_commands(CLI::App& app, Commands& commands);  // status, jobs, cancel, why, pardon
+void add_pool_commands(CLI::App& app, Commands& commands);    // status, jobs, cancel, why, pardon
+void add_change_commands(CLI::App& app, Commands& commands);  // rename, private, rm
 void add_ls_command(CLI::App& app, Commands& commands);
 void add_compare_command(CLI::App& app, Commands& commands);
 void add_score_command(CLI::App& app, Commands& commands);

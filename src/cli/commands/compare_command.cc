@@ -8,6 +8,7 @@
 #include "cli/commands/command.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "client/job_pages.h"
@@ -55,18 +56,19 @@ struct ComparedSide {
   std::vector<pb::JobRow> candidates;  // At least one.
 };
 
-// A job id takes precedence over a model of the same name.
+// A job's id or name takes precedence over a model of the same name.
 Result<ComparedSide> find_side(client::PoolClient& pool, const std::string& text) {
   std::optional<Error> as_job;
-  if (may_be_job_id(text)) {
-    auto reply = parse_run_name(text).and_then(
+  MUSTER_TRY(const std::string job, resolve_job(pool, text));
+  if (may_be_job_id(job)) {
+    auto reply = parse_run_name(job).and_then(
         [&](const RunName& name) { return pool.items(name.job, name.run); });
     if (reply) {
       MUSTER_TRY(const RunItems run, finished_run(std::move(*reply)));
       return ComparedSide{text, run, {run.row}};
     }
     as_job = reply.error();
-    const bool is_no_job = as_job->code == Code::kNotFound || !parse_run_name(text);
+    const bool is_no_job = as_job->code == Code::kNotFound || !parse_run_name(job);
     if (!is_no_job) return fail(*as_job);
   }
   MUSTER_TRY(const auto jobs, pool.list());
@@ -261,9 +263,9 @@ void add_compare_command(CLI::App& app, Commands& commands) {
   auto* command =
       app.add_subcommand("compare", "Compare two runs item by item, with a significance test");
   command
-      ->add_option(
-          "job", options->a,
-          "Run A: a job id or its prefix, JOB.RUN for an earlier run, or a model as in --llm_name")
+      ->add_option("job", options->a,
+                   "Run A: a name, a job id or its prefix, JOB.RUN for an earlier run, or a model "
+                   "as in --llm_name")
       ->required()
       ->check(line_of_text(kMostModelBytes));
   command->add_option("other_job", options->b, "Run B, in the same form")

@@ -1,4 +1,5 @@
 // status, jobs, cancel, why, pardon: one question to the pool each.
+#include <algorithm>
 #include <cstdio>
 
 #include "base/json.h"
@@ -6,6 +7,8 @@
 #include "cli/commands/command.h"
 #include "cli/flags/flag_checks.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/named_runs.h"
+#include "cli/local/kept_runs.h"
 #include "cli/output/left_out.h"
 #include "cli/output/machine_cells.h"
 #include "cli/output/machine_json.h"
@@ -16,8 +19,12 @@
 #include "wire/bounds.h"
 #include "wire/job_state.h"
 #include "wire/model/model_label.h"
+#include "wire/results/group_scores.h"
+#include "wire/results/metric_traits.h"
+#include "wire/results/result_table.h"
 #include "wire/results/task_notes.h"
 #include "wire/role_flag.h"
+#include "wire/runs/submitters.h"
 #include "wire/task_selection.h"
 
 namespace muster::cli {
@@ -43,6 +50,39 @@ std::string items_of(const pb::JobRow& row) {
   return std::to_string(row.settled_items()) + "/" + std::to_string(row.total_items());
 }
 
+struct MainScore {
+  std::string task;
+  pb::Metric metric;
+};
+
+std::vector<MainScore> main_scores_of(const pb::JobRow& row) {
+  std::vector<MainScore> scores;
+  for (const pb::TaskResult& task : wire::outermost_scores(row.result())) {
+    if (const pb::Metric* main = wire::main_metric(task)) scores.push_back({task.task(), *main});
+  }
+  return scores;
+}
+
+// A score names its task unless the job has only that one.
+std::string scores_cell(const pb::JobRow& row) {
+  constexpr size_t kMaxShownScores = 3;
+  const std::vector<MainScore> scores = main_scores_of(row);
+  std::string cell;
+  for (size_t i = 0; i < std::min(scores.size(), kMaxShownScores); ++i) {
+    const bool is_whole_job = scores[i].task == joined_tasks(wire::selection_of(row.request()));
+    cell += (i == 0 ? "" : ", ") + (is_whole_job ? "" : scores[i].task + " ") +
+            wire::to_words(scores[i].metric);
+  }
+  return scores.size() > kMaxShownScores ? cell + ", ..." : cell;
+}
+
+Json scores_json(const pb::JobRow& row) {
+  Json scores = Json::array();
+  for (const auto& [task, metric] : main_scores_of(row))
+    scores.push_back({{"task", task}, {"metric", metric.name()}, {"value", metric.value()}});
+  return scores;
+}
+
 Json job_json(const pb::JobRow& row) {
   Json json{{"job", row.job()},
             {"run", row.run()},
@@ -54,19 +94,28 @@ Json job_json(const pb::JobRow& row) {
             {"tasks", joined_tasks(row.request().tasks())},
             {"settled", row.settled_items()},
             {"total", row.total_items()},
-            {"reason", row.reason()}};
+            {"reason", row.reason()},
+            {"name", wire::own_run_name(row)},
+            {"scores", scores_json(row)}};
   if (row.request().is_private()) json["private"] = true;
   return json;
 }
 
 std::string jobs_table(const google::protobuf::RepeatedPtrField<pb::JobRow>& rows) {
-  Table table(
-      {{"Job"}, {"State"}, {"Model"}, {"Tasks"}, {"Items", Table::Align::kRight}, {"Reason"}});
+  Table table({{"Job"},
+               {"Name"},
+               {"State"},
+               {"Model"},
+               {"Tasks"},
+               {"Items", Table::Align::kRight},
+               {"Scores"},
+               {"Reason"}});
   for (const auto& row : rows) {
     const char* mark = row.request().is_private() ? " (private)" : "";
-    table.add_row({row.job(), std::string(wire::to_word(row.state())).append(mark),
+    table.add_row({row.job(), wire::own_run_name(row),
+                   std::string(wire::to_word(row.state())).append(mark),
                    wire::model_label(row.model()), joined_tasks(wire::selection_of(row.request())),
-                   items_of(row), row.reason()});
+                   items_of(row), scores_cell(row), row.reason()});
   }
   return table.text();
 }
@@ -119,8 +168,8 @@ Status show_status(const QuestionOptions& options) {
 }
 
 Status show_jobs(const QuestionOptions& options) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
   MUSTER_TRY(const auto list, pool.list());
   if (options.json) {
     for (const auto& row : list.rows())
@@ -144,15 +193,30 @@ Status cancel_job(client::PoolClient& pool, const std::string& job, bool json) {
   return {};
 }
 
+// The name of a sweep stands for its running jobs, if it has any.
+Result<std::vector<std::string>> jobs_to_cancel(client::PoolClient& pool,
+                                                const std::vector<std::string>& texts) {
+  const auto has_ended = [](const pb::JobRow& row) { return wire::is_over(row.state()); };
+  std::vector<std::string> jobs;
+  for (const std::string& text : texts) {
+    MUSTER_TRY(auto rows, find_named_jobs(pool, text));
+    if (rows.empty()) jobs.push_back(text);
+    if (!std::ranges::all_of(rows, has_ended)) std::erase_if(rows, has_ended);
+    for (const pb::JobRow& row : rows) jobs.push_back(row.job());
+  }
+  return jobs;
+}
+
 // A job that cannot be cancelled, for example because it has finished, does not stop the others.
 Status cancel_jobs(const QuestionOptions& options) {
   MUSTER_TRY(const auto server, options.server.access_of_person());
   client::PoolClient pool(server);
+  MUSTER_TRY(const auto jobs, jobs_to_cancel(pool, options.jobs));
   Status last_failure;
-  for (const std::string& job : options.jobs) {
+  for (const std::string& job : jobs) {
     Status cancelled = cancel_job(pool, job, options.json);
     if (cancelled) continue;
-    if (options.jobs.size() == 1 || cancelled.error().code == Code::kUnavailable) return cancelled;
+    if (jobs.size() == 1 || cancelled.error().code == Code::kUnavailable) return cancelled;
     pool.on_news(cancelled.error().in(job).message);
     last_failure = fail(cancelled.error().code, "");
   }
@@ -185,9 +249,10 @@ Json why_json(const pb::WhyReply& reply) {
 }
 
 Status explain(const QuestionOptions& options) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
-  client::PoolClient pool(server);
-  MUSTER_TRY(const auto reply, pool.why(options.job));
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
+  MUSTER_TRY(const std::string what, resolve_job(pool, options.job));
+  MUSTER_TRY(const auto reply, pool.why(what));
   if (options.json) {
     std::printf("%s\n", why_json(reply).dump(-1, ' ', true).c_str());
     return {};
@@ -217,7 +282,8 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
                        const std::string& example = "") {
   auto* command = app.add_subcommand(name, what);
   command->add_flag("--json", options->json, "Print JSON instead of text");
-  add_server_flags(*command, options->server);
+  const bool reads_runs = action == show_jobs || action == explain;
+  (reads_runs ? add_run_source_flags : add_server_flags)(*command, options->server);
   command->footer(std::string("Example:\n  muster ") + name + example);
   commands[name] = [options, action] { return action(*options); };
   return command;
@@ -228,22 +294,22 @@ CLI::App* add_question(CLI::App& app, Commands& commands, const char* name, cons
 void add_pool_commands(CLI::App& app, Commands& commands) {
   add_question(app, commands, "status", "Show the pool's machines and running jobs", show_status,
                std::make_shared<QuestionOptions>());
-  add_question(app, commands, "jobs", "List the jobs and their states", show_jobs,
-               std::make_shared<QuestionOptions>());
+  add_question(app, commands, "jobs", "List the jobs with their names, states and main scores",
+               show_jobs, std::make_shared<QuestionOptions>());
   auto options = std::make_shared<QuestionOptions>();
   auto* cancel = add_question(app, commands, "cancel", "Cancel one or more jobs", cancel_jobs,
                               options, " 3fa9c2d1");
-  cancel->add_option("job", options->jobs, "The id of each job, or a prefix of it")
+  cancel->add_option("job", options->jobs, "Names of runs or sweeps, or job ids or their prefixes")
       ->required()
-      ->check(line_of_text(kMostNameBytes));
+      ->check(id_or_name_check());
   auto what = std::make_shared<QuestionOptions>();
   auto* why =
       add_question(app, commands, "why",
                    "Explain a job's or machine's state, with its delays, refusals and lost votes",
                    explain, what, " 3fa9c2d1");
-  why->add_option("id", what->job, "The id of a job or machine, or a prefix of it")
+  why->add_option("id", what->job, "A run's name, or the id of a job or machine or a prefix of it")
       ->required()
-      ->check(line_of_text(kMostNameBytes));
+      ->check(id_or_name_check());
   auto machine = std::make_shared<QuestionOptions>();
   auto* pardon = add_question(app, commands, "pardon",
                               "Readmit a machine that was quarantined, drained or removed",

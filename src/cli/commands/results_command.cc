@@ -10,6 +10,7 @@
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/interrupt.h"
+#include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/jobs/sweep.h"
 #include "cli/local/kept_runs.h"
@@ -75,8 +76,9 @@ Status show_results(ResultsOptions options) {
   MUSTER_TRY(const auto source, RunSource::open(options.server));
   client::PoolClient pool(source.access());
   options.output.is_local = source.is_local();
+  MUSTER_TRY(const auto jobs, resolve_jobs(pool, options.jobs));
   std::vector<pb::JobRow> rows;
-  for (const std::string& job : options.jobs) {
+  for (const std::string& job : jobs) {
     MUSTER_TRY(auto row, find_job_row(pool, job));
     const wire::Route route = wire::route_of(row);
     if (route.scored_by == wire::ScoredBy::kClient && !route.is_reported &&
@@ -96,10 +98,11 @@ void add_results_command(CLI::App& app, Commands& commands) {
   auto* command =
       app.add_subcommand("results", "Print the table of a job, or the summary of several jobs");
   command
-      ->add_option("job", options->jobs,
-                   "One or more job ids or their prefixes, or JOB.RUN for an earlier run")
+      ->add_option(
+          "job", options->jobs,
+          "Names of runs or sweeps, job ids or their prefixes, or JOB.RUN for an earlier run")
       ->required()
-      ->check(line_of_text(kMostNameBytes));
+      ->check(id_or_name_check());
   command->add_flag("--wait", options->wait, "Wait for jobs that are still running");
   auto* output_path = command
                           ->add_option("-o,--output_path", options->output.output_path,

@@ -12,6 +12,7 @@
 #include "cli/commands/command.h"
 #include "cli/flags/scorer_flag.h"
 #include "cli/flags/server_address.h"
+#include "cli/jobs/named_runs.h"
 #include "cli/jobs/run_lookup.h"
 #include "cli/local/kept_runs.h"
 #include "cli/output/score_output.h"
@@ -19,6 +20,7 @@
 #include "client/scored_responses.h"
 #include "wire/job_state.h"
 #include "wire/results/grades.h"
+#include "wire/runs/run_name.h"
 
 namespace muster::cli {
 namespace {
@@ -58,24 +60,47 @@ void print_texts(const ScoreOptions& options, const client::ScoredResponses& sco
     std::fprintf(stderr, "muster: %s\n", printable(scored.set.name + ": " + note, 1000).c_str());
 }
 
-// A file takes precedence over a job with the same name.
+// A file takes precedence over a job with the same name. So does a missing file such as out.jsonl.
 bool names_job(const std::string& source) {
   std::error_code error;
-  return may_be_job_id(source) && parse_run_name(source) &&
-         !std::filesystem::exists(expanded(source), error);
+  if (std::filesystem::exists(expanded(source), error)) return false;
+  if (wire::looks_like_job_id(source)) return parse_run_name(source).has_value();
+  const std::string extension = Path(source).extension().string();
+  const bool is_file_name =
+      extension.size() > 1 &&
+      extension.find_first_not_of("abcdefghijklmnopqrstuvwxyz", 1) == std::string::npos;
+  return !is_file_name && wire::check_run_name(source);
 }
 
-Status score_job_texts(const ScoreOptions& options, const std::string& job,
-                       const host::Grading& grading,
-                       const std::function<void(const client::ScoredResponses&)>& take) {
-  MUSTER_TRY(const RunName name, parse_run_name(job));
-  MUSTER_TRY(const auto runs, RunSource::open(options.server));
-  client::PoolClient pool(runs.access());
+using TakeScores = std::function<void(const client::ScoredResponses&)>;
+
+Status score_job_texts(client::PoolClient& pool, const ScoreOptions& options, const RunName& name,
+                       const host::Grading& grading, const TakeScores& take) {
   MUSTER_TRY(const pb::ItemsReply found, pool.items(name.job, name.run));
   const pb::JobRow& row = found.row();
   if (wire::is_over(row.state())) return client::score_run(pool, row, options.task, grading, take);
   return fail(Code::kTryLater, "job " + row.job() + " is still running; 'muster results " +
                                    row.job() + " --wait' waits for it");
+}
+
+Status score_jobs(const ScoreOptions& options, const std::string& text,
+                  const host::Grading& grading, const TakeScores& take) {
+  const auto runs = RunSource::open(options.server);
+  const std::string no_file = "there is no file '" + text + "', and ";
+  const bool is_id = wire::looks_like_job_id(text);
+  if (!runs)
+    return is_id ? fail(runs.error()) : fail(Code::kNotFound, no_file + runs.error().message);
+  client::PoolClient pool(runs->access());
+  if (is_id) {
+    MUSTER_TRY(const RunName name, parse_run_name(text));
+    return score_job_texts(pool, options, name, grading, take);
+  }
+  const auto rows = find_named_jobs(pool, text);
+  if (!rows) return fail(Code::kNotFound, no_file + rows.error().message);
+  if (rows->empty()) return fail(Code::kNotFound, no_file + "you have no run of that name");
+  for (const pb::JobRow& row : *rows)
+    MUSTER_TRY_STATUS(score_job_texts(pool, options, {row.job(), row.run()}, grading, take));
+  return {};
 }
 
 Status score_sources(const ScoreOptions& options) {
@@ -88,7 +113,7 @@ Status score_sources(const ScoreOptions& options) {
   if (!options.task.empty() && !std::ranges::all_of(options.sources, names_job))
     return fail(Code::kInvalidArgument, "--task applies only to a job; remove it");
   for (const std::string& source : options.sources) {
-    MUSTER_TRY_STATUS(names_job(source) ? score_job_texts(options, source, grading, take)
+    MUSTER_TRY_STATUS(names_job(source) ? score_jobs(options, source, grading, take)
                                         : client::score_file(source, grading).map(take));
   }
   if (!options.json) std::printf("%s", summary.text().c_str());
@@ -103,7 +128,8 @@ void add_score_command(CLI::App& app, Commands& commands) {
       "score", "Score the generated answers of a job or a file, and list misses");
   command
       ->add_option("source", options->sources,
-                   "Job ids or JOB.RUN, samples files of muster or lm-eval, or tables with the "
+                   "Names of runs, job ids or JOB.RUN, samples files of muster or lm-eval, or "
+                   "tables with the "
                    "columns response and target, and optionally question and choices")
       ->required();
   add_scorer_flag(*command, options->scorer);

@@ -3,6 +3,8 @@
 #include "base/address.h"
 #include "base/printable.h"
 #include "dial/proxy_rules.h"
+#include "wire/job_limits.h"
+#include "wire/runs/run_name.h"
 
 namespace muster::cli {
 namespace {
@@ -37,6 +39,16 @@ CLI::Validator line_of_text(size_t most_bytes) {
           },
           ""};
 }
+
+CLI::Validator run_name_check() {
+  const auto check = [](const std::string& name) {
+    const Status checked = wire::check_run_name(name);
+    return checked ? std::string() : checked.error().message;
+  };
+  return {check, ""};
+}
+
+CLI::Validator id_or_name_check() { return line_of_text(wire::kMaxRunNameBytes); }
 
 CLI::Validator host_with_port() {
   return {[](const std::string& text) -> std::string {

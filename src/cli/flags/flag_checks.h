@@ -14,6 +14,11 @@ CLI::Validator number_between(double least, double most);
 // One line of UTF-8 of up to `most_bytes`, without anything that a terminal acts on.
 CLI::Validator line_of_text(size_t most_bytes);
 
+// What wire::check_run_name() accepts.
+CLI::Validator run_name_check();
+// A job's id or a run's name, as far as its length and characters go.
+CLI::Validator id_or_name_check();
+
 // HOST, HOST:PORT or an IPv6 address (base/address.h).
 CLI::Validator host_with_port();
 // The same without a port.

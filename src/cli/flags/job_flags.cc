@@ -16,10 +16,17 @@ void add_job_flags(CLI::App& command, client::RunOptions& run) {
       ->group(kGroup);
   command
       .add_option("--quorum_wait", run.quorum_wait_seconds,
-                  "How long a pool with too few machines waits before it accepts fewer votes")
+                  "How long a pool with too few machines waits before it accepts fewer votes "
+                  "(default: 30, or no wait while 'muster up' has only ever had its own worker)")
       ->type_name("SECONDS")
       ->check(number_between(0.1, 86400))
-      ->capture_default_str()
+      ->group(kGroup);
+  command
+      .add_option("--name", run.name,
+                  "Name the run, for 'muster results', 'muster rm' and others. The jobs of a sweep "
+                  "are named NAME/checkpoint-10 and so on")
+      ->type_name("NAME")
+      ->check(run_name_check())
       ->group(kGroup);
   command.add_option("--username", run.username, "The name to record as the job's submitter")
       ->type_name("NAME")

@@ -8,7 +8,7 @@
 // The flags that `muster run` and `muster ask` share. Their targets must outlive `command`.
 namespace muster::cli {
 
-// --redundancy, --quorum_wait, --username and --force.
+// --redundancy, --quorum_wait, --name, --username and --force.
 void add_job_flags(CLI::App& command, client::RunOptions& run);
 
 // --share_weights and --share_with.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/cause.h"
+#include "cli/jobs/named_runs.h"
 #include "cli/jobs/submit_job.h"
 #include "cli/jobs/sweep.h"
 #include "wire/route.h"
@@ -23,10 +24,11 @@ constexpr std::chrono::seconds kFirstSubmitRetry{2}, kLastSubmitRetry{30};
 constexpr std::chrono::minutes kMaxIdleSubmitWait{5};
 
 std::vector<SweepJob> jobs_of_plans(const std::vector<RunPlan>& plans) {
+  const auto names = sweep_run_names(plans.front().run.name, plans.front().models, plans.size());
   std::vector<SweepJob> jobs;
   for (const std::string& model : plans.front().models) {
     for (size_t part = 0; part < plans.size(); ++part)
-      jobs.push_back({.model = model, .part = part});
+      jobs.push_back({.model = model, .part = part, .run_name = names[jobs.size()]});
   }
   return jobs;
 }

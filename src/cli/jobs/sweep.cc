@@ -179,7 +179,7 @@ void Sweep::print_event(const SweepJob& job, Json line) const {
 Status Sweep::submit(SweepJob& job, const pb::JobRequest& request) {
   MUSTER_TRY_STATUS(prepare_local_job(pool_, request));
   if (!interrupt_ && !output_.prints_ids) interrupt_.emplace(pool_);
-  auto submitted = pool_.submit(request);
+  auto submitted = pool_.submit(request, job.run_name);
   if (!submitted && is_single()) interrupt_.reset();
   MUSTER_TRY(const pb::SubmitReply reply, std::move(submitted));
   job.row.set_job(reply.job());

@@ -21,8 +21,9 @@ namespace muster::cli {
 
 // One job of a sweep. The jobs of one model are adjacent, and are reported together.
 struct SweepJob {
-  std::string model;  // As it is shown.
-  size_t part = 0;    // Its position among the jobs of its model.
+  std::string model;       // As it is shown.
+  size_t part = 0;         // Its position among the jobs of its model.
+  std::string run_name{};  // It is submitted under this name, unless that is empty.
   results::TypedNames names;
   pb::JobRow row;              // Empty until the pool has accepted the job.
   std::optional<Error> error;  // Why it has no results, or why its files are missing.

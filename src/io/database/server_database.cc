@@ -12,6 +12,7 @@
 #include "io/database/jobs/recount.h"
 #include "io/database/schema/schema.h"
 #include "io/database/tables.h"
+#include "wire/job_state.h"
 
 namespace muster::io {
 namespace {
@@ -41,8 +42,10 @@ ServerDatabase::ServerDatabase(const DatabaseAddress& address, host::Inbox& inbo
 
 Result<std::unique_ptr<ServerDatabase>> ServerDatabase::open(const DatabaseAddress& address,
                                                              host::Inbox& inbox, Listener listener,
-                                                             int64_t unix_ms) {
+                                                             int64_t unix_ms,
+                                                             EndedRunStore* ended_runs) {
   std::unique_ptr<ServerDatabase> database(new ServerDatabase(address, inbox, std::move(listener)));
+  database->ended_runs_ = ended_runs;
   MUSTER_TRY_STATUS(database->begin(std::chrono::milliseconds(unix_ms)));
   database->thread_ = std::make_unique<WorkThread<Work>>(
       [raw = database.get()](std::deque<Work> work) { raw->work_through(std::move(work)); },
@@ -65,6 +68,7 @@ Status ServerDatabase::begin(std::chrono::milliseconds clock) {
       if (!begun) return;
       tables_->take_over();
       clock_.begin(connection_->session(), clock);
+      if (ended_runs_ != nullptr) ended_runs_->take_ended_runs(*connection_);
       begun = read();
     });
   } catch (const std::exception& error) {
@@ -98,7 +102,9 @@ void ServerDatabase::find(pb::Role owner, const roles::FindJobs& find) {
 void ServerDatabase::work_through(std::deque<Work> work) {
   std::vector<ToCommit> commits;
   std::vector<ToFind> searches;
-  const auto sort = overloaded{[&](ToCommit& commit) { commits.push_back(std::move(commit)); },
+  const auto sort = overloaded{[&](ToCommit& commit) {
+                                 if (pass_to_store(commit)) commits.push_back(std::move(commit));
+                               },
                                [&](ToFind& search) { searches.push_back(std::move(search)); }};
   for (Work& one : work) std::visit(sort, one);
   for (size_t from = 0; from < commits.size(); from += kMostTogether) {
@@ -115,6 +121,14 @@ void ServerDatabase::work_through(std::deque<Work> work) {
   if (work.empty()) look();
 }
 
+// False if the commit has failed there.
+bool ServerDatabase::pass_to_store(ToCommit& one) {
+  if (ended_runs_ == nullptr) return true;
+  const Status taken = ended_runs_->take_changes(one.commit);
+  if (!taken) answer({&one, 1}, {roles::Outcome::kFailed, taken.error().message});
+  return taken.has_value();
+}
+
 void ServerDatabase::commit_together(std::span<const ToCommit> batch) {
   const Attempt together = attempt(batch);
   if (!together.again) return answer(batch, together);
@@ -123,6 +137,15 @@ void ServerDatabase::commit_together(std::span<const ToCommit> batch) {
 }
 
 void ServerDatabase::answer(std::span<const ToCommit> batch, const Attempt& attempt) {
+  const auto ends_run = [](const ToCommit& one) {
+    return std::ranges::any_of(one.commit.changes, [](const roles::Change& change) {
+      const auto* job = std::get_if<roles::SaveJob>(&change);
+      return job != nullptr && wire::is_over(job->row.state());
+    });
+  };
+  if (ended_runs_ != nullptr && attempt.outcome == roles::Outcome::kDone &&
+      std::ranges::any_of(batch, ends_run))
+    ended_runs_->take_ended_runs(*connection_);
   for (const ToCommit& one : batch) {
     inbox_.post(one.owner, roles::Stored{one.commit.id, attempt.outcome, attempt.why});
   }
@@ -152,6 +175,7 @@ ServerDatabase::Attempt ServerDatabase::carry_out(std::span<const ToCommit> batc
   try {
     connection_->within(kPatience, work);
     if (!refused) return {roles::Outcome::kFailed, refused.error().message};
+    if (const auto keys = tables_->finish_removals(); !keys.empty()) listener_.unused_weights(keys);
     return {roles::Outcome::kDone, ""};
   } catch (const std::exception& error) {
     const bool may_be_done = is_ending && connection_->may_be_done(error);
@@ -205,7 +229,8 @@ Result<roles::FoundJobs> ServerDatabase::search(const roles::FindJobs& find) {
   try {
     Result<roles::FoundJobs> found;
     connection_->within(kPatience, [&] { found = tables_->find(find); });
-    return found;
+    if (!found || ended_runs_ == nullptr) return found;
+    return ended_runs_->complete(find, *std::move(found));
   } catch (const std::exception& error) {
     if (connection_->is_lost(error)) reach_->lose(error);
     return fail(Code::kTryLater, reason_of(error));

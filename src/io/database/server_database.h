@@ -4,12 +4,14 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <span>
 #include <variant>
 #include <vector>
 
 #include "host/ports.h"
 #include "io/database/connection/address.h"
+#include "io/database/ended_run_store.h"
 #include "io/database/pool_clock.h"
 #include "io/work_thread.h"
 #include "roles/server/server_state.h"
@@ -47,14 +49,18 @@ class ServerDatabase final : public host::Database {
     std::function<void()> superseded = [] {};
     // A sentence for the log: it is away, it is back.
     std::function<void(const std::string&)> news = [](const std::string&) {};
+    // The storage keys of shared weights whose last run was just removed.
+    std::function<void(const std::set<std::string>&)> unused_weights = [](const auto&) {};
   };
 
   // `inbox` outlives the object. `unix_ms` is what the machine's clock says. kUnavailable: the
   // database is away, and may come. kDisk when it cannot be opened, or a row in it cannot be read:
   // then it names the row and what to do. kUnsupported: a newer muster has written it.
+  // `ended_runs`, unless null, outlives the object too. It has a run before its end is confirmed.
   static Result<std::unique_ptr<ServerDatabase>> open(const DatabaseAddress& address,
                                                       host::Inbox& inbox, Listener listener,
-                                                      int64_t unix_ms);
+                                                      int64_t unix_ms,
+                                                      EndedRunStore* ended_runs = nullptr);
   ~ServerDatabase() override;
 
   // What was committed when it was opened.
@@ -91,6 +97,7 @@ class ServerDatabase final : public host::Database {
   Status begin(std::chrono::milliseconds clock);
   Status read();
   void work_through(std::deque<Work> work);
+  [[nodiscard]] bool pass_to_store(ToCommit& one);
   void commit_together(std::span<const ToCommit> batch);
   void answer(std::span<const ToCommit> batch, const Attempt& attempt);
   [[nodiscard]] Attempt attempt(std::span<const ToCommit> batch);
@@ -104,6 +111,7 @@ class ServerDatabase final : public host::Database {
 
   host::Inbox& inbox_;
   Listener listener_;
+  EndedRunStore* ended_runs_ = nullptr;
   std::unique_ptr<Connection> connection_;
   std::unique_ptr<Reach> reach_;
   std::unique_ptr<ServerTables> tables_;

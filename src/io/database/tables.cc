@@ -1,6 +1,7 @@
 #include "io/database/tables.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/digest.h"
 #include "base/overloaded.h"
@@ -8,12 +9,15 @@
 #include "io/database/connection/execute_once.h"
 #include "io/database/jobs/item_rows.h"
 #include "io/database/jobs/reason_paths.h"
+#include "io/database/jobs/revise_job.h"
 #include "io/database/jobs/voter_rows.h"
 #include "io/database/machines/sighting_rows.h"
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
+#include "io/database/schema/submitter_rows.h"
 #include "io/records/machine_keys.h"
+#include "wire/runs/run_name.h"
 #include "wire/wide_job.h"
 
 namespace muster::io {
@@ -39,6 +43,16 @@ Place place_of(const pb::Reason&) {
 
 // Of a job's runs its latest.
 const std::string kLatest = "t.run = (SELECT MAX(run) FROM jobs WHERE job = t.job)";
+
+RunCondition selection_of_jobs(const roles::FindJobs& find) {
+  const std::string& text = find.selected;
+  if (text.empty()) return {"1 = 1", {}};
+  if (wire::looks_like_job_id(text)) return {"job >= :first AND job < :last", {text, text + "g"}};
+  if (find.viewer.name.empty() && !find.viewer.sees_all) return {"1 = 0", {}};
+  RunCondition named = named_by(find.viewer.name, text);
+  named.sql += " AND " + kLatest;
+  return named;
+}
 
 struct Page {
   std::vector<std::string> keys, texts;
@@ -93,6 +107,9 @@ Result<roles::server::ServerState> ServerTables::load(int64_t today_ms) {
         state.counted.push_back(roles::server::counted_run(row, items));
         return true;
       }));
+  // These come last, because they replace the entry of a run that has passed to another submitter.
+  for (auto& run : read_removed_runs(connection_.session(), today_ms))
+    state.counted.push_back(std::move(run));
   return state;
 }
 
@@ -118,8 +135,9 @@ Result<roles::FoundJobs> ServerTables::find(const roles::FindJobs& find) {
   const std::string& prefix = find.named;
   const std::string visible = visible_to(find.viewer);
   if (find.with_items) return run_with_items(find, prefix, visible);
+  if (find.history != roles::FindJobs::History::kNone) return job_with_history(find, visible);
   MUSTER_TRY(roles::FoundJobs found,
-             prefix.empty() ? all_jobs(visible) : jobs_named(prefix, visible));
+             prefix.empty() ? all_jobs(find, visible) : jobs_named(prefix, visible));
   if (find.machine.empty()) return found;
   MUSTER_TRY(found.reasons_of_machine,
              read<pb::Reason>({"machine = :machine AND " + kLatest + " AND " + visible,
@@ -172,15 +190,30 @@ Result<roles::FoundJobs> ServerTables::run_with_items(const roles::FindJobs& fin
   return found;
 }
 
-Result<roles::FoundJobs> ServerTables::all_jobs(const std::string& visible) {
+Result<roles::FoundJobs> ServerTables::job_with_history(const roles::FindJobs& find,
+                                                        const std::string& visible) {
+  const bool has_all = find.history == roles::FindJobs::History::kWithAllRuns;
+  const std::string where = "job = :job AND " + visible + (has_all ? "" : " AND " + kLatest);
+  roles::FoundJobs found;
+  MUSTER_TRY(found.rows, read<pb::JobRow>({where, "run", {find.named}, SIZE_MAX, has_all}));
+  found.history = read_history(connection_.session(), find.named);
+  return found;
+}
+
+Result<roles::FoundJobs> ServerTables::all_jobs(const roles::FindJobs& find,
+                                                const std::string& visible) {
+  const RunCondition selection = selection_of_jobs(find);
+  const std::string where = visible + " AND " + selection.sql;
   roles::FoundJobs found;
   long long in_all = 0;
-  connection_.session() << "SELECT COUNT(DISTINCT job) FROM jobs WHERE " + visible,
-      soci::into(in_all);
+  soci::statement count(connection_.session());
+  count.exchange(soci::into(in_all));
+  for (const std::string& value : selection.values) count.exchange(soci::use(value));
+  execute_once(count, "SELECT COUNT(DISTINCT job) FROM jobs AS t WHERE " + where);
   found.in_all = static_cast<uint64_t>(in_all);
   size_t bytes = 0;
   MUSTER_TRY_STATUS(visit<pb::JobRow>(
-      {kLatest + " AND " + visible, "accepted_ms DESC, job, run", {}, SIZE_MAX, true},
+      {kLatest + " AND " + where, "accepted_ms DESC, job, run", selection.values, SIZE_MAX, true},
       [&](pb::JobRow row) {
         if (row.has_result()) row.mutable_result()->clear_timeline();
         row = wire::abridged(row);
@@ -199,6 +232,8 @@ bool ServerTables::is_mine() {
 }
 
 Result<std::string> ServerTables::fence() {
+  has_removed_ = false;
+  unused_weights_.clear();
   const Fence fence = connection_.fence();
   if (fence.epoch == epoch_) return fence.transaction;
   return fail(Code::kUnavailable, "another server has taken over this pool");
@@ -226,7 +261,10 @@ void ServerTables::apply(const roles::Change& change, JobRows& jobs) {
                         [&](const roles::SaveToken& save) { write_row(sql, save.row); },
                         [&](const roles::DropToken& drop) { drop_token(drop.id); },
                         [&](const roles::SaveItems& save) { write_items(sql, save); },
-                        [&](const roles::ReviseJob&) {},
+                        [&](const roles::ReviseJob& revision) {
+                          jobs.flush();
+                          revise(revision);
+                        },
                         [&](const roles::PostMail& mail) { write_row(sql, mail); }},
              change);
 }
@@ -236,6 +274,16 @@ void ServerTables::write(const pb::View& view) {
   const auto number = static_cast<long long>(view.number());
   connection_.session() << "UPDATE pool SET view_number = :number, view = :view", soci::use(number),
       soci::use(text);
+}
+
+void ServerTables::revise(const roles::ReviseJob& revision) {
+  unused_weights_.merge(revise_job(connection_, revision));
+  has_removed_ |= !revision.removed.empty();
+}
+
+std::set<std::string> ServerTables::finish_removals() {
+  if (std::exchange(has_removed_, false)) reclaim_space(connection_);
+  return std::exchange(unused_weights_, {});
 }
 
 void ServerTables::drop_sighting(const std::string& machine) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,10 @@ class ServerTables {
   // A job's row goes to `jobs`, which the caller flushes before the end: no change reads one.
   void apply(const roles::Change& change, JobRows& jobs);
 
+  // Call it after a commit. If runs were removed, it frees their space. Returns the storage keys of
+  // the shared weights that have become unused.
+  std::set<std::string> finish_removals();
+
  private:
   // What of a table is picked, and in which order; `order` tells every two rows apart.
   struct Pick {
@@ -61,19 +66,25 @@ class ServerTables {
   Result<pb::PoolRow> identity();
   Result<pb::View> view();
   // `visible` is the SQL condition that the searching user may see a job.
-  Result<roles::FoundJobs> all_jobs(const std::string& visible);
+  Result<roles::FoundJobs> all_jobs(const roles::FindJobs& find, const std::string& visible);
+  Result<roles::FoundJobs> job_with_history(const roles::FindJobs& find,
+                                            const std::string& visible);
   Result<roles::FoundJobs> jobs_named(const std::string& prefix, const std::string& visible);
   Result<roles::FoundJobs> run_with_items(const roles::FindJobs& find, const std::string& prefix,
                                           const std::string& visible);
   [[nodiscard]] tl::unexpected<Error> unreadable(const std::string& table,
                                                  const std::string& where) const;
   void write(const pb::View& view);
+  void revise(const roles::ReviseJob& revision);
   void drop_sighting(const std::string& machine);
   void drop_token(const std::string& id);
 
   Connection& connection_;
   long long epoch_ = 0;
   GatedText gated_;
+  // Of the current transaction.
+  bool has_removed_ = false;
+  std::set<std::string> unused_weights_;
 };
 
 }  // namespace muster::io

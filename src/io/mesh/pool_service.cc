@@ -262,9 +262,9 @@ grpc::ServerUnaryReactor* PoolService::Submit(grpc::CallbackServerContext* conte
 }
 
 grpc::ServerUnaryReactor* PoolService::List(grpc::CallbackServerContext* context,
-                                            const pb::ListJobs*, pb::JobList* reply) {
+                                            const pb::ListJobs* request, pb::JobList* reply) {
   pb::Envelope ask;
-  ask.mutable_list_jobs();
+  *ask.mutable_list_jobs() = *request;
   return start(*context, std::move(ask), [reply](const pb::Envelope& e) { *reply = e.job_list(); });
 }
 
@@ -291,6 +291,15 @@ grpc::ServerUnaryReactor* PoolService::Append(grpc::CallbackServerContext* conte
   *ask.mutable_append() = *request;
   return start(*context, std::move(ask),
                [reply](const pb::Envelope& e) { *reply = e.append_reply(); });
+}
+
+grpc::ServerUnaryReactor* PoolService::ChangeJob(grpc::CallbackServerContext* context,
+                                                 const pb::ChangeJob* request,
+                                                 pb::ChangeJobReply* reply) {
+  pb::Envelope ask;
+  *ask.mutable_change_job() = *request;
+  return start(*context, std::move(ask),
+               [reply](const pb::Envelope& e) { *reply = e.change_job_reply(); });
 }
 
 grpc::ServerUnaryReactor* PoolService::Why(grpc::CallbackServerContext* context,

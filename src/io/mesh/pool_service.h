@@ -27,6 +27,8 @@ class PoolService final : public pb::Pool::CallbackService {
                                    pb::CancelReply* reply) override;
   grpc::ServerUnaryReactor* Append(grpc::CallbackServerContext*, const pb::Append* request,
                                    pb::AppendReply* reply) override;
+  grpc::ServerUnaryReactor* ChangeJob(grpc::CallbackServerContext*, const pb::ChangeJob* request,
+                                      pb::ChangeJobReply* reply) override;
   grpc::ServerUnaryReactor* Why(grpc::CallbackServerContext*, const pb::Why* request,
                                 pb::WhyReply* reply) override;
   grpc::ServerUnaryReactor* Items(grpc::CallbackServerContext*, const pb::GetItems* request,

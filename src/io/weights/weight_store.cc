@@ -1,6 +1,8 @@
 #include "io/weights/weight_store.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -265,6 +267,19 @@ void WeightStore::release(const std::string& researcher, const pb::SharedWeights
   std::lock_guard lock(mutex_);
   if (const auto found = reservations_.find(sizes); found != reservations_.end()) {
     found->second = now;
+  }
+}
+
+// The entry stays as an empty upload, because only the writing thread erases entries.
+void WeightStore::discard(const Keys& keys, Time now) {
+  for (const std::string& key : keys) {
+    const Path path = path_of(key, true);
+    // Closing the file frees its blocks, which takes long, and happens after the lock is released.
+    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    const std::lock_guard lock(mutex_);
+    const auto entry = entries_.find(key);
+    if (entry == entries_.end() || reserved_since(now).contains(key)) continue;
+    if (::unlink(path.c_str()) == 0) entry->second = {};
   }
 }
 

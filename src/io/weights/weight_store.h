@@ -79,6 +79,10 @@ class WeightStore {
   // Ends the reservation: the submit was answered, so the files are needed or were refused.
   void release(const std::string& researcher, const pb::SharedWeights& shared, Time now);
 
+  // Deletes these files, unless an upload or a submission has reserved them. Any thread may call
+  // it, and it uses the disk.
+  void discard(const Keys& keys, Time now);
+
   // One chunk of a complete file. kDataLoss: the store does not have the file.
   Result<std::string> read(const std::string& key, uint64_t offset);
   // Has the next upload of this file verify it again. It is served meanwhile.
@@ -115,7 +119,7 @@ class WeightStore {
     std::string data;
   };
   std::deque<EarlyChunk> early_;  // Of the writing thread, oldest first.
-  std::mutex mutex_;              // Guards what follows. Never held while the disk is used.
+  std::mutex mutex_;              // Guards what follows. Never held while data is read or written.
   std::map<std::string, Entry> entries_;
   std::map<Sizes, Time> reservations_;  // With the time at which each ends.
 };

@@ -32,8 +32,8 @@ std::optional<Error> Failing::settle_what_waited(Instant now, Effects& effects) 
   const Error* missing = nobody_has_the_model(situation_);
   const bool is_hopeless =
       is_local_model_ && missing != nullptr && missing->code == Code::kNotFound;
-  const Instant due =
-      *stuck_since_ + (is_hopeless ? std::min(quorum_wait_, kMissingDirectoryWait) : quorum_wait_);
+  const Duration wait = situation_.owners.wait_for_others(quorum_wait_);
+  const Instant due = *stuck_since_ + (is_hopeless ? std::min(wait, kMissingDirectoryWait) : wait);
   effects.wake_by(due);
   if (now < due) return std::nullopt;
   stuck_since_ = now;  // What has no answer yet waits on.

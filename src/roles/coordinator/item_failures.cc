@@ -11,8 +11,11 @@ namespace muster::roles::coordinator {
 namespace {
 
 // The first worker that a batch queue starts may be the only broken one.
-bool may_still_be_tried(const Situation& s, const Item& item, Instant now) {
-  if (s.machines.others_may_come(now) || !has_nobody(s, item)) return true;
+bool may_still_be_tried(const Situation& s, const Item& item, Instant now, Instant failed_at) {
+  const bool has_waited =
+      s.items.can_grow() && !s.machines.lent().empty() && now - failed_at >= kMaxWaitForOthers;
+  const bool may_come = has_waited ? s.machines.may_return(now) : s.machines.others_may_come(now);
+  if (may_come || !has_nobody(s, item)) return true;
   return s.owners.has_queued_workers() && item.excluded().size() < 2 &&
          now - s.owners.last_vote() < kMaxQueueWait;
 }
@@ -22,14 +25,43 @@ bool may_still_be_tried(const Situation& s, const Item& item, Instant now) {
 void ItemFailures::on_failed_attempt(Instant now, const std::string& machine, const Item& item,
                                      bool is_objection, Effects& effects) {
   if (!item.is_open()) return;
-  if (!items_.answered_tasks().contains(item.task)) suspect_task(item);
+  if (!items_.can_grow() && !items_.answered_tasks().contains(item.task)) suspect_task(item);
   if (!item.excludes(machine)) return;
   Watched& watched = watched_[item.index()];
+  watched.failed_at = now;
   watched.since = now;
   if (!is_objection) return;
   if (watched.objectors.insert(machine).second) ++unconfirmed_[machine];
   const bool is_confirmed = count_voices(situation_, watched.objectors) >= 2;
   if (is_confirmed && item.votes.size() == 0) give_up(item, effects);
+}
+
+void ItemFailures::on_appended(const Item& item, const std::string& refusal, Effects& effects) {
+  if (item.is_large()) large_.insert(item.index());
+  const std::string excess = excess_of(*item.facts);
+  if (refusal.empty() && excess.empty()) return;
+  const std::string why = refusal.empty() ? "the request " + excess : refusal;
+  effects.warn("giving up on " + items_.frozen().name_of(item) + ": " + why, {.job = key_.job()});
+  settling_.give_up(item, why, effects, true);
+}
+
+void ItemFailures::exclude_older_workers(Instant now, Effects& effects) {
+  std::erase_if(large_, [this](uint32_t i) {
+    return !items_.outcome(i).is_open() && !items_.outcome(i).is_settled_segment();
+  });
+  if (large_.empty()) return;
+  for (const auto& [name, machine] : situation_.machines.lent()) {
+    if (!situation_.machines.known().at(name).lacks_large_prompts) continue;
+    for (const uint32_t i : large_) {
+      const Item& item = items_.outcome(i);
+      if (!item.is_open() || item.excludes(name)) continue;
+      items_.fail(item.index(), name, Item::kExcludedAt,
+                  "machine " + short_id(name) +
+                      " runs an older release of muster, which takes no prompt above 256 KiB");
+      settling_.recount(item);
+      on_failed_attempt(now, name, item, false, effects);
+    }
+  }
 }
 
 void ItemFailures::suspect_task(const Item& item) {
@@ -81,14 +113,22 @@ ItemIndices ItemFailures::overdue_items(Instant now, Effects& effects) {
   std::erase_if(watched_, [this](const auto& entry) { return !items_[entry.first].is_open(); });
   ItemIndices overdue;
   for (auto& [index, watched] : watched_) {
-    if (may_still_be_tried(situation_, items_[index], now)) {
+    if (may_still_be_tried(situation_, items_[index], now, watched.failed_at)) {
       watched.since = now;
       continue;
     }
-    const Instant due = std::max(watched.since, excused_) + quorum_wait_;
+    const Instant due = std::max(watched.since, excused_) + wait_for(watched);
     now < due ? effects.wake_by(due) : void(overdue.insert(index));
   }
   return overdue;
+}
+
+Duration ItemFailures::wait_for(const Watched& watched) const {
+  const auto is_believed = [this](const std::string& machine) {
+    return situation_.machines.is_trusted_or_own(machine);
+  };
+  if (items_.can_grow() && std::ranges::any_of(watched.objectors, is_believed)) return {};
+  return situation_.owners.wait_for_others(quorum_wait_);
 }
 
 void ItemFailures::give_up(const Item& item, Effects& effects) {
@@ -97,9 +137,10 @@ void ItemFailures::give_up(const Item& item, Effects& effects) {
   const std::string why =
       describe(item) + (objectors.empty() ? ", and no further machine can try" : "");
   for (const std::string& machine : objectors) --unconfirmed_[machine];
+  const bool is_impossible = items_.can_grow() && !objectors.empty();
   watched_.erase(item.index());
   effects.warn("giving up on " + items_.frozen().name_of(item) + ": " + why, {.job = key_.job()});
-  settling_.give_up(item, why, effects);
+  settling_.give_up(item, why, effects, is_impossible);
 }
 
 void ItemFailures::give_up_task(size_t task, const std::vector<uint32_t>& probes,
@@ -133,7 +174,11 @@ std::string ItemFailures::waiting_reason() const {
 
 std::string ItemFailures::describe(const Item& item) const {
   const std::string message = item.last_failure.empty() ? "no reason was given" : item.last_failure;
-  return watched_.at(item.index()).objectors.empty()
+  const bool was_tried =
+      !item.is_large() || std::ranges::any_of(item.excluded(), [this](const auto& name) {
+        return !situation_.machines.known().at(name).lacks_large_prompts;
+      });
+  return was_tried && watched_.at(item.index()).objectors.empty()
              ? "failed twice on each of " + short_ids(item.excluded()) + " (" + message + ")"
              : message;
 }

@@ -44,6 +44,7 @@ void Supervising::on_lend(Instant now, const pb::Lend& lend, Effects& effects) {
   if (!parts_.machines.hear(lend)) return;
   parts_.owners.set_many(lend.many_owners());
   parts_.owners.set_queued_workers(lend.has_queued_workers());
+  parts_.owners.set_lone_worker(lend.is_lone_worker());
   parts_.settling.hear_standings(now, lend, effects);
   for (const std::string& name : parts_.machines.arrive(now, lend, effects)) {
     effects.note("machine " + short_id(name) + " is lent to job " + short_id(key_.job()),

@@ -1,9 +1,11 @@
 #include "roles/server/calls.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/cause.h"
 #include "base/probe.h"
+#include "roles/revised_row.h"
 #include "roles/server/explain.h"
 #include "roles/server/found_jobs.h"
 #include "roles/server/hidden_jobs.h"
@@ -15,6 +17,7 @@
 #include "roles/server/lm_eval_request.h"
 #include "roles/server/machine_calls.h"
 #include "roles/server/permissions.h"
+#include "roles/server/run_changes.h"
 #include "roles/server/state/client_replies.h"
 #include "roles/server/state/job_row.h"
 #include "roles/server/stored_result.h"
@@ -24,6 +27,8 @@
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
 #include "wire/route.h"
+#include "wire/runs/run_name.h"
+#include "wire/runs/submitters.h"
 
 namespace muster::roles::server {
 namespace {
@@ -42,6 +47,11 @@ pb::Envelope pinned(const Submission& submission, const pb::ModelPin& pin) {
 }
 
 Error unfit_coordinator(const pb::JobRequest& request) {
+  if (!request.lm_eval().template_files().empty())
+    return {
+        Code::kUnsupported,
+        "the pool's coordinator does not have lm-eval, or is too old for a directory's template",
+        Cause::kNeedsClient};
   if (route_of(request).needs_lm_eval())
     return {Code::kUnsupported, "the pool's coordinator does not have lm-eval",
             Cause::kNeedsClient};
@@ -60,6 +70,14 @@ pb::JobRequest complete(pb::JobRequest request) {
 
 wire::JobViewer viewer_of_call(const pb::Envelope& call) {
   return wire::job_viewer_of(acting_holder(call));
+}
+
+// Whether the request gets the stored run instead of a new one.
+bool stands_for(const Situation& pool, const pb::JobRow& run, const pb::JobRequest& request) {
+  // The finished part of a local sweep that release 3 began has no setup.
+  const std::string& setup = run.request().setup();
+  return !request.force() && (setup.empty() || setup == request.setup()) &&
+         is_result_sufficient(pool, run);
 }
 
 // Whoever cancels what he may have cancelled already: the answer may have been lost with a server.
@@ -95,8 +113,10 @@ void Calls::on_call(Instant now, const pb::Envelope& call, Effects& effects) {
       return on_cancel(now, call, nullptr, effects);
     case pb::Envelope::kGetItems:
       return on_get_items(now, call, nullptr, effects);
+    case pb::Envelope::kChangeJob:
+      return on_change_job(now, call, nullptr, effects);
     case pb::Envelope::kListJobs:
-      return search(now, call, {}, effects);
+      return search(now, call, {.selected = call.list_jobs().name()}, effects);
     case pb::Envelope::kWhy: {
       auto what = search_for(pool_, call.why().what(), viewer_of_call(call));
       if (!what) return answer(now, call, FoundJobs(), effects);
@@ -226,7 +246,9 @@ void Calls::on_submit(Instant now, const pb::Envelope& call, Effects& effects) {
     effects.send.push_back({submit_failure(client, error)});
     return;
   }
-  if (const Status checked = check_request(request); !checked) {
+  const std::string& name = call.submit().name();
+  const Status has_good_name = name.empty() ? Status() : wire::check_run_name(name);
+  if (const Status checked = has_good_name ? check_request(request) : has_good_name; !checked) {
     effects.send.push_back({submit_failure(client, checked.error())});
     return;
   }
@@ -264,22 +286,35 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
     effects.send.push_back({submit_failure(client, id.error())});
     return;
   }
-  const JobTable::Job* job = parts_.jobs.find(*id);
-  if (job != nullptr && job->is_writing) {  // Nothing is said before it is known what the row says.
+  const bool has_passed_ids = found != nullptr && !found->history.job.empty();
+  accept_as(now, call, has_passed_ids ? found->history.job : *id, found, effects);
+}
+
+// `id` is the request's, or follows ids of jobs that were made private.
+void Calls::accept_as(Instant now, const pb::Envelope& call, const std::string& id,
+                      const FoundJobs* found, Effects& effects) {
+  const std::string& client = call.from().machine();
+  const pb::Submit& submit = call.submit();
+  const JobTable::Job* job = parts_.jobs.find(id);
+  // Nothing is said before it is known what the row says.
+  if ((job != nullptr && job->is_writing) || parts_.revisions.is_pending(id)) {
     MUSTER_PROBE("a submit meets a row that is being written");
-    return submissions_.wait_for_row(*id, {client, submit, call.holder()});
+    return submissions_.wait_for_row(id, {client, submit, call.holder()});
   }
-  if (job != nullptr) {
-    return effects.send.push_back({submit_reply(client, job->row, !began(job->row, submit))});
+  if (job == nullptr && found == nullptr) {
+    return search(now, call, {.named = id, .history = FindJobs::History::kWithLatestRun}, effects);
   }
-  if (found == nullptr) return search(now, call, {.named = *id}, effects);
-  const pb::JobRow* before = row_of(*found, *id);
-  const bool repeated = before != nullptr && began(*before, submit);
-  const bool attach =
-      before != nullptr && !submit.request().force() && is_result_sufficient(pool_, *before);
-  if (repeated || attach) {
-    return effects.send.push_back({submit_reply(client, *before, !repeated)});
-  }
+  const pb::JobRow* latest = job != nullptr ? &job->row : row_of(*found, id);
+  const bool is_private =
+      job != nullptr ? job->row.request().is_private() : found->history.is_private;
+  const bool is_own = latest != nullptr && wire::may_see(viewer_of_call(call), *latest) &&
+                      wire::is_submitter(researcher_of(acting_holder(call)), *latest);
+  if (is_private && !submit.request().is_private() && !is_own)
+    return accept_as(now, call, next_job_id(id), nullptr, effects);
+  if (job != nullptr) return attach(call, job->row, effects);
+  if (latest != nullptr && (began(*latest, submit) || stands_for(pool_, *latest, submit.request())))
+    return attach(call, *latest, effects);
+  const pb::ModelPin pin = pin_for_tasks(submit.request());
   // A job that any new machine could serve waits for one instead. After a restart of the server
   // the machines may not all be back yet.
   const bool may_refuse = !suits_every_release(needs_of(pin)) && !start_.in_grace(now);
@@ -287,11 +322,21 @@ void Calls::accept(Instant now, const pb::Envelope& call, const FoundJobs* found
     return effects.send.push_back(
         {submit_failure(client, {Code::kUnsupported, why, Cause::kNoSuitableMachine})});
   }
-  begin_run(call, *id, before == nullptr ? pb::JobRow() : *before, effects);
+  begin_run(call, id, *found, effects);
 }
 
-// `before`: the job's run before, empty if there was none.
-void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb::JobRow& before,
+// A finished result is returned even if its new submitter cannot be recorded, unless a name is
+// lost.
+void Calls::attach(const pb::Envelope& call, const pb::JobRow& run, Effects& effects) {
+  const pb::Submit& submit = call.submit();
+  const pb::Envelope reply = submit_reply(call.from().machine(), run, !began(run, submit));
+  auto change = add_submitter(run, researcher_of(acting_holder(call)), submit.name());
+  if (!change || submit.check_only()) return effects.send.push_back({reply});
+  const bool may_skip = is_over(run.state()) && submit.name().empty();
+  revise({std::move(*change), reply, may_skip ? reply : failed(call, cannot_write())}, effects);
+}
+
+void Calls::begin_run(const pb::Envelope& call, const std::string& id, const FoundJobs& found,
                       Effects& effects) {
   const std::string& client = call.from().machine();
   if (parts_.jobs.going_on() >= JobTable::kMost)
@@ -303,8 +348,14 @@ void Calls::begin_run(const pb::Envelope& call, const std::string& id, const pb:
       !may) {
     return effects.send.push_back({submit_failure(client, may.error())});
   }
-  pb::JobRow row = next_run(id, before, call.submit(), complete(request), pin_for_tasks(request));
+  const pb::JobRow* before = row_of(found, id);
+  pb::JobRow row = next_run(id, before == nullptr ? pb::JobRow() : *before, call.submit(),
+                            complete(request), pin_for_tasks(request));
   row.set_researcher(researcher);
+  row.set_has_default_wait(request.quorum_wait_ms() == 0);
+  continue_job(before, found.history, row);
+  if (const auto change = add_submitter(row, researcher, call.submit().name()))
+    revise_row(*change, row);
   const pb::Envelope reply = submit_reply(client, row, false);
   if (call.submit().check_only()) return effects.send.push_back({reply});
   parts_.jobs.write({std::move(row), {reply}, submit_failure(client, cannot_write()), {}}, effects);
@@ -341,8 +392,10 @@ void Calls::answer(Instant now, const pb::Envelope& call, const Result<FoundJobs
   if (call.has_submit()) return accept(now, call, &*found, effects);
   if (call.has_watch()) return on_watch(now, call, &*found, effects);
   if (call.has_cancel_job()) return on_cancel(now, call, &*found, effects);
+  if (call.has_change_job()) return on_change_job(now, call, &*found, effects);
   if (call.has_get_items()) return on_get_items(now, call, &*found, effects);
-  *reply.mutable_job_list() = job_list(parts_.jobs, *found, viewer_of_call(call));
+  *reply.mutable_job_list() =
+      job_list(parts_.jobs, *found, viewer_of_call(call), call.list_jobs().name());
   effects.send.push_back({std::move(reply)});
 }
 
@@ -435,6 +488,37 @@ void Calls::cancel(Instant now, const pb::Envelope& call, Effects& effects) {
   parts_.jobs.write({std::move(row), {cancelled(call)}, failed(call, cannot_write()), {}}, effects);
 }
 
+void Calls::on_change_job(Instant now, const pb::Envelope& call, const FoundJobs* found,
+                          Effects& effects) {
+  const std::string& id = call.change_job().job();
+  const JobTable::Job* job = find_visible(parts_.jobs, id, viewer_of_call(call));
+  if (job == nullptr && found == nullptr && !id.empty()) {
+    return search(now, call, {.named = id, .history = FindJobs::History::kWithAllRuns}, effects);
+  }
+  std::vector<pb::JobRow> runs = found == nullptr ? std::vector<pb::JobRow>() : found->rows;
+  if (job != nullptr) runs = {job->row};
+  auto plan = plan_change(runs, viewer_of_call(call), call.change_job());
+  if (!plan) return effects.send.push_back({failed(call, plan.error())});
+  if ((job != nullptr && job->is_writing) || parts_.revisions.is_pending(id))
+    return effects.send.push_back({failed(call, {Code::kTryLater, kBeingUpdated})});
+  pb::Envelope reply = to_client(call.from().machine());
+  *reply.mutable_change_job_reply() = plan->reply;
+  const bool drops_records = std::ranges::count(plan->revision.removed, runs.back().run()) > 0;
+  revise({std::move(plan->revision), std::move(reply), failed(call, cannot_write()), drops_records},
+         effects);
+}
+
+void Calls::revise(Revision revision, Effects& effects) {
+  const JobTable::Job* job = parts_.jobs.find(revision.change.job);
+  if (job == nullptr) return parts_.revisions.write(std::move(revision), effects);
+  JobChange change{.row = job->row,
+                   .replies = {std::move(revision.reply)},
+                   .on_failure = std::move(revision.on_failure),
+                   .only_adds = true};
+  revise_row(revision.change, change.row);
+  parts_.jobs.write(std::move(change), effects);
+}
+
 // What is there of a run, whether it goes on or is over.
 void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs* found,
                          Effects& effects) {
@@ -464,6 +548,7 @@ void Calls::on_get_items(Instant now, const pb::Envelope& call, const FoundJobs*
   pb::Envelope reply = to_client(call.from().machine());
   *reply.mutable_items_reply()->mutable_row() =
       wire::row_for(viewer_of_call(call), found->rows.front());
+  if (!asked.task().empty()) reply.mutable_items_reply()->mutable_row()->clear_appended();
   for (const pb::TaskMarks& marks : found->marks) *reply.mutable_items_reply()->add_tasks() = marks;
   if (!found->chunk.task().empty()) *reply.mutable_items_reply()->mutable_chunk() = found->chunk;
   effects.send.push_back({std::move(reply)});

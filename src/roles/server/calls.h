@@ -9,6 +9,7 @@
 #include "roles/server/server_state.h"
 #include "roles/server/state/coordinators.h"
 #include "roles/server/state/reasons.h"
+#include "roles/server/state/revisions.h"
 #include "roles/server/state/situation.h"
 #include "roles/server/state/start.h"
 #include "roles/server/state/tokens.h"
@@ -37,6 +38,7 @@ class Calls {
     JobTable& jobs;
     Watchers& watchers;
     const Reasons& reasons;
+    Revisions& revisions;
   };
   // `options`, `start` and what `pool` looks at do so, too. `first_look_up`: see Submissions.
   Calls(const ServerOptions& options, const Start& start, const Situation& pool, const Parts& parts,
@@ -85,7 +87,10 @@ class Calls {
   // asked yet.
   void on_submit(Instant now, const pb::Envelope& call, Effects& effects);
   void accept(Instant now, const pb::Envelope& call, const FoundJobs* found, Effects& effects);
-  void begin_run(const pb::Envelope& call, const std::string& id, const pb::JobRow& before,
+  void accept_as(Instant now, const pb::Envelope& call, const std::string& id,
+                 const FoundJobs* found, Effects& effects);
+  void attach(const pb::Envelope& call, const pb::JobRow& run, Effects& effects);
+  void begin_run(const pb::Envelope& call, const std::string& id, const FoundJobs& found,
                  Effects& effects);
 
   // Jobs that there are, or were. `found`: the same.
@@ -95,6 +100,10 @@ class Calls {
   void on_watch(Instant now, const pb::Envelope& call, const FoundJobs* found, Effects& effects);
   void on_cancel(Instant now, const pb::Envelope& call, const FoundJobs* found, Effects& effects);
   void cancel(Instant now, const pb::Envelope& call, Effects& effects);
+  void on_change_job(Instant now, const pb::Envelope& call, const FoundJobs* found,
+                     Effects& effects);
+  // Writes the revision to the job's running row if it has one, and otherwise to its stored runs.
+  void revise(Revision revision, Effects& effects);
   void on_get_items(Instant now, const pb::Envelope& call, const FoundJobs* found,
                     Effects& effects);
 

@@ -82,10 +82,12 @@ class CallsTest : public testing::Test {
   Coordinators coordinators_{kStart, {}, {}, pool_.ids};
   Watchers watchers_;
   Reasons reasons_{pool_.ids};
+  Revisions revisions_{pool_.ids};
   Calls calls_{options_,
                start_,
                pool_.situation(),
-               {tokens_, limits_, pool_.standings, coordinators_, pool_.jobs, watchers_, reasons_},
+               {tokens_, limits_, pool_.standings, coordinators_, pool_.jobs, watchers_, reasons_,
+                revisions_},
                1};
 };
 

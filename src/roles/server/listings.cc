@@ -15,6 +15,8 @@
 #include "wire/records/run_key.h"
 #include "wire/results/job_phase.h"
 #include "wire/role_flag.h"
+#include "wire/runs/run_name.h"
+#include "wire/runs/submitters.h"
 #include "wire/wide_job.h"
 
 namespace muster::roles::server {
@@ -34,6 +36,14 @@ class Room {
  private:
   size_t bytes_;
 };
+
+// See pb::ListJobs. An operator sees other users' names, but selects only by the operators' own.
+bool is_in_selection(const pb::JobRow& row, const wire::JobViewer& viewer,
+                     const std::string& selected) {
+  if (selected.empty() || wire::looks_like_job_id(selected)) return row.job().starts_with(selected);
+  return wire::is_submitter(viewer.name, row) &&
+         wire::is_selected_by(wire::run_name(viewer, row), selected);
+}
 
 void list_kept(const KeptRuns& kept, int64_t now_ms, pb::PoolState& state) {
   Room room(state.ByteSizeLong());
@@ -201,10 +211,12 @@ void count_all(const Situation& pool, Gauges& gauges) {
   }
 }
 
-pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer) {
+pb::JobList job_list(const JobTable& jobs, const FoundJobs& found, const wire::JobViewer& viewer,
+                     const std::string& selected) {
   std::vector<const pb::JobRow*> rows;
   for (const std::string& id : jobs.live()) {
-    if (wire::may_see(viewer, jobs.at(id).row)) rows.push_back(&jobs.at(id).row);
+    const pb::JobRow& row = jobs.at(id).row;
+    if (wire::may_see(viewer, row) && is_in_selection(row, viewer, selected)) rows.push_back(&row);
   }
   for (const pb::JobRow& row : found.rows) {
     if (!jobs.live().contains(row.job())) rows.push_back(&row);

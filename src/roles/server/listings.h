@@ -29,6 +29,7 @@ void count_all(const Situation& pool, Gauges& gauges);
 // The latest run of each job, those that were accepted last first: as far as they go on as it is
 // known here, the others as the database has `found` them.
 [[nodiscard]] pb::JobList job_list(const JobTable& jobs, const FoundJobs& found,
-                                   const wire::JobViewer& viewer = {});
+                                   const wire::JobViewer& viewer = {},
+                                   const std::string& selected = "");
 
 }  // namespace muster::roles::server

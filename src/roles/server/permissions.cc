@@ -17,6 +17,7 @@ bool is_for_operators(const pb::Envelope& call) {
     case pb::Envelope::kListJobs:
     case pb::Envelope::kGetStatus:
     case pb::Envelope::kCancelJob:
+    case pb::Envelope::kChangeJob:
     case pb::Envelope::kWhy:
     case pb::Envelope::kGetItems:
     case pb::Envelope::kAppend:
@@ -60,8 +61,9 @@ std::string researcher_of(const pb::Holder& holder) {
 }
 
 pb::Holder acting_holder(const pb::Envelope& call) {
-  const std::string& name =
-      call.has_submit() ? call.submit().acting_for() : call.cancel_job().acting_for();
+  const std::string& name = call.has_submit()       ? call.submit().acting_for()
+                            : call.has_change_job() ? call.change_job().acting_for()
+                                                    : call.cancel_job().acting_for();
   pb::Holder holder = call.holder();
   if (name.empty() || holder.role() != pb::POOL_ROLE_OPERATOR) return holder;
   holder.set_role(pb::POOL_ROLE_RESEARCHER);

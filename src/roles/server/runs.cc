@@ -30,6 +30,7 @@ const char* how_it_ended(pb::JobState state) {
 // The database's words come behind what whoever asked for the row is told.
 pb::Envelope with_words(pb::Envelope answer, const std::string& why) {
   if (answer.has_append_reply()) return answer;  // Its client only tries again.
+  if (answer.has_change_job_reply()) return answer;
   pb::Failure& failure = answer.has_submit_reply()
                              ? *answer.mutable_submit_reply()->mutable_failure()
                              : *answer.mutable_cancel_reply()->mutable_failure();

@@ -63,8 +63,9 @@ Server::Server(ServerOptions options, ServerState state, Instant started)
              reasons_, notices_},
             write_ids_, options_.pool_secret),
       calls_(options_, start_, situation(),
-             {tokens_, limits_, standings_, coordinators_, jobs_, watchers_, reasons_},
+             {tokens_, limits_, standings_, coordinators_, jobs_, watchers_, reasons_, revisions_},
              (state.pool_epoch << 32) + 1) {
+  if (options_.has_own_worker) lender_.expect_no_other_worker();
   for (pb::MachineRow& row : state.machines) standings_.restore(std::move(row));
   for (pb::Sighting& row : state.sightings) sightings_.restore(std::move(row));
   for (CountedRun& run : state.counted) limits_.restore(std::move(run));
@@ -111,6 +112,7 @@ Effects Server::step(Instant now, const Event& event) {
   if (loans_.has_changed()) view_.note_change();
   lender_.tell_borrower(now, view_.keep(now, effects), effects);  // One is to retire there.
   runs_.keep(now, effects);
+  revisions_.keep(now, effects);
   standings_.keep(now, effects);
   sightings_.keep(now, effects);
   calls_.expire(now, effects);
@@ -131,7 +133,7 @@ Effects Server::step(Instant now, const Event& event) {
 size_t Server::pending() const {
   return runs_.writing() + calls_.size() + view_.writing() + coordinators_.writing() +
          nodes_.unseen() + standings_.writing() + sightings_.writing() + tokens_.writing() +
-         notices_.writing() + loans_.size() + open_jobs_.waiting();
+         notices_.writing() + revisions_.writing() + loans_.size() + open_jobs_.waiting();
 }
 
 void Server::measure(Gauges& gauges) const { count_all(situation(), gauges); }
@@ -233,6 +235,8 @@ void Server::on_stored(Instant now, const Stored& stored, Effects& effects) {
     if (settled->grants_trust) loans_.forget_released();
     return;
   }
+  if (const auto settled = revisions_.settle(now, stored, effects))
+    return on_revised(now, *settled, effects);
   if (const auto settled = runs_.settle(now, stored, effects)) {
     if (settled->is_for_all) mark_all_stale();
     calls_.on_row_known(now, settled->job, effects);
@@ -254,6 +258,14 @@ void Server::on_machine_stored(Instant now, const Standings::Settled& settled, E
   for (const auto& [from, report] : settled.waited) {
     runs_.on_report_charge(now, from, report, effects);
   }
+}
+
+void Server::on_revised(Instant now, const Revisions::Settled& settled, Effects& effects) {
+  if (settled.drops_records) {
+    kept_.drop(settled.job);
+    for (const std::string& machine : view_.machines()) nodes_.mark_stale(machine);
+  }
+  calls_.on_row_known(now, settled.job, effects);
 }
 
 void Server::on_clock_set(Instant now, int64_t now_ms) {

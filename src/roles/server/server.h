@@ -16,6 +16,7 @@
 #include "roles/server/state/loans.h"
 #include "roles/server/state/nodes.h"
 #include "roles/server/state/reasons.h"
+#include "roles/server/state/revisions.h"
 #include "roles/server/state/sightings.h"
 #include "roles/server/state/situation.h"
 #include "roles/server/state/standings.h"
@@ -59,6 +60,7 @@ class Server final : public Role {
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_stored(Instant now, const Stored& stored, Effects& effects);
   void on_machine_stored(Instant now, const Standings::Settled& settled, Effects& effects);
+  void on_revised(Instant now, const Revisions::Settled& settled, Effects& effects);
   void on_clock_set(Instant now, int64_t now_ms);
   void advance_queue(Instant now, Effects& effects);
   void tell_by_mail(Instant now, Effects& effects);
@@ -117,6 +119,7 @@ class Server final : public Role {
   Watchers watchers_;
   Reasons reasons_{write_ids_};
   Notices notices_{write_ids_};
+  Revisions revisions_{write_ids_};
 
   OpenJobs open_jobs_{jobs_, limits_, tokens_};
   Lender lender_;

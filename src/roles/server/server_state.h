@@ -30,6 +30,8 @@ struct ServerOptions {
   std::string pool_secret;  // See wire/records/record_batch.h. It must be the same after a restart.
   std::vector<std::string> gated_readers{};  // As in pb::PoolRow.
   std::string link_secret{};                 // As in pb::PoolRow.
+  // The pool came with one worker. Jobs wait for a second one only after another has joined.
+  bool has_own_worker = false;
 };
 
 // What the server had written when it stopped. A new pool starts with nothing.

@@ -4,6 +4,7 @@
 
 #include "base/overloaded.h"
 #include "roles/kept_items.h"
+#include "roles/revised_row.h"
 #include "roles/server/state/job_row.h"
 #include "wire/job_state.h"
 #include "wire/results/item_marks.h"
@@ -169,8 +170,19 @@ void ServerDisk::apply(const roles::Change& change) {
                        items[{save.job, save.run, save.chunk.task(), save.chunk.chunk()}];
                    kept = roles::kept_items(kept, save);
                  },
-                 Ignores<roles::ReviseJob, roles::PostMail>{}},
+                 [&](const roles::ReviseJob& revision) { revise(revision); },
+                 Ignores<roles::PostMail>{}},
       change);
+}
+
+void ServerDisk::revise(const roles::ReviseJob& revision) {
+  const auto found = rows.find(revision.job);
+  if (found == rows.end()) return;
+  pb::JobRow& row = found->second;
+  roles::revise_row(revision, row);
+  if (std::ranges::count(revision.removed, row.run()) == 0) return;
+  removed[revision.job] = {revision.job, row.run(), row.epoch(), row.request().is_private()};
+  rows.erase(found);
 }
 
 roles::server::ServerState ServerDisk::state() const {
@@ -200,6 +212,11 @@ roles::server::ServerState ServerDisk::state() const {
 
 roles::FoundJobs ServerDisk::find(const roles::FindJobs& find) const {
   roles::FoundJobs found = find.named.empty() ? all() : named(find.named);
+  if (find.history != roles::FindJobs::History::kNone) {
+    if (removed.contains(find.named)) found.history = removed.at(find.named);
+    found.history.job = find.named;
+    found.history.is_private |= !found.rows.empty() && found.rows.front().request().is_private();
+  }
   if (find.run > 0) {
     std::erase_if(found.rows, [&](const pb::JobRow& row) { return row.run() != find.run; });
   }

@@ -53,7 +53,8 @@ struct ServerDisk {
   uint64_t pool_epoch = 0;  // Raised by every server that opens it.
   pb::PoolRow pool;
   pb::View view;
-  std::map<std::string, pb::JobRow> rows;  // By job: the latest run.
+  std::map<std::string, pb::JobRow> rows;            // By job: the latest run.
+  std::map<std::string, roles::JobHistory> removed;  // By job.
   std::map<std::string, pb::MachineRow> machines;
   std::map<std::string, pb::Sighting> sightings;
   std::map<std::string, pb::TokenRow> tokens;
@@ -66,6 +67,7 @@ struct ServerDisk {
   [[nodiscard]] roles::FoundJobs find(const roles::FindJobs& find) const;
 
  private:
+  void revise(const roles::ReviseJob& revision);
   [[nodiscard]] roles::FoundJobs all() const;
   [[nodiscard]] roles::FoundJobs named(const std::string& prefix) const;
   [[nodiscard]] std::vector<pb::TaskMarks> marks_of(const pb::JobRow& row) const;

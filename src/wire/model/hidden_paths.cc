@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/digest.h"
+#include "base/name_key.h"
 #include "eval/text.h"
 #include "wire/job_options.h"
 #include "wire/model/model_label.h"
@@ -55,7 +56,7 @@ bool has_paths(const pb::ModelPin& model) {
 }  // namespace
 
 bool may_see_paths(const JobViewer& viewer, const pb::JobRow& job) {
-  return may_change(viewer, job);  // The paths are part of the id, so each submitter gave them.
+  return viewer.sees_all || (!viewer.name.empty() && is_same_name(viewer.name, job.researcher()));
 }
 
 std::string without_paths(std::string text, const pb::ModelPin& model) {
@@ -71,7 +72,13 @@ std::string without_paths(std::string text, const pb::ModelPin& model) {
   return text;
 }
 
+void drop_template_files(pb::JobRow& job) {
+  if (!job.request().lm_eval().template_files().empty())
+    job.mutable_request()->mutable_lm_eval()->clear_template_files();
+}
+
 void hide_paths(pb::JobRow& job) {
+  drop_template_files(job);
   const bool has_private_text = route_of(job.request()).read_by == ReadBy::kOwner;
   for (const JobOption& option : kJobOptions) {
     if (!has_private_text || !option.is_private || option.get(job.request()).is_null()) continue;
@@ -91,6 +98,7 @@ void hide_paths(pb::JobRow& job) {
 }
 
 pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
+  drop_template_files(job);
   const bool sees_paths = may_see_paths(viewer, job);
   hide_other_submitters(viewer, job);
   if (sees_paths) return job;
@@ -101,7 +109,7 @@ pb::JobRow row_for(const JobViewer& viewer, pb::JobRow job) {
   const std::string hub_name = shared_hub_name(whole, whole.path());
   model.set_typed_name(hub_name.empty() ? public_model_name(whole) : hub_name);
   model.set_path(hub_name.empty() ? model.typed_name() : whole.path());
-  model.set_path_digest(std::string(sha256(whole.path()).view()));
+  model.set_path_digest(std::string(sha256(checkpoint_path(whole.path())).view()));
   return job;
 }
 

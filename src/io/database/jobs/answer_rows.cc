@@ -17,7 +17,6 @@ namespace muster::io {
 namespace {
 
 constexpr int kAnswersPerQuery = 128;
-constexpr size_t kMostAnswerReplyBytes = 768u << 10;
 constexpr size_t kMaxChunksPerLookup = 128;  // Bounds the time and memory of one call.
 
 enum class AnswerKind { kNone, kSingleVote, kConfirmed };
@@ -42,6 +41,12 @@ std::string single_vote_owner(const wire::ReuseScope& scope) { return "1:" + sco
 
 std::string model_key_literal(soci::session& sql, const wire::ReuseScope& scope) {
   return binary_literal(sql, from_hex(scope.model).value_or(scope.model));
+}
+
+// The table has no index by job, so the model's key narrows the search.
+std::string answers_of_run(soci::session& sql, const pb::JobRow& run) {
+  return " FROM answers WHERE model_key = " + model_key_literal(sql, wire::reuse_scope(run)) +
+         " AND job = :job AND run = " + std::to_string(run.run());
 }
 
 // The settled responses with the votes that support them.
@@ -177,6 +182,22 @@ void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::I
   if (save.reuse.model.empty()) return;
   write_answers_of_kind(sql, save, before, AnswerKind::kConfirmed, save.reuse.audience);
   write_answers_of_kind(sql, save, before, AnswerKind::kSingleVote, single_vote_owner(save.reuse));
+}
+
+void erase_answers(soci::session& sql, const pb::JobRow& run) {
+  sql << "DELETE" << answers_of_run(sql, run), soci::use(run.job());
+}
+
+void restrict_answers(soci::session& sql, const pb::JobRow& run) {
+  const wire::ReuseScope scope = wire::reuse_scope(run);
+  const std::string single = single_vote_owner(scope);
+  sql << "INSERT INTO answers (model_key, request_digest, owner, job, run, task, chunk, at_ms) "
+         "SELECT model_key, request_digest, CASE WHEN owner LIKE '1%' THEN :single ELSE :audience "
+         "END, job, run, task, chunk, at_ms"
+      << answers_of_run(sql, run) << " ON CONFLICT DO NOTHING",
+      soci::use(single), soci::use(scope.audience), soci::use(run.job());
+  sql << "DELETE" << answers_of_run(sql, run) << " AND owner NOT IN (:single, :audience)",
+      soci::use(run.job()), soci::use(single), soci::use(scope.audience);
 }
 
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save) {

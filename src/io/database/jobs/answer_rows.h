@@ -12,9 +12,16 @@ namespace muster::io {
 // The table `answers` says which chunk has the answer to a request, so that later jobs can reuse it
 // (docs/internals/reuse.md). The functions throw what SOCI throws.
 
+constexpr size_t kMostAnswerReplyBytes = 768u << 10;
+
 // Lists the answers that the run has computed. They replace earlier ones, but those with a single
 // vote are kept apart. `before` is the chunk as it was stored until now.
 void write_answers(soci::session& sql, const roles::SaveItems& save, const pb::ItemChunk& before);
+
+// Later jobs no longer find the run's answers.
+void erase_answers(soci::session& sql, const pb::JobRow& run);
+// The run has become private, so its answers now serve only its owner's private runs.
+void restrict_answers(soci::session& sql, const pb::JobRow& run);
 
 // Names the original voters in the chunk's reused items, so that revoking a vote reaches this run.
 void add_reused_voters(soci::session& sql, const pb::ItemChunk& before, roles::SaveItems& save);

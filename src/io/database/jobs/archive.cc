@@ -3,8 +3,10 @@
 #include "base/hex.h"
 #include "base/lower_case.h"
 #include "io/database/jobs/reason_paths.h"
+#include "io/database/jobs/revise_job.h"
 #include "io/database/jobs/voter_rows.h"
 #include "io/database/schema/message_text.h"
+#include "io/database/schema/packed_chunk.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/private_jobs.h"
 #include "io/database/schema/rows.h"
@@ -53,6 +55,37 @@ void add_states(const std::vector<std::string>& states, Where& where) {
   where.add("state IN (" + list + ")", states);
 }
 
+// Only the researcher who began a run is public. A run that this researcher has left names nobody,
+// as an operator's does, but it has submitters.
+void add_researcher(const Archive::Filter& filter, Where& where) {
+  const std::string key = key_of(filter.researcher);
+  if (!filter.viewer.sees_all && key != key_of(filter.viewer.name))
+    return where.add("researcher = :researcher", {key});
+  const std::string others = filter.or_operators ? ", '', 'local')" : ")";
+  where.add("((researcher IN (:researcher" + others +
+                " AND NOT EXISTS (SELECT 1 FROM submitters AS s WHERE s.job = jobs.job AND s.run = "
+                "jobs.run)) OR (job, run) IN (SELECT "
+                "job, run FROM submitters WHERE researcher IN (:submitter" +
+                others + "))",
+            {key, key});
+}
+
+void add_text(const Archive::Filter& filter, Where& where) {
+  const std::string pattern = pattern_of(lower(filter.text)), viewer = key_of(filter.viewer.name);
+  std::string condition = is_like("model", ":text");
+  std::vector<std::string> values = {pattern};
+  if (begins_an_id(filter.text)) {
+    condition += " OR (job >= :first AND job < :last)";
+    values.insert(values.end(), {filter.text, filter.text + "g"});
+  }
+  if (filter.viewer.sees_all || !viewer.empty()) {
+    condition += " OR (job, run) IN (SELECT job, run FROM submitters WHERE " +
+                 is_like("name", ":run_name") + " AND :viewer IN ('', researcher))";
+    values.insert(values.end(), {pattern, filter.viewer.sees_all ? "" : viewer});
+  }
+  where.add("(" + condition + ")", values);
+}
+
 Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place>& before) {
   Where where;
   where.add(visible_to(filter.viewer));
@@ -60,19 +93,12 @@ Where where_of(const Archive::Filter& filter, const std::optional<Archive::Place
   if (!filter.model.empty()) where.add("model = :model", {filter.model});
   if (!filter.commit.empty()) where.add("commit_sha = :commit", {filter.commit});
   if (filter.hub_only) where.add("LENGTH(commit_sha) <> 64");
-  if (!filter.researcher.empty()) {
-    where.add("researcher = :researcher", {key_of(filter.researcher)});
-  }
+  if (!filter.researcher.empty()) add_researcher(filter, where);
   if (!filter.task.empty()) {
     where.add(is_like("(',' || tasks || ',')", ":task"),
               {pattern_of("," + lower(filter.task) + ",")});
   }
-  if (begins_an_id(filter.text)) {
-    where.add("((job >= :first AND job < :last) OR " + is_like("model", ":text") + ")",
-              {filter.text, filter.text + "g", pattern_of(lower(filter.text))});
-  } else if (!filter.text.empty()) {
-    where.add(is_like("model", ":text"), {pattern_of(lower(filter.text))});
-  }
+  if (!filter.text.empty()) add_text(filter, where);
   if (!filter.machine.empty()) {
     where.add("(job, run) IN (SELECT job, run FROM machine_shares WHERE machine = :machine)",
               {filter.machine});
@@ -196,7 +222,7 @@ Result<std::vector<pb::JobRow>> Archive::done_runs(const Place& after, size_t mo
 Result<int64_t> Archive::recount_revision() {
   int64_t revision = 0;
   MUSTER_TRY_STATUS(connection_.ask([&](Connection& connection) -> Status {
-    revision = io::recount_revision(connection.session());
+    revision = io::recount_revision(connection.session()) + withdrawal_count(connection.session());
     return {};
   }));
   return revision;
@@ -243,6 +269,16 @@ Result<std::vector<KeptChunk>> Archive::items(const std::string& job, uint32_t r
     return {};
   }));
   return chunks;
+}
+
+Result<std::vector<PackedItems>> Archive::packed_items(const std::string& job, uint32_t run,
+                                                       const std::string& task, uint32_t from) {
+  return connection_.read(
+      [&](soci::session& sql) { return read_packed_chunks(sql, job, run, task, from); });
+}
+
+Result<pb::PackedTexts> Archive::packed_text(const std::string& digest) {
+  return connection_.read([&](soci::session& sql) { return read_packed_text(sql, digest); });
 }
 
 Result<std::optional<std::string>> Archive::page(const std::string& owner,

@@ -42,7 +42,7 @@ class Archive {
     std::string commit;               // Of the model: the whole.
     std::string task;                 // That is among a run's.
     std::string researcher;           // Whose it is.
-    std::string text;                 // In the model's name, or at the beginning of the job's.
+    std::string text;                 // In the model's or the run's name, or begins the id.
     std::string machine;              // That answered some item of it.
     std::optional<Place> shares;      // Another run than this, that was asked some of the same.
     wire::JobViewer viewer;
@@ -95,6 +95,11 @@ class Archive {
   // Chunks of a task's items, those that have items from `from` up to `to`, without it; in order.
   Result<std::vector<KeptChunk>> items(const std::string& job, uint32_t run,
                                        const std::string& task, uint32_t from, uint32_t to);
+  // As read_packed_chunks() and read_packed_text(). The caller unpacks only what it needs, while
+  // the connection serves others.
+  Result<std::vector<PackedItems>> packed_items(const std::string& job, uint32_t run,
+                                                const std::string& task, uint32_t from);
+  Result<pb::PackedTexts> packed_text(const std::string& digest);
   // A compressed page (page_rows.h). None: it is not stored.
   Result<std::optional<std::string>> page(const std::string& owner, const std::string& digest);
   // None: no metrics were reported for the run.

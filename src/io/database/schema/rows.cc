@@ -9,6 +9,7 @@
 #include "io/database/schema/message_text.h"
 #include "io/database/schema/person_keys.h"
 #include "io/database/schema/private_jobs.h"
+#include "io/database/schema/submitter_rows.h"
 #include "roles/database.h"
 #include "wire/job_state.h"
 #include "wire/pool_role.h"
@@ -77,6 +78,7 @@ std::string list_of_what_is_over() {
 
 void JobRows::add(const pb::JobRow& row) {
   note_if_private(sql_, row);
+  write_submitters(sql_, row);
   if (wire::has_many_tasks(row)) write_abridged(sql_, row);
   Columns& columns = waiting_[{row.job(), row.run()}];
   columns = {.state = std::string(wire::to_word(row.state())),

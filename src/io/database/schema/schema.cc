@@ -291,9 +291,24 @@ void thirteenth(Connection& connection) {
                           "row TEXT NOT NULL, PRIMARY KEY (job, run))";
 }
 
+constexpr const char* kFourteenth[] = {
+    ("CREATE TABLE submitters (job TEXT NOT NULL, run BIGINT NOT NULL, researcher TEXT NOT NULL, "
+     "name TEXT NOT NULL, PRIMARY KEY (job, run, researcher))"),
+    "CREATE INDEX submitters_researcher ON submitters (researcher)",
+    ("CREATE TABLE removed_runs (job TEXT NOT NULL, run BIGINT NOT NULL, epoch BIGINT NOT NULL, "
+     "researcher TEXT NOT NULL, accepted_ms BIGINT NOT NULL, items BIGINT NOT NULL, "
+     "PRIMARY KEY (job, run))"),
+    "CREATE TABLE withdrawals (id INTEGER PRIMARY KEY, number BIGINT NOT NULL)",
+};
+
+void fourteenth(Connection& connection) {
+  for (const char* statement : kFourteenth) connection.session() << statement;
+}
+
 using Migration = void (*)(Connection&);
-constexpr Migration kMigrations[] = {first,  second, third, fourth,   fifth,   sixth,     seventh,
-                                     eighth, ninth,  tenth, eleventh, twelfth, thirteenth};
+constexpr Migration kMigrations[] = {first,    second,  third,      fourth,    fifth,
+                                     sixth,    seventh, eighth,     ninth,     tenth,
+                                     eleventh, twelfth, thirteenth, fourteenth};
 static_assert(std::size(kMigrations) == kSchema);
 
 Status bring_up(Connection& connection, const std::function<Status()>& then) {

@@ -15,6 +15,9 @@ namespace muster::io {
 //   jobs, results        a run each; what came out of it, a row a task and metric
 //   abridged_jobs        shorter copies of the rows of runs with many tasks
 //   private_jobs         the jobs that only their owner and operators see (private_jobs.h)
+//   submitters           who has asked for each run, and under which name (submitter_rows.h)
+//   removed_runs         the numbers of removed runs, and what they count towards a quota
+//   withdrawals          one row: how often runs were removed or hidden (revise_job.h)
 //   machines, reasons    what is held against machines; why something waited or did not count
 //   item_marks, item_blobs
 //                        what became of the items of a run: a character each, in parts of a task;
@@ -40,7 +43,7 @@ namespace muster::io {
 // What the server itself keeps of a thing is `row`, a message in hexadecimal. The columns beside it
 // are for those who ask the database: written in the same statement, and never read back. Whose
 // something is (`researcher`, `owner`) they say by his key (name_key.h), however he was spelt.
-constexpr long long kSchema = 13;
+constexpr long long kSchema = 14;
 
 constexpr size_t kMarksPerPart = 1024;  // In a row of item_marks.
 
@@ -56,6 +59,9 @@ constexpr Table kTables[] = {{"pool", "id"},
                              {"jobs", "job, run"},
                              {"abridged_jobs", "job, run"},
                              {"private_jobs", "private_job"},
+                             {"submitters", "job, run, researcher"},
+                             {"removed_runs", "job, run"},
+                             {"withdrawals", "id"},
                              {"results", "job, run, task, metric"},
                              {"machines", "machine"},
                              {"reasons", "job, run, number"},

@@ -35,6 +35,7 @@ class Owners {
   void set_others(std::set<std::string> others) { others_ = std::move(others); }
   // As in pb::Lend.
   void set_queued_workers(bool has_some) { has_queued_workers_ = has_some; }
+  void set_lone_worker(bool is_alone) { is_lone_worker_ = is_alone; }
   void set_checker_owners(std::set<std::string> owners) { checker_owners_ = std::move(owners); }
   // A machine of his is lent to the job; one is not any more, though it could serve.
   void on_arrival(Instant now, const std::string& owner);
@@ -60,6 +61,10 @@ class Owners {
   [[nodiscard]] bool must_be_distinct(const Items& items) const;
   [[nodiscard]] Instant last_vote() const { return last_vote_; }
   [[nodiscard]] bool has_queued_workers() const { return has_queued_workers_; }
+  // How long a job with this --quorum_wait waits for a further machine.
+  [[nodiscard]] Duration wait_for_others(Duration quorum_wait) const {
+    return is_lone_worker_ ? milliseconds(100) : quorum_wait;
+  }
   [[nodiscard]] const std::set<std::string>& checker_owners() const { return checker_owners_; }
   // Whether weak checkers also leave texts to machines that are not lent or not ready. That ends
   // for the rest of the assignment once a weak checker has seen the job stand still for kPatience.
@@ -74,6 +79,7 @@ class Owners {
 
   bool many_ = false;
   bool has_queued_workers_ = false;
+  bool is_lone_worker_ = false;
   bool has_looked_ = false;
   bool are_known_ = true;
   bool waits_for_others_ = true;

@@ -125,6 +125,9 @@ void Lender::tell(Instant now, const pb::JobRow& run, Effects& effects) {
   // A researcher who sets --quorum_wait has said how long to wait.
   envelope.mutable_lend()->set_has_queued_workers(
       !queued_until_.empty() && run.request().quorum_wait_ms() == kDefaultQuorumWaitMs);
+  envelope.mutable_lend()->set_is_lone_worker(
+      expects_no_other_worker_ && run.has_default_wait() && queued_until_.empty() &&
+      pool_.sightings.size() <= nodes_.coordinators().size() + 1);
   envelope.mutable_lend()->set_revision(nodes_.next_revision());
   effects.send.push_back({std::move(envelope)});
   loans_.note_told(now, run.job());

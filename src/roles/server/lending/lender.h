@@ -29,6 +29,9 @@ class Lender {
   Lender(const Start& start, const Situation& pool, Nodes& nodes, Loans& loans, JobTable& jobs,
          const std::string& secret = "");
 
+  // See ServerOptions::has_own_worker.
+  void expect_no_other_worker() { expects_no_other_worker_ = true; }
+
   // ---- What is said.
 
   // By a worker that is connected.
@@ -72,6 +75,7 @@ class Lender {
   std::set<std::string> stale_;  // Jobs, by the end of lend().
   std::set<std::string> lost_;   // Jobs whose coordinator does not know of a loss yet.
   Instant next_loss_report_{};
+  bool expects_no_other_worker_ = false;
   std::map<std::string, Instant> queued_until_;  // By token.
 };
 

@@ -18,6 +18,7 @@ pb::Envelope failed(const pb::Envelope& call, const Error& error) {
   if (call.has_watch()) *reply.mutable_job_update()->mutable_failure() = failure;
   if (call.has_cancel_job()) *reply.mutable_cancel_reply()->mutable_failure() = failure;
   if (call.has_append()) *reply.mutable_append_reply()->mutable_failure() = failure;
+  if (call.has_change_job()) *reply.mutable_change_job_reply()->mutable_failure() = failure;
   if (call.has_why()) *reply.mutable_why_reply()->mutable_failure() = failure;
   if (call.has_get_items()) *reply.mutable_items_reply()->mutable_failure() = failure;
   if (call.has_join()) *reply.mutable_join_reply()->mutable_failure() = failure;

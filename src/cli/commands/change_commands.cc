@@ -1,0 +1,157 @@
+// rename, private and rm: the commands that change stored runs.
+#include <cstdio>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/json.h"
+#include "base/printable.h"
+#include "cli/commands/command.h"
+#include "cli/flags/flag_checks.h"
+#include "cli/jobs/named_runs.h"
+#include "cli/jobs/run_lookup.h"
+#include "cli/local/kept_runs.h"
+#include "client/pool_client.h"
+#include "wire/job_state.h"
+#include "wire/runs/run_name.h"
+#include "wire/runs/submitters.h"
+
+namespace muster::cli {
+namespace {
+
+struct ChangeOptions {
+  ServerAddress server;
+  bool json = false;
+  std::vector<std::string> runs;
+  pb::ChangeJob change;  // Without its job.
+};
+
+struct ChangedJob {
+  pb::JobRow row;
+  pb::ChangeJob change;
+};
+
+// Renaming a group replaces only the group's part of each name.
+Status add_changes(client::PoolClient& pool, const std::string& text, const pb::ChangeJob& change,
+                   std::vector<ChangedJob>& jobs) {
+  RunName named{.job = text};
+  if (wire::looks_like_job_id(text)) {
+    MUSTER_TRY(named, parse_run_name(text));
+  }
+  if (named.run != 0 && !change.remove())
+    return fail(Code::kInvalidArgument, "this applies to all runs of a job; write " + named.job);
+  MUSTER_TRY(const auto rows, find_jobs_to_change(pool, named.job));
+  for (const pb::JobRow& row : rows) {
+    if (!change.has_name() && !wire::is_over(row.state())) {
+      return fail(Code::kFailed, job_with_name(row) +
+                                     " is still running; wait for its end, or stop it with 'muster "
+                                     "cancel " +
+                                     row.job() + "'");
+    }
+    pb::ChangeJob& one = jobs.emplace_back(ChangedJob{row, change}).change;
+    one.set_job(row.job());
+    one.set_run(named.run);
+    const std::string old_name = wire::own_run_name(row);
+    if (change.name().empty() || !wire::is_selected_by(old_name, text)) continue;
+    one.set_name(change.name() + old_name.substr(text.size()));
+    MUSTER_TRY_STATUS(wire::check_run_name(one.name()));
+  }
+  return {};
+}
+
+std::string change_in_words(const ChangedJob& job, const pb::ChangeJobReply& reply) {
+  const pb::ChangeJob& change = job.change;
+  const std::string run = change.run() == 0 ? "" : "run " + std::to_string(change.run()) + " of ";
+  const std::string subject = run + job_with_name(job.row);
+  if (change.make_private()) return subject + " is private";
+  if (change.has_name())
+    return subject + (change.name().empty() ? " has no name" : " is named " + change.name());
+  if (reply.shared_runs() == 0) return subject + " is removed";
+  return subject + " is no longer yours; it stays in the pool for another researcher";
+}
+
+Json change_json(const pb::ChangeJob& change, const pb::ChangeJobReply& reply) {
+  Json json{{"job", change.job()}};
+  if (change.has_name()) json["name"] = change.name();
+  if (change.make_private()) json["private"] = true;
+  if (!change.remove()) return json;
+  json["removed_runs"] = reply.changed_runs() - reply.shared_runs();
+  json["shared_runs"] = reply.shared_runs();
+  return json;
+}
+
+// Every argument is looked up first, so that a mistake in one changes nothing.
+Status change_jobs(const ChangeOptions& options) {
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
+  client::PoolClient pool(source.access());
+  std::vector<ChangedJob> jobs;
+  for (const std::string& text : options.runs)
+    MUSTER_TRY_STATUS(add_changes(pool, text, options.change, jobs));
+  std::set<std::pair<std::string, uint32_t>> done;
+  for (const ChangedJob& job : jobs) {
+    const std::string& id = job.row.job();
+    if (done.contains({id, 0}) || !done.emplace(id, job.change.run()).second) continue;
+    MUSTER_TRY(const auto reply, pool.change_job(job.change));
+    const std::string line = options.json ? change_json(job.change, reply).dump(-1, ' ', true)
+                                          : printable(change_in_words(job, reply));
+    std::printf("%s\n", line.c_str());
+    std::fflush(stdout);
+  }
+  return {};
+}
+
+CLI::App* add_change_command(CLI::App& app, Commands& commands, const char* name, const char* what,
+                             const std::shared_ptr<ChangeOptions>& options, const char* example) {
+  auto* command = app.add_subcommand(name, what);
+  command->add_flag("--json", options->json, "Print JSON instead of text");
+  add_run_source_flags(*command, options->server);
+  command->footer(std::string("Example:\n  muster ") + name + " " + example);
+  commands[name] = [options] { return change_jobs(*options); };
+  return command;
+}
+
+void add_rename_command(CLI::App& app, Commands& commands) {
+  auto options = std::make_shared<ChangeOptions>();
+  auto* command = add_change_command(app, commands, "rename", "Name a run, or rename a sweep",
+                                     options, "3fa9c2d1 baseline");
+  command
+      ->add_option_function<std::string>(
+          "run", [options](const std::string& run) { options->runs = {run}; },
+          "The run's name, or its job's id or a prefix of it")
+      ->required()
+      ->check(id_or_name_check());
+  options->change.set_name("");
+  const auto check_unless_empty = [](const std::string& name) {
+    return name.empty() ? std::string() : run_name_check()(name);
+  };
+  command
+      ->add_option_function<std::string>(
+          "name", [options](const std::string& name) { options->change.set_name(name); },
+          "The new name, or '' for none")
+      ->required()
+      ->check(CLI::Validator(check_unless_empty, ""));
+}
+
+}  // namespace
+
+void add_change_commands(CLI::App& app, Commands& commands) {
+  add_rename_command(app, commands);
+  auto hidden = std::make_shared<ChangeOptions>();
+  hidden->change.set_make_private(true);
+  add_change_command(app, commands, "private", "Make finished runs private", hidden, "baseline")
+      ->add_option("run", hidden->runs, "Names of runs or sweeps, or job ids or their prefixes")
+      ->required()
+      ->check(id_or_name_check());
+  auto removed = std::make_shared<ChangeOptions>();
+  removed->change.set_remove(true);
+  add_change_command(app, commands, "rm", "Remove finished runs, and erase their texts", removed,
+                     "baseline 8ca2d714")
+      ->add_option("run", removed->runs,
+                   "Names of runs or sweeps, job ids or their prefixes, or JOB.RUN for one run")
+      ->required()
+      ->check(id_or_name_check());
+}
+
+}  // namespace muster::cli

@@ -1,0 +1,132 @@
+#include "cli/jobs/named_runs.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/printable.h"
+#include "wire/model/model_label.h"
+#include "wire/runs/run_name.h"
+#include "wire/runs/submitters.h"
+
+namespace muster::cli {
+namespace {
+
+using NamedJobs = std::vector<pb::JobRow>;
+
+// Each model without the leading folders, or the Hub name, that all of them share.
+std::vector<std::string> distinct_endings(std::vector<std::string> models) {
+  for (std::string& model : models) model.erase(model.find_last_not_of('/') + 1);
+  const std::string first = models.front();
+  size_t shared = 0;
+  for (size_t end = first.find_first_of("/@"); end != std::string::npos;
+       end = first.find_first_of("/@", end + 1)) {
+    const auto has_it = [&](const std::string& model) {
+      return model.starts_with(first.substr(0, end + 1));
+    };
+    if (std::ranges::all_of(models, has_it)) shared = end + 1;
+  }
+  for (std::string& model : models) model.erase(0, shared);
+  return models;
+}
+
+// The earliest first. An older server lists all jobs, none of which has a name.
+Result<NamedJobs> list_selected(client::PoolClient& pool, const std::string& text) {
+  MUSTER_TRY(const pb::JobList list, pool.list(text));
+  NamedJobs rows(list.rows().rbegin(), list.rows().rend());
+  if (wire::looks_like_job_id(text)) return rows;
+  std::erase_if(
+      rows, [&](const auto& row) { return !wire::is_selected_by(wire::own_run_name(row), text); });
+  if (rows.empty() || list.left_out() == 0) return rows;
+  return fail(Code::kInvalidArgument,
+              "'" + text + "' names more jobs than the server can list; give their names or ids");
+}
+
+Error ambiguity(const std::string& text, const NamedJobs& rows) {
+  constexpr size_t kMaxCandidates = 12;
+  std::string listed;
+  for (size_t i = 0; i < std::min(rows.size(), kMaxCandidates); ++i) {
+    const pb::JobRow& row = rows[rows.size() - 1 - i];
+    listed += (i == 0 ? "" : ", ") + job_with_name(row) + " of " + wire::model_label(row.model());
+  }
+  return {Code::kInvalidArgument,
+          "'" + text + "' fits " + std::to_string(rows.size()) + " jobs, the latest first: " +
+              listed + (rows.size() > kMaxCandidates ? " and more" : "") + "; give a job's id"};
+}
+
+}  // namespace
+
+std::vector<std::string> sweep_run_names(const std::string& name,
+                                         const std::vector<std::string>& models, size_t parts) {
+  if (name.empty()) return std::vector<std::string>(models.size() * parts);
+  std::vector<std::string> names;
+  for (const std::string& ending : distinct_endings(models)) {
+    const std::string of_model = models.size() == 1 ? name : name + "/" + ending;
+    for (size_t part = 1; part <= parts; ++part) {
+      std::string one = parts == 1 ? of_model : of_model + "/part-" + std::to_string(part);
+      if (!wire::check_run_name(one)) one = name + "/" + std::to_string(names.size() + 1);
+      names.push_back(std::move(one));
+    }
+  }
+  return names;
+}
+
+Result<std::vector<pb::JobRow>> find_named_jobs(client::PoolClient& pool, const std::string& text) {
+  if (!wire::check_run_name(text)) return NamedJobs();
+  MUSTER_TRY(NamedJobs rows, list_selected(pool, text));
+  const auto is_exact = [&](const pb::JobRow& row) { return wire::own_run_name(row) == text; };
+  if (std::ranges::any_of(rows, is_exact))
+    std::erase_if(rows, [&](const pb::JobRow& row) { return !is_exact(row); });
+  NamedJobs latest;
+  for (auto row = rows.begin(); row != rows.end(); ++row) {
+    const std::string name = wire::own_run_name(*row);
+    const auto is_equal = [&](const pb::JobRow& one) { return wire::own_run_name(one) == name; };
+    if (std::any_of(row + 1, rows.end(), is_equal)) continue;
+    if (std::any_of(rows.begin(), row, is_equal))
+      pool.on_news("several jobs are named '" + name + "'; using the latest, " + row->job());
+    latest.push_back(*row);
+  }
+  return latest;
+}
+
+Result<std::vector<std::string>> resolve_jobs(client::PoolClient& pool,
+                                              const std::vector<std::string>& texts) {
+  std::vector<std::string> jobs;
+  for (const std::string& text : texts) {
+    MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
+    if (rows.empty()) jobs.push_back(text);
+    for (const pb::JobRow& row : rows) jobs.push_back(row.job());
+  }
+  return jobs;
+}
+
+Result<std::string> resolve_job(client::PoolClient& pool, const std::string& text) {
+  MUSTER_TRY(const NamedJobs rows, find_named_jobs(pool, text));
+  if (rows.size() > 1) return fail(ambiguity(text, rows));
+  return rows.empty() ? text : rows.front().job();
+}
+
+Result<std::vector<pb::JobRow>> find_jobs_to_change(client::PoolClient& pool,
+                                                    const std::string& text) {
+  MUSTER_TRY_STATUS(pool.require_feature(pb::FEATURE_MANAGED_RUNS, "rename, hide or remove runs"));
+  const bool is_id = wire::looks_like_job_id(text);
+  NamedJobs rows;
+  if (is_id || wire::check_run_name(text)) {
+    MUSTER_TRY(rows, list_selected(pool, text));
+  }
+  if (rows.empty()) {
+    return fail(Code::kNotFound, (is_id ? "there is no job '" : "you have no run named '") + text +
+                                     "'; 'muster jobs' lists the runs");
+  }
+  std::set<std::string> names;
+  for (const pb::JobRow& row : rows) names.insert(wire::own_run_name(row));
+  const bool is_group = !is_id && names.size() == rows.size() && !names.contains(text);
+  if (rows.size() == 1 || is_group) return rows;
+  return fail(ambiguity(text, rows));
+}
+
+std::string job_with_name(const pb::JobRow& row) {
+  const std::string name = wire::own_run_name(row);
+  return printable("job " + row.job() + (name.empty() ? "" : " (" + name + ")"));
+}
+
+}  // namespace muster::cli

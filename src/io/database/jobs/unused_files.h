@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <set>
+#include <string>
+
+#include "io/database/connection/connection.h"
+#include "wire/pb.h"
+
+namespace muster::io {
+
+// Finds the pages and shared weights that a revision of one job leaves unused. Both are named by
+// their content, so any other run may have the same. Its methods throw what SOCI does.
+class UnusedFiles {
+ public:
+  // Call it while the run's pages are still stored.
+  void add_removed(soci::session& sql, const pb::JobRow& run);
+  // Each submitter has uploaded a copy of the weights, so those who left give theirs up.
+  void add_weights_lost(const pb::JobRow& before, const pb::JobRow& after);
+
+  // Call it after the rows have changed. It deletes the pages that no stored run uses, and returns
+  // the storage keys of such weights. It reads the row of every run that could share one of them.
+  std::set<std::string> erase(Connection& connection);
+
+ private:
+  void keep_files_of(soci::session& sql, const pb::JobRow& run);
+
+  std::string page_owner_;
+  std::set<std::string> pages_, weights_;  // Those that no run is known to use.
+  std::set<std::string> seen_manifests_;
+  // A running job that has no manifest yet may have stored its pages since this time.
+  int64_t building_since_ms_ = std::numeric_limits<int64_t>::max();
+};
+
+}  // namespace muster::io
