@@ -21,6 +21,11 @@ def publish(child, **settings):
     return {"name": name}
 
 
+def sent(**settings):
+    """Returns the `tokenizer` of a directory, as a job carries it."""
+    return {"name": "./checkpoint", "files": {"tokenizer_config.json": settings}}
+
+
 def render(child, tokenizer, **request):
     return child.step(
         "render", **{"tokenizer": tokenizer, "conversations": [CONVERSATION], "stock_only": True} | request
@@ -49,7 +54,35 @@ def check_error(reply, code, message, needs_client=False):
 )
 def test_bad_templates(template, message, child):
     before = "from muster.tasks import template; template.MAX_CPU_SECONDS = 0.2" if "finish" in message else ""
-    check_error(render(child, publish(child, chat_template=template), before=before), "invalid argument", message)
+    for model in (publish(child, chat_template=template), sent(chat_template=template)):
+        check_error(render(child, model, before=before), "invalid argument", message)
+
+
+def test_a_coordinator_limits_the_time_of_all_conversations(child):
+    before = "from muster.tasks import template as t; t.MAX_TOTAL_CPU_SECONDS = 1e-6; t._CPU_SECONDS_PER_PART = 0"
+    request = {"conversations": [CONVERSATION] * 2, "before": before}
+    check_error(render(child, sent(chat_template="a"), **request), "unsupported", "too slow", True)
+    assert render(child, sent(chat_template="a"), stock_only=False, **request)["prompts"] == ["a", "a"]
+
+
+def test_a_directorys_excerpts_are_all_that_a_coordinator_reads(child):
+    (folder := child.folder / "lab/sent").mkdir(parents=True)
+    (folder / "chat_template.jinja").write_text("on the disk")
+    child.hub.asked.clear()
+    model = sent(chat_template="{{ bos_token }}", bos_token="<s>") | {"name": "lab/sent"}
+    assert render(child, model)["prompts"] == ["<s>"]
+    check_error(render(child, model | {"files": {"a": 1}}), "invalid argument", "has no chat template")
+    model["files"]["tokenizer_config.json"] = [1]
+    check_error(render(child, model), "invalid argument", "not a JSON object")
+    assert not child.hub.asked
+
+
+def test_a_token_that_the_excerpts_may_omit_is_left_to_the_client(child):
+    model = sent(chat_template="{% for m in messages %}{{ m.content }}<end{{ 1 + 1 }}>{% endfor %}")
+    parts = [{"conversations": 1, "generates": True}]
+    assert render(child, model, parts=parts)["stop_string"] == "<end2>"
+    model["files"]["tokenizer.json"] = {"added_tokens": [], "omits_numbered_tokens": True}
+    check_error(render(child, model, parts=parts), "unsupported", "composes the token <end2>", True)
 
 
 def test_notes_on_a_dropped_system_message_and_on_the_date(child):
@@ -115,7 +148,9 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
     ("request_", "error"),
     [
         ({"tasks": ["ifevall"]}, ("not found", "did you mean ifeval?")),
-        ({"tasks": ["IFEval"]}, ("not found", "did you mean ifeval?")),
+        ({"tasks": ["ifeval"], "repeats": 4}, ("unsupported", "ifeval: --repeats needs sampling")),
+        ({"tasks": ["mmlu_pro"], "repeats": 2, "gen_kwargs": {"temperature": 1}}, ("unsupported", "needs sampling")),
+        ({"tasks": ["gsm8k_cot_self_consistency"], "repeats": 2}, ("unsupported", "already has several requests")),
         (
             {"tasks": ["global_mmlu_full_*", "mmmlu_*", "afri*_prompt_?", "include_base_44_*"]},
             ("invalid argument", "more than 4096"),
@@ -140,6 +175,12 @@ def test_a_coordinator_takes_no_name_for_a_path_or_an_address(child):
 )
 def test_refused_tasks(request_, error, child):
     check_error(child.step("resolve", **{"stock_only": True} | request_), *error)
+
+
+def test_the_look_up_accepts_another_letter_case_and_repeats_that_sample(child):
+    sampling = {"repeats": 4, "gen_kwargs": {"do_sample": True, "temperature": 0.6}}
+    assert child.step("resolve", tasks=["IFEval", "SciQ"], stock_only=True, **sampling)["tasks"] == ["ifeval", "sciq"]
+    assert child.step("resolve", tasks=["sciq"], stock_only=True, repeats=4)["tasks"] == ["sciq"]
 
 
 def test_absent_packages_and_their_data(child):

@@ -1,5 +1,6 @@
 """The step `build`: writes the tasks' requests as items."""
 
+import hashlib
 import itertools
 import json
 from collections.abc import Iterator
@@ -40,7 +41,9 @@ def build(request: Request, items_file: Path, scratch: Path) -> list[dict[str, A
                 descriptions.append(_describe(name, task, selection))
             if output.tell() > _MAX_FILE_BYTES:
                 raise TaskError(Code.INVALID, "the requests exceed 16 GiB; split the tasks into jobs, or add --limit")
-    if template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
+    if template and request.tokenizer.files:  # Other users can read the configuration, but not the directory.
+        descriptions[0]["config"]["chat_template_sha"] = hashlib.sha256(template.text.encode()).hexdigest()
+    elif template and len(json.dumps(template.text)) <= _MAX_TEMPLATE_BYTES:
         descriptions[0]["config"]["chat_template"] = template.text
     return descriptions
 

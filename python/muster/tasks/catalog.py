@@ -137,7 +137,15 @@ class Catalog:
         return names
 
     def _named_by(self, pattern: str) -> list[str]:
-        return [pattern] if pattern in self._index else sorted(fnmatch.filter(self._index, pattern))
+        """A name may differ in letter case, if that leaves no choice."""
+        if pattern in self._index:
+            return [pattern]
+        if matches := sorted(fnmatch.filter(self._index, pattern)):
+            return matches
+        if self._own and self._own.first_error():  # The name may be that of a file which does not load.
+            return []
+        similar = [name for name in self._index if name.lower() == pattern.lower()]
+        return similar if len(similar) == 1 else []
 
     def _matches(self) -> list[str]:
         """Only names of the index, because lm-eval would open any other as a path."""

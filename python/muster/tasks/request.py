@@ -17,6 +17,7 @@ class TokenizerSource:
     revision: str = ""
     subfolder: str = ""
     gguf_file: str = ""
+    files: dict[str, Any] = field(default_factory=dict)  # Excerpts of a directory. With them, `name` is only a label.
 
 
 @dataclass(frozen=True)
@@ -32,6 +33,7 @@ class Request:
     numpy_seed: int = 1234
     fewshot_seed: int = 1234
     sampling_seed: int = 1234
+    repeats: int = 1
     gen_kwargs: dict[str, Any] = field(default_factory=dict)
     apply_chat_template: bool = False
     template_name: str = ""

@@ -163,7 +163,9 @@ class Selection:
             message = f"task {name} loads further code or models or contacts a service, which a coordinator never does"
             raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
         if task.kinds == ["generate_until"]:
-            pool_settings((settings.get("generation_kwargs") or {}) | request.gen_kwargs, name)
+            generation = pool_settings((settings.get("generation_kwargs") or {}) | request.gen_kwargs, name)
+            if request.repeats > 1:
+                _check_can_repeat(name, settings.get("repeats") or 1, generation["do_sample"])
 
     def _prepare_libraries(self) -> None:
         words = {word for code in self.code.values() for word in code.words}
@@ -203,6 +205,18 @@ class Selection:
                     raise
                 self.notes[name].append("run 0-shot, because the few-shot examples are unavailable")
         return {"training_split": None, "num_fewshot": 0}
+
+
+def _check_can_repeat(name: str, own_repeats: int, samples: bool) -> None:
+    """Refuses before the job begins what src/eval/repeats.cc would refuse in the built requests."""
+    if own_repeats > 1:
+        problem = "it already has several requests per document; run it without --repeats"
+    elif not samples:
+        problem = "--repeats needs sampling, or all samples would be equal"
+        problem += "; add --gen_kwargs do_sample=True,temperature=0.6"
+    else:
+        return
+    raise TaskError(Code.UNSUPPORTED, f"{name}: {problem}")
 
 
 def _check_examples(name: str, task: Any) -> None:

@@ -22,7 +22,7 @@ _RELATIVE_PATH = re.compile(r"\w[\w.+=-]*(/\w[\w.+=-]*)*")
 
 
 class TokenizerFiles:
-    """With `hub_only`, the name never means a directory of this machine."""
+    """With `hub_only`, the name never means a directory of this machine. A source with `files` has no others."""
 
     def __init__(self, source: TokenizerSource, hub_only: bool) -> None:
         if not source.name:
@@ -31,7 +31,7 @@ class TokenizerFiles:
         self._uncached: list[str] = []  # In offline mode, the files that may exist on the Hub.
         self._is_directory = not hub_only and os.path.isdir(source.name)
         parts = (source.name, source.revision or "main", source.subfolder.rstrip("/") or "top")
-        if not self._is_directory and not all(map(_RELATIVE_PATH.fullmatch, parts)):
+        if not source.files and not self._is_directory and not all(map(_RELATIVE_PATH.fullmatch, parts)):
             message = f"cannot read the chat template of '{source.name}': invalid repository, revision or subfolder"
             raise TaskError(Code.INVALID, message, needs_client=True)
         self._settings = self._object("tokenizer_config.json")
@@ -74,7 +74,13 @@ class TokenizerFiles:
         listed = self._settings.get("added_tokens_decoder")
         entries = listed.items() if isinstance(listed, dict) else ()
         own = [entry | {"id": key} for key, entry in entries if isinstance(entry, dict)]
-        return _find_token(text, own) or _find_token(text, self._added_tokens)
+        found = _find_token(text, own) or _find_token(text, self._added_tokens)
+        # src/client/template_files.cc leaves out the numbered tokens that the template does not spell out.
+        is_excerpt = bool(self._source.files) and "omits_numbered_tokens" in self._optional("tokenizer.json")
+        if not found and is_excerpt and re.search("[0-9]", text):
+            message = f"the chat template of {self._source.name} composes the token {text}, which the job does not list"
+            raise TaskError(Code.UNSUPPORTED, message, needs_client=True)
+        return found
 
     def end_tokens(self) -> set[int]:
         """The ids at which the model's settings end a text."""
@@ -113,6 +119,9 @@ class TokenizerFiles:
 
     def _text(self, file: str) -> str:
         source = self._source
+        if source.files:
+            sent = source.files.get(file, "")
+            return sent if isinstance(sent, str) else json.dumps(sent)
         path = Path(source.name, source.subfolder, file) if self._is_directory else self._download(file)
         if path is None or not path.is_file():
             return ""

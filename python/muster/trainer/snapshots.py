@@ -13,7 +13,7 @@ class Snapshots:
     """Folders of hard links, in OUTPUT_DIR/_muster/NAME/checkpoint-STEP.
 
     Trainer.push_to_hub skips names that begin with "_". NAME is that of OUTPUT_DIR, because the pool labels a model
-    with the last two components of its path. src/cli/jobs/run_lookup.cc maps such a path back to the checkpoint's.
+    with the last two components of its path. src/wire/model/model_label.cc maps it back to the checkpoint's path.
     """
 
     def __init__(self, output_dir: str) -> None:
