@@ -22,6 +22,7 @@
 #include "cli/commands/requests_command.h"
 #include "cli/commands/results_command.h"
 #include "cli/commands/run_command.h"
+#include "cli/commands/serve_command.h"
 #include "cli/output/help.h"
 #include "identity/channels/server_credentials.h"
 
@@ -41,7 +42,7 @@ static void group_commands(CLI::App& app) {
   };
   group(muster::cli::kForResearchers,
         {"run", "ls", "status", "jobs", "cancel", "why", "results", "score", "compare", "rename",
-         "private", "rm", "view", "ask", "report", "login", "logout"});
+         "private", "rm", "view", "serve", "ask", "report", "login", "logout"});
   group(muster::cli::kForLenders, {"worker", "doctor", "health"});
   group(muster::cli::kForOperators, {"up", "service", "server", "coordinator", "website", "mailer",
                                      "token", "machine", "pardon", "user", "backup", "restore"});
@@ -75,6 +76,7 @@ int main(int argc, char** argv) {
       "EleutherAI/pythia-14m --tasks tinyMMLU,tinyHellaswag");
   muster::cli::Commands commands;
   muster::cli::add_run_command(app, commands, muster::apps::download_from_hub);
+  muster::cli::add_serve_command(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ask_commands(app, commands, muster::apps::download_from_hub);
   muster::cli::add_ls_command(app, commands);
   muster::cli::add_pool_commands(app, commands);

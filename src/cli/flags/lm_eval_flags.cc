@@ -244,20 +244,23 @@ void add_model_flags(CLI::App& command, LmEvalFlags& flags) {
   add_backend_flags(command, flags);
 }
 
-void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
+void add_model_list_flags(CLI::App& command, LmEvalFlags& flags, const std::string& help) {
   const auto set_names = [&flags](const std::vector<std::string>& names) {
     flags.llm_names = names;
     flags.llm_name = names.empty() ? "" : names.front();
   };
-  command
-      .add_option_function<std::vector<std::string>>(
-          "--llm_name", set_names,
-          "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory. Several models, "
-          "or a pattern such as 'run/checkpoint-*', give one job each and a summary")
+  command.add_option_function<std::vector<std::string>>("--llm_name", set_names, help)
       ->type_name("MODEL")
       ->check(line_of_text(kMostModelBytes))
       ->group(kModelGroup);
   add_backend_flags(command, flags);
+}
+
+void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run) {
+  add_model_list_flags(
+      command, flags,
+      "The model: ORG/NAME[@REVISION] on the Hugging Face Hub, or a directory. Several models, "
+      "or a pattern such as 'run/checkpoint-*', give one job each and a summary");
   add_task_flags(command, flags, run);
   add_chat_flags(command, flags.chat);
   add_output_flags(command, flags);

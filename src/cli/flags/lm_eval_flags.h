@@ -31,6 +31,8 @@ struct LmEvalFlags {
 
 // Declares --llm_name, --model and --model_args alone. `flags` must outlive `command`.
 void add_model_flags(CLI::App& command, LmEvalFlags& flags);
+// The same, but --llm_name takes several models and has this help.
+void add_model_list_flags(CLI::App& command, LmEvalFlags& flags, const std::string& help);
 // Declares the flags that are applied. Parsing stores --tasks, --limit and --num_fewshot in `run`
 // and the rest in `flags`; both must outlive `command`.
 void add_lm_eval_flags(CLI::App& command, LmEvalFlags& flags, client::RunOptions& run);

@@ -23,12 +23,27 @@ Error unknown_command(const CLI::App& parent, const std::string& word) {
           what + "; did you mean '" + command_path(parent) + " " + meant + "'?"};
 }
 
+// The names `serve` and `server` differ by one letter. Empty unless the other one has the flag.
+std::string advice_on_similar_command(const CLI::App& command, const std::string& flag) {
+  const bool is_serve = command.get_name() == "serve";
+  if (command.get_parent() == nullptr || (!is_serve && command.get_name() != "server")) return "";
+  const auto others = command.get_parent()->get_subcommands([&](const CLI::App* other) {
+    return other->get_name() == (is_serve ? "server" : "serve") &&
+           other->get_option_no_throw(flag) != nullptr;
+  });
+  if (others.empty()) return "";
+  return is_serve ? "it belongs to 'muster server', which runs a pool's server"
+                  : "it belongs to 'muster serve', which offers models through OpenAI's API";
+}
+
 // `next` is the word that follows, and may be empty.
 Error unexpected_word(const CLI::App& command, const std::string& word, const std::string& next) {
   const bool is_flag = word.starts_with('-');
   const std::string flag = word.substr(0, word.find('='));
   std::string meant;
   if (is_flag) {
+    if (const std::string advice = advice_on_similar_command(command, flag); !advice.empty())
+      return {Code::kInvalidArgument, "unknown flag '" + flag + "'; " + advice};
     const std::string following = next.starts_with('-') ? "" : next;
     meant =
         spelling_of_flag(command, flag, flag == word ? following : word.substr(flag.size() + 1));
