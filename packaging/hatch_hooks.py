@@ -31,6 +31,7 @@ class Metadata(MetadataHookInterface):  # type: ignore[misc]
         metadata["classifiers"] = ["Operating System :: POSIX :: Linux", *project["classifiers"]]
         metadata["optional-dependencies"] = {
             "lm-eval": project["dependencies"],
+            "serve": project["optional-dependencies"]["serve"],
             "transformers": project["optional-dependencies"]["transformers"],
             "vllm": project["optional-dependencies"]["vllm"],
             "xlsx": project["optional-dependencies"]["xlsx"],

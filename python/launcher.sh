@@ -8,6 +8,7 @@ if [ -d "$tree/python/muster" ]; then
 fi
 case ${0##*/} in
   muster-lm-eval) exec "$bin/python" -P -m muster.tasks "$@" ;;
+  muster-serve) exec "$bin/python" -P -m muster.serve "$@" ;;
   muster-engine-vllm) exec "$bin/python" -P -m muster.vllm_engine "$@" ;;
   *) exec "$bin/python" -P -m muster.engine "$@" ;; # muster-engine-transformers
 esac

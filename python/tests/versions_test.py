@@ -31,6 +31,7 @@ def test_pip_gets_the_same_ranges_and_keeps_any_pytorch():
     engine = ["torch" if needed.package == "torch" else str(needed) for needed in versions.ENGINE]
     assert project["optional-dependencies"]["transformers"] == engine
     assert project["optional-dependencies"]["vllm"] == list(map(str, versions.VLLM))
+    assert project["optional-dependencies"]["serve"] == list(map(str, versions.SERVE))
 
 
 @pytest.mark.parametrize(

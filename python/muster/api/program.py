@@ -37,6 +37,11 @@ def find_program() -> str:
     )
 
 
+def ending_with_parent(command: Sequence[str]) -> list[str]:
+    """The command, so that it gets SIGTERM when the thread that starts it ends."""
+    return [sys.executable, "-I", "-S", str(Path(__file__).with_name("end_with_parent.py")), str(os.getpid()), *command]
+
+
 class Listener:
     """Receives a command's output while it runs. This base class discards it."""
 
@@ -133,10 +138,9 @@ def run_program(
 
     After any exception, including KeyboardInterrupt, the process has ended as it does on Ctrl-C.
     """
-    launcher = [sys.executable, "-I", "-S", str(Path(__file__).with_name("end_with_parent.py")), str(os.getpid())]
     # In its own session the program misses the terminal's Ctrl-C. A second signal would cut its clean-up short.
     with subprocess.Popen(
-        [*launcher, find_program(), *arguments],
+        ending_with_parent([find_program(), *arguments]),
         env=environment,
         stdin=stdin,
         stdout=subprocess.PIPE,

@@ -8,9 +8,10 @@ TRANSFORMERS_PRETRAINED=(openai-community/gpt2 EleutherAI/pythia-160m)
 transformers_environment() {  # EXTRAS
   say "installing the transformers engine with the extras $1 (downloads up to 3 GB)"
   run python3 -m venv $DEPS/transformers
-  run $DEPS/transformers/bin/python -m pip install -q --no-compile -c python/constraints.txt "./python[$1]"
+  run $DEPS/transformers/bin/python -m pip install -q --no-compile -c python/constraints.txt "./python[serve,$1]"
   run install -m 755 python/launcher.sh $DEPS/transformers/bin/muster-engine-transformers
   run install -m 755 python/launcher.sh $DEPS/transformers/bin/muster-lm-eval
+  run install -m 755 python/launcher.sh $DEPS/transformers/bin/muster-serve
 }
 
 transformers_pretrained() {
@@ -19,6 +20,13 @@ transformers_pretrained() {
     run env HF_HUB_DISABLE_PROGRESS_BARS=1 $DEPS/python/bin/hf download --quiet "$model" config.json tokenizer.json \
       tokenizer_config.json model.safetensors --local-dir "$DEPS/transformers-models/${model#*/}"
   done
+}
+
+# The clients of `muster serve` have an environment of their own, as a user's would.
+harnesses_environment() {
+  say "installing $* into $DEPS/harnesses"
+  run python3 -m venv $DEPS/harnesses
+  run $DEPS/harnesses/bin/python -m pip install -q --no-compile "$@"
 }
 
 setup_transformers() {  # [EXTRAS]
@@ -31,5 +39,8 @@ setup_transformers() {  # [EXTRAS]
 
 setup_transformers_tests() {
   setup_transformers transformers,test
+  local clients
+  mapfile -t clients < <(pin inspect_ai; pin openai)
+  once harnesses "${clients[*]}" harnesses_environment "${clients[@]}"
   once transformers_pretrained "${TRANSFORMERS_PRETRAINED[*]}" transformers_pretrained
 }
