@@ -4,27 +4,29 @@ import json
 import math
 import random
 import struct
+from collections.abc import Sequence
 from pathlib import Path
 
 END_TOKEN = 256
 _WIDTH = 16
 
 
-def _tokenizer() -> dict[str, object]:
+def _tokenizer(special_tokens: Sequence[str]) -> dict[str, object]:
     hidden = [*range(33), *range(127, 161), 173]  # GPT-2's alphabet moves these bytes behind the others.
     vocabulary = {chr(256 + hidden.index(byte) if byte in hidden else byte): byte for byte in range(256)}
     byte_level = {"type": "ByteLevel", "add_prefix_space": False, "trim_offsets": True, "use_regex": True}
     flags = dict.fromkeys(("single_word", "lstrip", "rstrip", "normalized"), False)
+    added = enumerate(["<|endoftext|>", *special_tokens], END_TOKEN)
     return {
-        "added_tokens": [{"id": END_TOKEN, "content": "<|endoftext|>", "special": True, **flags}],
+        "added_tokens": [{"id": number, "content": text, "special": True, **flags} for number, text in added],
         "pre_tokenizer": byte_level,
         "decoder": byte_level,
         "model": {"type": "BPE", "vocab": vocabulary, "merges": []},
     }
 
 
-def _weights() -> bytes:
-    shapes = {"embed_tokens": [END_TOKEN + 1, _WIDTH], "norm": [_WIDTH]}
+def _weights(tokens: int) -> bytes:
+    shapes = {"embed_tokens": [tokens, _WIDTH], "norm": [_WIDTH]}
     shapes |= {f"layers.0.{name}_layernorm": [_WIDTH] for name in ("input", "post_attention")}
     shapes |= {f"layers.0.self_attn.{name}_proj": [_WIDTH, _WIDTH] for name in "qkvo"}
     shapes |= {f"layers.0.mlp.{name}_proj": [_WIDTH, _WIDTH] for name in ("gate", "up", "down")}
@@ -40,7 +42,8 @@ def _weights() -> bytes:
     return struct.pack("<Q", len(text)) + text + data
 
 
-def write_byte_model(folder: Path, context: int) -> str:
+def write_byte_model(folder: Path, context: int, special_tokens: Sequence[str] = ()) -> str:
+    tokens = END_TOKEN + 1 + len(special_tokens)
     config = {
         "architectures": ["LlamaForCausalLM"],
         "model_type": "llama",
@@ -48,7 +51,7 @@ def write_byte_model(folder: Path, context: int) -> str:
         "intermediate_size": _WIDTH,
         "num_hidden_layers": 1,
         "num_attention_heads": 1,
-        "vocab_size": END_TOKEN + 1,
+        "vocab_size": tokens,
         "max_position_embeddings": context,
         "tie_word_embeddings": True,
         "eos_token_id": END_TOKEN,
@@ -56,7 +59,7 @@ def write_byte_model(folder: Path, context: int) -> str:
     }
     special = {"tokenizer_class": "PreTrainedTokenizerFast", "eos_token": "<|endoftext|>"}
     folder.mkdir()
-    for name, content in (("config", config), ("tokenizer", _tokenizer()), ("tokenizer_config", special)):
+    for name, content in (("config", config), ("tokenizer", _tokenizer(special_tokens)), ("tokenizer_config", special)):
         (folder / f"{name}.json").write_text(json.dumps(content))
-    (folder / "model.safetensors").write_bytes(_weights())
+    (folder / "model.safetensors").write_bytes(_weights(tokens))
     return str(folder)
