@@ -1,0 +1,168 @@
+"""Measures `muster serve` beside closed jobs of `muster ask` on the same pool: latency, engine CPU and throughput.
+
+The pools have two votes and no reuse, and their workers have loaded the model before a measurement.
+"""
+
+import argparse
+import contextlib
+import json
+import os
+import random
+import statistics
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from tests.serve.support import TEXT, Json, Served, ServePool, at_once
+from tests.support.descendants import flags_of, processes_with
+from tests.support.programs import MODELS, SMOL
+
+PYTHIA = os.path.join(MODELS, "pythia-14m")
+STEP_SECONDS = 0.02  # Of a sleeping engine, for one token of each text in its batch.
+
+
+@dataclass(frozen=True)
+class Cost:
+    texts: list[str]
+    seconds: float
+    engine_cpu: float
+    other_cpu: float  # Of the pool, the endpoint and `muster ask`, without the HTTP client.
+
+
+def cpu_seconds(pool: ServePool) -> tuple[float, float]:
+    """Of the pool's engines, and of its other processes."""
+    ticks = [0, 0]
+    for pid in processes_with(f"MUSTER_STAND_IN={pool.folder}"):
+        with contextlib.suppress(OSError):
+            fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+            ticks["--fd" not in flags_of(pid)] += int(fields[11]) + int(fields[12])
+    ended = os.times()
+    per_second = os.sysconf("SC_CLK_TCK")
+    return ticks[0] / per_second, ticks[1] / per_second + ended.children_user + ended.children_system
+
+
+def measure(pool: ServePool, work: Callable[[], list[str]]) -> Cost:
+    before, start = cpu_seconds(pool), time.monotonic()
+    texts = work()
+    seconds, after = time.monotonic() - start, cpu_seconds(pool)
+    return Cost(texts, seconds, after[0] - before[0], after[1] - before[1])
+
+
+def closed_job(pool: ServePool, model: str, prompts: list[str], tokens: int) -> list[str]:
+    request: Json = {"kind": "generate_until", "max_tokens": tokens, "do_sample": False}
+    lines = (json.dumps({"task": "bench", "doc_id": 0, "requests": [request | {"context": one}]}) for one in prompts)
+    done = pool.muster("ask", "--llm_name", model, "--force", typed="\n".join(lines))
+    assert done.returncode == 0, done.stderr
+    return [json.loads(line)["responses"][0]["text"] for line in done.stdout.splitlines()]
+
+
+def requests(served: Served, prompts: list[str], tokens: int, clients: int) -> list[str]:
+    body = {"max_tokens": tokens, "temperature": 0}
+    return at_once(lambda prompt: served.post(TEXT, body | {"prompt": prompt}).text, prompts, clients)
+
+
+@contextlib.contextmanager
+def new_pool() -> Iterator[ServePool]:
+    with contextlib.closing(ServePool()) as pool:
+        pool.reuse = False
+        yield pool
+
+
+@contextlib.contextmanager
+def warm_endpoint(pool: ServePool, model: str) -> Iterator[Served]:
+    served = pool.serve([model]).ready()
+    requests(served, numbered("Warm", 4 * len(pool.workers)), 1, 64)
+    yield served
+    served.stop()
+    assert served.count(": job ") == 1, served.lines
+
+
+def numbered(label: str, count: int) -> list[str]:
+    return [f"{number}. {label}: the story of a village with {number + 2} houses begins" for number in range(count)]
+
+
+def latency(_: argparse.Namespace) -> None:
+    in_sequence, together = numbered("Alone", 100), numbered("Together", 32)
+    times: list[float] = []
+
+    def timed(ask: Callable[[list[str]], list[str]], prompts: list[str]) -> list[str]:
+        times.clear()
+        texts = []
+        for prompt in prompts:
+            start = time.monotonic()
+            texts += ask([prompt])
+            times.append(time.monotonic() - start)
+        return texts
+
+    def report(name: str, cost: Cost) -> None:
+        median_ms, cpu_ms = 1000 * statistics.median(times), 1000 * cost.other_cpu / len(times)
+        print(f"  {name}: median {median_ms:.0f} ms, {cpu_ms:.0f} ms of CPU each outside the engines", flush=True)
+
+    with new_pool() as pool:
+        pool.start_native(2)
+        print("pythia-14m, one token")
+        with warm_endpoint(pool, PYTHIA) as served:
+            one = measure(pool, lambda: timed(lambda prompts: requests(served, prompts, 1, 1), in_sequence))
+            report("100 requests in sequence", one)
+            many = measure(pool, lambda: requests(served, together, 1, 32))
+        jobs = measure(pool, lambda: timed(lambda prompts: closed_job(pool, PYTHIA, prompts, 1), in_sequence[:20]))
+        report("20 closed jobs in sequence", jobs)
+        job = measure(pool, lambda: closed_job(pool, PYTHIA, together, 1))
+        assert (one.texts[:20], many.texts) == (jobs.texts, job.texts), "the texts differ"
+        print(f"  32 requests at once: {many.seconds:.2f} s in one job; a closed job: {job.seconds:.2f} s", flush=True)
+
+
+def engine_cpu(_: argparse.Namespace) -> None:
+    prompts = numbered("Story", 32)
+    # Each side has new engines, whose caches lack the prompts.
+    with new_pool() as pool:
+        pool.start_native(2)
+        closed_job(pool, SMOL, numbered("Warm", 16), 1)
+        job = measure(pool, lambda: closed_job(pool, SMOL, prompts, 32))
+    with new_pool() as pool:
+        pool.start_native(2)
+        with warm_endpoint(pool, SMOL) as served:
+            open_job = measure(pool, lambda: requests(served, prompts, 32, 32))
+    assert open_job.texts == job.texts, "the texts differ"
+    print(
+        f"SmolLM2-135M, 32 texts of 32 tokens at once: the same texts, with {open_job.engine_cpu:.1f} s of engine CPU; "
+        f"a closed job: {job.engine_cpu:.1f} s; ratio {open_job.engine_cpu / job.engine_cpu:.2f}",
+        flush=True,
+    )
+
+
+def throughput(options: argparse.Namespace) -> None:
+    generator = random.Random(1)
+    prompts = [f"{number} LENGTH({generator.randint(10, 200)})" for number in range(options.items)]
+    with new_pool() as pool:
+        pool.start_scripted(8, STEP_SECONDS, options.batch)
+        model = pool.model()
+        closed_job(pool, model, numbered("Warm", 256), 1)
+        job = measure(pool, lambda: closed_job(pool, model, prompts, 256))
+        with warm_endpoint(pool, model) as served:
+            open_job = measure(pool, lambda: requests(served, prompts, 256, 64))
+    assert open_job.texts == job.texts, "the texts differ"
+    tokens = sum(map(len, job.texts))
+    print(
+        f"8 sleeping engines with batches of {options.batch}, {len(prompts)} texts of 10 to 200 tokens: 64 clients get "
+        f"{tokens / open_job.seconds:.0f} tokens/s; a closed job: {tokens / job.seconds:.0f}; "
+        f"{job.seconds / open_job.seconds:.0%}"
+    )
+
+
+CASES = {"latency": latency, "engine_cpu": engine_cpu, "throughput": throughput}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--cases", default=",".join(CASES), help="Some of " + ", ".join(CASES))
+    parser.add_argument("--items", type=int, default=640, help="The texts of the case throughput")
+    parser.add_argument("--batch", type=int, default=8, help="The texts that a sleeping engine generates at once")
+    options = parser.parse_args()
+    for name in options.cases.split(","):
+        CASES[name](options)
+
+
+if __name__ == "__main__":
+    main()

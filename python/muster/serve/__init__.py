@@ -1,0 +1,1 @@
+"""`muster-serve`, the OpenAI-compatible endpoint of `muster serve`. See docs/serve.md."""

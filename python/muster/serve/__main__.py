@@ -1,0 +1,5 @@
+"""Runs muster-serve."""
+
+from muster.serve.cli import main
+
+raise SystemExit(main())

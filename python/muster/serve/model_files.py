@@ -1,0 +1,72 @@
+"""Loads the tokenizer and the chat templates of the model that the pool has pinned."""
+
+import os
+from typing import Any
+
+from muster.serve.errors import FatalError
+from muster.serve.settings import Json, ModelSettings
+from muster.tasks.errors import failures_of
+from muster.tasks.request import Request, TokenizerSource
+from muster.tasks.template import ChatTemplate
+from muster.tasks.tokenizer_files import TokenizerFiles
+
+# As in the engines, for a model whose configuration has no length.
+_DEFAULT_CONTEXT_TOKENS = 2048
+_UNLIMITED_TOKENS = 10**9
+
+
+class ModelFiles:
+    """`pin` is the `model` of the line `accepted` (docs/ask.md). Creating it may raise TaskError or FatalError."""
+
+    def __init__(self, settings: ModelSettings, pin: Json) -> None:
+        self._settings = settings
+        self._add_bos_token = pin.get("add_bos_token")
+        model = _source(pin, settings.name, settings.revision, pin.get("subfolder") or "", pin.get("gguf_file") or "")
+        self._model = TokenizerSource() if model.gguf_file else model
+        self._source = _source(pin["tokenizer"], settings.tokenizer) if pin.get("tokenizer") else model
+        if model.gguf_file and not (pin.get("tokenizer") and pin.get("max_length")):
+            raise FatalError(
+                "the endpoint does not read GGUF files; add the original model as tokenizer= and its context as "
+                "max_length= to --model_args"
+            )
+        self.tokenizer = self._load_tokenizer()
+        self.context_tokens: int = pin.get("max_length") or self._context_tokens()
+
+    def chat_template(self, with_tools: bool) -> ChatTemplate | None:
+        """None if the model has none. A model may have a separate template for conversations with tools."""
+        arguments, own = self._settings.template_arguments, self.tokenizer.chat_template
+        if not (own or arguments.get("chat_template")):
+            return None
+        name = "tool_use" if with_tools and isinstance(own, dict) and "tool_use" in own else ""
+        request = Request(tokenizer=self._source, model=self._model, template_args=arguments, template_name=name)
+        return ChatTemplate(request, self.tokenizer)
+
+    def count_tokens(self, prompt: str) -> int:
+        """By the engines' rule. They replace an empty prompt with one token."""
+        begin = self.tokenizer.bos_token
+        adds_special = self._add_bos_token is not False and not (begin and prompt.startswith(begin))
+        return len(self.tokenizer.encode(prompt, add_special_tokens=adds_special)) or 1
+
+    def _load_tokenizer(self) -> Any:
+        source = self._source
+        options: Json = {"revision": source.revision or None, "subfolder": source.subfolder}
+        if self._add_bos_token is not None:
+            options["add_bos_token"] = self._add_bos_token
+        with failures_of(f"loading the tokenizer of {source.name}"):
+            from transformers import AutoTokenizer
+
+            return AutoTokenizer.from_pretrained(source.name, trust_remote_code=False, **options)
+
+    def _context_tokens(self) -> int:
+        stated = TokenizerFiles(self._model, hub_only=False).context_length() or self.tokenizer.model_max_length
+        return int(stated) if 0 < stated < _UNLIMITED_TOKENS else _DEFAULT_CONTEXT_TOKENS
+
+
+def _source(part: Json, typed: str, revision: str = "", subfolder: str = "", gguf_file: str = "") -> TokenizerSource:
+    if not part.get("path"):
+        return TokenizerSource(part["name"], part["commit"], subfolder, gguf_file)
+    if os.path.isdir(part["path"]):
+        return TokenizerSource(part["path"], "", subfolder, gguf_file)
+    # --share_weights pins a Hub model like a directory, and has put it into the cache.
+    name, _, own_revision = typed.partition("@")
+    return TokenizerSource(name, own_revision or revision, subfolder, gguf_file)

@@ -1,0 +1,258 @@
+"""The reader of requests and the parser of replies, on tables and on random input. It needs transformers.
+
+For a longer random run, set MUSTER_FUZZ_SECONDS and MUSTER_FUZZ_SEED:
+
+    MUSTER_FUZZ_SECONDS=600 MUSTER_FUZZ_SEED=7 build/deps/transformers/bin/python -m tests.serve.parsing_test
+"""
+
+import copy
+import itertools
+import json
+import os
+import random
+import sys
+import tempfile
+import time
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from tests.serve import formats
+from tests.serve.support import FORMATS, user, write_chat_model
+from tests.support.programs import ROOT
+
+sys.path.insert(0, str(ROOT / "python"))
+from muster.tasks import process
+
+process.prepare()
+from muster.serve import endpoint  # noqa: F401
+from muster.serve.codec import Codec
+from muster.serve.errors import ApiError, FatalError
+from muster.serve.json_text import parse_json
+from muster.serve.parents import Parents
+from muster.serve.parsing import Parsed, ReplyParser
+from muster.serve.request import Chat, read_request
+from muster.serve.response_templates import RESPONSE_TEMPLATES
+from muster.serve.settings import ModelSettings
+
+FOLDER = tempfile.TemporaryDirectory()
+SEED = int(os.environ.get("MUSTER_FUZZ_SEED", "1"))
+PARSERS = {form: ReplyParser(RESPONSE_TEMPLATES[form]) for form in FORMATS}
+OPENINGS = dict.fromkeys(FORMATS, "") | {"qwen-xml": "<think>\n"}
+_numbers = itertools.count()
+
+
+def rounds(count: int) -> Iterator[random.Random]:
+    """Each of the three random tests gets a third of MUSTER_FUZZ_SECONDS."""
+    end = time.monotonic() + float(os.environ.get("MUSTER_FUZZ_SECONDS", "0")) / 3
+    for number in itertools.takewhile(lambda number: number < count or time.monotonic() < end, itertools.count()):
+        yield random.Random(f"{SEED} {number}")
+
+
+def codec_of(form: str = "qwen-json", files: dict[str, str] | None = None, **settings: Any) -> Codec:
+    folder = write_chat_model(os.path.join(FOLDER.name, str(next(_numbers))), form)
+    for name, text in (files or {}).items():
+        Path(folder, name).write_text(text)
+    return Codec(ModelSettings("lab/chat", **settings), {"path": folder, "generation": {}})
+
+
+def parse(form: str, text: str, is_complete: bool = True) -> Parsed:
+    return PARSERS[form].parse(OPENINGS[form], text, [formats.TOOL], is_complete)
+
+
+def reply(codec: Codec, text: str, chat: Chat, ending: str = "limit", **settings: Any) -> Parsed:
+    reading = codec.prepare(chat, settings).reading
+    return codec.read(reading, {"text": text, "token_ids": list(text.encode()), "ending": ending})
+
+
+class Replies(unittest.TestCase):
+    def test_neither_pytorch_nor_lm_eval_is_imported(self) -> None:
+        codec_of().prepare(Chat([user("Hello")]), {})
+        self.assertEqual({"torch", "lm_eval", "lm_eval_muster"} & sys.modules.keys(), set())
+
+    def test_text_around_calls_is_kept(self) -> None:
+        for form in ("qwen-json", "qwen-xml", "gemma4"):
+            one, two = formats.call(form, {"count": 1}), formats.call(form, {"count": 2})
+            parsed = parse(form, f"{formats.thinking(form, 'Hm.')}Before. {one}\n{two} After.")
+            self.assertEqual((parsed.reasoning, parsed.content.split()), ("Hm.", ["Before.", "After."]), form)
+            self.assertEqual([call["arguments"] for call in parsed.calls], [{"count": 1}, {"count": 2}], form)
+
+    def test_a_malformed_call_is_content(self) -> None:
+        for form, call in [
+            ("qwen-json", '<tool_call>{"name": "f", "arguments": {"a": }}</tool_call>'),
+            ("qwen-json", '<tool_call>{"name": "f", "arguments": [1]}</tool_call>'),
+            ("qwen-json", '<tool_call>{"name": "f", "parameters": {"a": 1}}</tool_call>'),
+            ("qwen-json", '<tool_call>{"name": "f", "arguments": {"a": NaN}}</tool_call>'),
+            ("qwen-json", '<tool_call>{"name": "f", "arguments": {"a": "\\ud800"}}</tool_call>'),
+            ("qwen-json", "<tool_call>" + "[" * 5000),
+            ("qwen-xml", "<tool_call>\n<function=f>\n<parameter=text>\nno end\n</function>\n</tool_call>"),
+            ("gemma4", '<|tool_call>call:f{text:<|"|>no end}<tool_call|>'),
+            ("llama3", '{"name": "f", "parameters": {"a"}}'),
+        ]:
+            reasoning = "Hm." if form in formats.THINKS else ""
+            self.assertEqual(parse(form, formats.thinking(form, "Hm.") + call), Parsed(call, reasoning, [], True))
+
+    def test_a_cut_call_is_never_delivered_with_fewer_arguments(self) -> None:
+        arguments = {"text": "a", "count": 12}
+        for form in FORMATS:
+            text = formats.thinking(form, "Hm.") + formats.call(form, arguments)
+            for length in range(len(text)):
+                self.assertEqual(parse(form, text[:length], is_complete=False).calls, [], text[:length])
+
+    def test_an_answer_that_resembles_markup_stays_as_it_is(self) -> None:
+        for form, text in [
+            ("qwen-json", "  Write <think> and </think> around it.\n"),
+            ("llama3", '{"name": "Ada", "born": 1815}'),
+            ("llama3", 'Send {"name": "f", "parameters": {}} to it.'),
+            ("gpt-oss", "Text without a channel."),
+        ]:
+            self.assertEqual(parse(form, text), Parsed(text))
+
+    def test_a_long_reply_is_parsed_within_the_time_limit(self) -> None:
+        for form, filler in itertools.product(FORMATS, (" ", "<", "x = 1\n")):
+            text = "x" + filler * (300_000 // len(filler)) + "x"
+            parsed = parse(form, formats.thinking(form, text) + formats.call(form, {"text": text}))
+            self.assertTrue(parsed.calls == [{"name": formats.NAME, "arguments": {"text": text}}], (form, filler))
+
+    def test_random_arguments_survive(self) -> None:
+        words = [*' \n\t"\\{}<>|:,é😀', "    ", "</think>", "<think>", "</tool_call>", "null", "1", "x" * 500]
+        for generator in rounds(300):
+            form = generator.choice(list(FORMATS))
+            text = "".join(generator.choices(words, k=generator.randrange(12)))
+            arguments = {"text": text, "count": generator.randrange(-9, 9), "options": {"list": [text, True]}}
+            if "}</tool_call>" in "".join(text.split()) or '<|"|>' in text + '<|"|':  # The format is ambiguous.
+                continue
+            padding = "x" * generator.randrange(1, 1100)  # It moves the ends of the parser's pieces.
+            parsed = parse(form, formats.thinking(form, padding) + formats.call(form, arguments))
+            calls = [{"name": formats.NAME, "arguments": arguments}]
+            self.assertEqual(parsed, Parsed("", padding if form in formats.THINKS else "", calls), form)
+
+    def test_any_text_gives_a_reply_that_can_be_sent(self) -> None:
+        for generator in rounds(300):
+            form = generator.choice(list(FORMATS))
+            whole = formats.thinking(form, "Hm.") + formats.call(form, {"text": "a", "count": 1}) * 2
+            cuts = (sorted(generator.choices(range(len(whole) + 1), k=2)) for _ in range(generator.randrange(6)))
+            text = "".join(whole[begin:end] for begin, end in cuts) + "Last."
+            parsed = parse(form, text, generator.random() < 0.5)
+            json.dumps(vars(parsed), ensure_ascii=False, allow_nan=False).encode()
+            self.assertIn("Last.", parsed.content + parsed.reasoning, (form, text))
+
+
+class Formats(unittest.TestCase):
+    CHAT = Chat([user("Hello")], [formats.TOOL], None)
+
+    def test_a_template_that_hides_tools_refuses_them_and_still_thinks(self) -> None:
+        template = "{% for m in messages %}User: {{ m.content.split('</think>')[-1] }}\n{% endfor %}Bot: <think>\n"
+        codec = codec_of(files={"chat_template.jinja": template})
+        with self.assertRaisesRegex(ApiError, "'tools' is not supported.*--response_template"):
+            codec.prepare(self.CHAT, {})
+        self.assertEqual(reply(codec, "Hm.</think>\nYes", Chat([user("<think>?")])), Parsed("Yes", "Hm."))
+
+    def test_the_tokenizers_response_template_counts_unless_it_changes_arguments(self) -> None:
+        own = copy.deepcopy(RESPONSE_TEMPLATES["qwen-xml"])
+        own["fields"]["reasoning_content"]["close"] = ["</think>", "</own>"]
+        text = "Hm.</own></think>" + formats.call("qwen-xml", {"text": "  a"})
+        stripping = r"<parameter=(?P<key>[^>]+)>\s*(?P<value>.*?)\s*</parameter>"
+        for reasoning in ("Hm.", "Hm.</own>"):
+            settings = {"tokenizer_class": "PreTrainedTokenizerFast", "response_template": own}
+            parsed = reply(codec_of("qwen-xml", {"tokenizer_config.json": json.dumps(settings)}), text, self.CHAT)
+            self.assertEqual((parsed.reasoning, parsed.calls[0]["arguments"]), (reasoning, {"text": "  a"}))
+            own["fields"]["tool_calls"]["content_args"]["tag_pattern"] = stripping
+
+    def test_a_chosen_response_template(self) -> None:
+        path = Path(FOLDER.name, "own.json")
+        calls = {"open": "[CALL]", "close": "[END]", "content": "json", "repeats": True}
+        path.write_text(json.dumps({"start_anchor": "assistant\n", "fields": {"tool_calls": calls, "content": {}}}))
+        codec = codec_of(response_template=str(path))
+        self.assertIn("does not read back a call", codec.describe().notes[0])
+        self.assertEqual(reply(codec, '[CALL]{"name": "f"}[END]', self.CHAT).calls, [{"name": "f", "arguments": {}}])
+        path.write_text('{"fields": 1}')
+        for chosen, words in ((str(path), "fields"), ("qwen", "one of auto, qwen-json")):
+            with self.assertRaisesRegex(FatalError, words):
+                codec_of(response_template=chosen)
+
+    def test_stop_strings_count_after_the_thinking(self) -> None:
+        codec, chat = codec_of("qwen-xml"), Chat([user("Hello")])
+        self.assertEqual(codec.prepare(chat, {}).request["think_end_token"], "</think>")
+        parsed = reply(codec, "A\n\nB</think>\n\nYes\n\n", chat, "stop_string", until=["\n\n"])
+        self.assertEqual(parsed, Parsed("Yes", "A\n\nB"))
+        chat = Chat([user("Hello")], template_arguments={"enable_thinking": False})
+        self.assertNotIn("think_end_token", codec.prepare(chat, {}).request)
+
+    def test_an_endless_template_fails_one_request(self) -> None:
+        loops = "{% for a in range(99999) %}{% for b in range(99999) %}{% endfor %}{% endfor %}"
+        template = "{% if messages[0].content == 'loop' %}" + loops + "{% endif %}{{ messages[0].content }}"
+        codec = codec_of(files={"chat_template.jinja": template})
+        with self.assertRaisesRegex(ApiError, "did not finish within 3 s"):
+            codec.prepare(Chat([user("loop")]), {})
+        self.assertEqual(codec.prepare(Chat([user("fine")]), {}).request["context"], "fine")
+
+
+class Requests(unittest.TestCase):
+    def test_the_parent_is_the_longest_earlier_turn(self) -> None:
+        parents = Parents()
+        for index, text in enumerate(["system, A", "system, B", "system, A, more", ""]):
+            parents.add(text, index)
+        found = [parents.find(text) for text in ("system, A", "system, C", "system, A, other", "system, A, more!")]
+        self.assertEqual(found, [None, None, 0, 2])
+
+    def test_a_changed_request_is_read_or_refused(self) -> None:
+        call = {"id": "a", "type": "function", "function": {"name": "f", "arguments": '{"text": "a"}'}}
+        messages = [
+            {"role": "developer", "content": [{"type": "text", "text": "Be brief."}]},
+            user("Hello"),
+            {"role": "assistant", "content": None, "reasoning_content": "Hm.", "tool_calls": [call]},
+            {"role": "tool", "tool_call_id": "a", "content": "done"},
+        ]
+        common = {"model": "m", "n": 2, "stop": ["a"], "seed": 1, "max_tokens": 9, "temperature": 0.5, "top_k": 3}
+        common |= {"stream": True, "stream_options": {"include_usage": True}, "stop_token_ids": [1], "logprobs": False}
+        chat = common | {"messages": messages, "tools": [formats.TOOL], "tool_choice": "auto"}
+        chat |= {"chat_template_kwargs": {"a": 1}, "reasoning_effort": "low", "continue_final_message": False}
+        odd = [
+            None,
+            True,
+            0,
+            -1,
+            2**70,
+            1e308,
+            float("nan"),
+            "",
+            "x",
+            "\ud800",
+            "tool",
+            [],
+            [[]],
+            [None],
+            {},
+            {"a": []},
+        ]
+        codecs, outcomes = [codec_of(form) for form in FORMATS], set()
+        for generator in rounds(1000):
+            is_chat = generator.random() < 0.8
+            body = copy.deepcopy(chat if is_chat else common | {"prompt": ["a", "b"]})
+            for _ in range(generator.randrange(1, 3)):
+                container, key = generator.choice(list(places(body)))
+                if generator.random() < 0.2:
+                    del container[key]
+                else:
+                    container[key] = copy.deepcopy(generator.choice(odd))
+            try:
+                request = read_request(parse_json(json.dumps(body)), is_chat)
+                prepared = generator.choice(codecs).prepare(request.inputs[0], request.settings)
+                self.assertLessEqual(prepared.prompt_tokens + prepared.request["max_tokens"], 4096)
+                json.dumps(prepared.request, ensure_ascii=False, allow_nan=False).encode()
+                outcomes.add(200)
+            except ApiError as error:
+                outcomes.add(error.status)
+        self.assertEqual(outcomes, {200, 400})
+
+
+def places(value: Any) -> Iterator[tuple[Any, Any]]:
+    for key in range(len(value)) if isinstance(value, list) else value if isinstance(value, dict) else ():
+        yield value, key
+        yield from places(value[key])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,78 @@
+"""What the stand-in models say. The cue that occurs last in the prompt decides.
+
+    SAY(hex)         that text
+    LENGTH(n)        n letters
+    Add 2 and 3      a call of the tool `add`, after thinking that differs between samples
+    <tool_response>  a sentence with the tool's result
+    GRADE:           a judge's verdict
+
+A prompt with HOLD waits while the file `gate` exists, and one with FAIL fails.
+"""
+
+import functools
+import json
+import os
+import re
+import zlib
+from pathlib import Path
+from typing import Any
+
+from tests.support.byte_model import END_TOKEN
+
+_CUE = re.compile(
+    r"SAY\((?P<say>\w*)\)|LENGTH\((?P<length>\d+)\)|Add (?P<x>\d+) and (?P<y>\d+)|"
+    r"<tool_response>(?P<result>\w*)|(?P<grade>GRADE:)"
+)
+
+
+def say(text: str) -> str:
+    return f"SAY({text.encode().hex()})"
+
+
+def folder() -> Path:
+    return Path(os.environ["MUSTER_STAND_IN"])
+
+
+def record(name: str, value: Any) -> None:
+    with (folder() / name).open("ab", buffering=0) as log:
+        log.write(json.dumps(value).encode() + b"\n")
+
+
+def is_held(prompt: str) -> bool:
+    return "HOLD" in prompt and (folder() / "gate").exists()
+
+
+def _text(prompt: str, sample: object) -> str:
+    number = zlib.crc32(f"{prompt}{sample}".encode())
+    cues = list(_CUE.finditer(prompt))
+    if not cues:
+        return f"Reply {number}."
+    cue = cues[-1]
+    if cue["say"] is not None:
+        return bytes.fromhex(cue["say"]).decode()
+    if cue["x"]:
+        call = json.dumps({"name": "add", "arguments": {"x": int(cue["x"]), "y": int(cue["y"])}})
+        return f"<think>\nIdea {number}\n</think>\n\n<tool_call>\n{call}\n</tool_call>"
+    if cue["length"]:
+        return "a" * int(cue["length"])
+    return "It agrees.\nGRADE: C" if cue["grade"] else f"The sum is {cue['result']}."
+
+
+@functools.cache
+def _special_tokens(model: str) -> dict[str, int]:
+    added = json.loads(Path(model, "tokenizer.json").read_text())["added_tokens"]
+    return {token["content"]: token["id"] for token in added}
+
+
+def generate(model: str, prompt: str, sample: object, stops: list[str], max_tokens: int) -> dict[str, Any]:
+    """As an engine would for a model of byte_model.py. `sample` is None for a greedy text."""
+    text, ending, special = _text(prompt, sample), "end_token", _special_tokens(model)
+    if ends := [text.index(stop) + len(stop) for stop in stops if stop in text]:
+        text, ending = text[: min(ends)], "stop_string"
+    pieces = re.split(f"({'|'.join(map(re.escape, special))})", text)
+    ids = [token for piece in pieces for token in ([special[piece]] if piece in special else piece.encode())]
+    ids += [END_TOKEN] if ending == "end_token" else []
+    if len(ids) > max_tokens:
+        ids, ending = ids[:max_tokens], "limit"
+    shown = bytes(token for token in ids if token < END_TOKEN).decode(errors="replace")
+    return {"text": shown, "token_ids": ids, "tokens": len(ids), "ending": ending}
