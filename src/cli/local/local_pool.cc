@@ -52,10 +52,10 @@ Status LocalPool::wait_for_worker() {
 }
 
 Status LocalPool::start_part(const std::string& name, std::vector<std::string> arguments) {
-  const Address address{name == "server" ? options_.listen.host : "127.0.0.1", port_};
+  const Address listen{name == "server" ? options_.listen.host : "127.0.0.1", port_};
   auto variables = name == "worker" ? options_.worker_variables : options_.variables;
   variables.insert(options_.variables.begin(), options_.variables.end());
-  arguments.insert(arguments.end(), {"--ip=" + address.text(), "--status_port=0",
+  arguments.insert(arguments.end(), {"--ip=" + listen.text(), "--status_port=0",
                                      "--state_dir=" + (options_.folder / name).string()});
   MUSTER_TRY(auto process, DaemonProcess::start(std::move(arguments), variables));
   parts_.push_back({name, std::move(process)});
@@ -75,7 +75,7 @@ Status LocalPool::start_server() {
 
 Status LocalPool::start_nodes() {
   const auto start_node = [&](const std::string& name, std::vector<std::string> arguments) {
-    arguments.push_back("--token_file=" + token_file().string());
+    arguments.push_back("--token_file=" + address().token_file);
     arguments.insert(arguments.end(), options_.node_flags.begin(), options_.node_flags.end());
     return start_part(name, std::move(arguments));
   };

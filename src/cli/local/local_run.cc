@@ -80,7 +80,7 @@ void print_closing_notes() {
   std::fflush(stdout);
   if (computes_alone()) std::fprintf(stderr, "muster: %s\n", kNotCrossChecked);
   if (!runs_are_kept() || !has_kept_runs()) return;
-  std::fprintf(stderr, "muster: the run is kept; 'muster view' shows its answers\n");
+  std::fprintf(stderr, "kept on this machine; 'muster view' shows the scores and answers\n");
   if (const std::string warning = large_store_warning(); !warning.empty())
     std::fprintf(stderr, "muster: %s\n", printable(warning, 4000).c_str());
 }
@@ -199,7 +199,7 @@ void add_slurm_run_flags(CLI::App& command, SlurmRunFlags& flags) {
       add_slurm_flags(command, flags, "Compute on a temporary pool of up to N Slurm jobs");
   for (const char* name :
        {"--local", "--ip", "--token_file", "--insecure", "--detach", "--share_with"}) {
-    slurm->excludes(name);
+    if (CLI::Option* other = command.get_option_no_throw(name)) slurm->excludes(other);
   }
   command
       .add_option("--idle_exit", flags.idle_exit,

@@ -28,6 +28,7 @@ ReuseScope reuse_scope(const pb::JobRow& row) {
   hasher.add_field(kScoringEdition);
   hasher.add_field(model.path().empty() ? model.name() : "");
   hasher.add_field(model_key(model));
+  if (!row.request().setup().empty()) hasher.add_field("SETUP " + row.request().setup());
   // --share_with lets a researcher choose the voters, so those answers serve no other job.
   std::set<std::string> voters;
   for (const std::string& owner : model.shared().owners()) voters.insert(muster::key_of(owner));

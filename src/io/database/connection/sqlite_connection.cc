@@ -40,6 +40,11 @@ Status SqliteConnection::open() {
   try {
     sql_.open(soci::sqlite3, "dbname=/proc/self/fd/" + std::to_string(folder.fd) + "/" +
                                  file_.filename().string() + " timeout=5");
+    // A removed run's texts are overwritten, and its space can be returned. The second setting must
+    // precede a new file's first write, and would take the write lock of any other file.
+    sql_ << "PRAGMA secure_delete = ON";
+    std::error_code unknown;
+    if (std::filesystem::file_size(file_, unknown) == 0) sql_ << "PRAGMA auto_vacuum = INCREMENTAL";
     MUSTER_TRY_STATUS(set_journal_mode(file_, [&](const char* sql) {
       sql_ << sql;
       return Status();

@@ -1,0 +1,140 @@
+#include "io/database/kept/copy_run.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/digest.h"
+#include "io/database/connection/dialect.h"
+#include "io/database/jobs/page_rows.h"
+#include "io/database/jobs/revise_job.h"
+#include "io/database/schema/rows.h"
+#include "io/database/schema/schema.h"
+#include "wire/pages/pages.h"
+
+namespace muster::io {
+namespace {
+
+// Makes the tables of another file available as source.TABLE.
+class AttachedSource {
+ public:
+  AttachedSource(soci::session& sql, const Path& file) : sql_(sql), file_(file.string()) {
+    sql_ << "ATTACH DATABASE :file AS source", soci::use(file_);
+  }
+  ~AttachedSource() {
+    try {
+      sql_ << "DETACH DATABASE source";
+    } catch (const std::exception&) {
+      file_.clear();  // The next ATTACH reports it.
+    }
+  }
+  AttachedSource(const AttachedSource&) = delete;
+  AttachedSource& operator=(const AttachedSource&) = delete;
+
+ private:
+  soci::session& sql_;
+  std::string file_;
+};
+
+struct TableOfRuns {
+  std::string name;
+  std::string other_columns;  // All but `run`, separated by commas.
+};
+
+std::vector<TableOfRuns> tables_of_runs(soci::session& sql) {
+  std::vector<TableOfRuns> tables;
+  for (const Table& table : kTables) {
+    TableOfRuns one{table.name, ""};
+    int key_columns = 0;
+    for (const TableColumn& column : table_columns(sql, table.name)) {
+      if (column.name == "job" || column.name == "run") ++key_columns;
+      if (column.name == "run") continue;
+      one.other_columns.append(one.other_columns.empty() ? "" : ", ").append(column.name);
+    }
+    if (key_columns == 2) tables.push_back(std::move(one));
+  }
+  return tables;
+}
+
+std::string where_copied_run_is(const pb::JobRow& row) {
+  return " WHERE job = :job AND run = " + std::to_string(row.run());
+}
+
+// 0: it is not there. A process may have died between copying the run and deleting it.
+uint32_t number_of_earlier_copy(soci::session& sql, const pb::JobRow& row) {
+  long long run = 0;
+  sql << "SELECT run FROM jobs WHERE job = :job AND accepted_ms = " << row.accepted_at_ms()
+      << " AND ended_ms = " << row.ended_at_ms() << " AND run >= " << row.run(),
+      soci::use(row.job()), soci::into(run);
+  return static_cast<uint32_t>(run);
+}
+
+uint32_t free_run_number(soci::session& sql, const pb::JobRow& row) {
+  long long latest = 0;
+  sql << "SELECT COALESCE(MAX(run), 0) FROM jobs WHERE job = :job", soci::use(row.job()),
+      soci::into(latest);
+  const uint32_t last_removed = read_history(sql, row.job()).last_run;
+  return std::max({row.run(), static_cast<uint32_t>(latest) + 1, last_removed + 1});
+}
+
+void copy_page(soci::session& sql, const std::string& owner, const std::string& digest) {
+  const std::string name = to_hex(digest);
+  sql << "INSERT OR IGNORE INTO pages (owner, digest, bytes, used_ms, data) SELECT owner, digest, "
+         "bytes, used_ms, data FROM source.pages WHERE owner = :owner AND digest = :digest",
+      soci::use(owner), soci::use(name);
+}
+
+Status copy_pages(soci::session& sql, const pb::JobRow& row) {
+  const std::string owner = wire::page_owner(row);
+  MUSTER_TRY(const auto digests, wire::list_run_pages(row, [&](const std::string& digest) {
+               copy_page(sql, owner, digest);
+               return read_page(sql, owner, digest);
+             }));
+  for (const std::string& digest : digests) copy_page(sql, owner, digest);
+  return {};
+}
+
+void copy_rows(soci::session& sql, const pb::JobRow& row, uint32_t number) {
+  for (const TableOfRuns& table : tables_of_runs(sql)) {
+    sql << "INSERT OR REPLACE INTO " << table.name << " (run, " << table.other_columns
+        << ") SELECT " << number << ", " << table.other_columns << " FROM source." << table.name
+        << where_copied_run_is(row),
+        soci::use(row.job());
+  }
+  sql << "INSERT OR REPLACE INTO texts (digest, data) SELECT digest, data FROM source.texts WHERE "
+         "digest IN (SELECT digest FROM source.run_texts"
+      << where_copied_run_is(row) << ")",
+      soci::use(row.job());
+  sql << "DELETE FROM reasons WHERE job = :job AND run < " << number, soci::use(row.job());
+}
+
+}  // namespace
+
+Result<uint32_t> copy_run(const Path& source, pb::JobRow row, Connection& store) {
+  soci::session& sql = store.session();
+  const AttachedSource attached(sql, source);
+  // BEGIN EXCLUSIVE would lock the source too. The update locks only the store. It precedes every
+  // read, because SQLite does not wait for other writers in a transaction that has read.
+  Transaction transaction(store, Transaction::Kind::kSnapshot);
+  sql << "UPDATE main.schema_version SET version = version";
+  MUSTER_TRY_STATUS(migrate(store, kSchema));  // It only checks the version.
+  if (const uint32_t number = number_of_earlier_copy(sql, row); number > 0) return number;
+  const uint32_t number = free_run_number(sql, row);
+  MUSTER_TRY_STATUS(copy_pages(sql, row));
+  copy_rows(sql, row, number);
+  row.set_run(number);
+  write_row(sql, row);
+  MUSTER_TRY_STATUS(store.still_there());
+  transaction.commit();
+  return number;
+}
+
+void delete_copied_run(Connection& source, const pb::JobRow& row) {
+  soci::session& sql = source.session();
+  Transaction transaction(source);
+  for (const TableOfRuns& table : tables_of_runs(sql))
+    sql << "DELETE FROM " << table.name << where_copied_run_is(row), soci::use(row.job());
+  transaction.commit();
+}
+
+}  // namespace muster::io
