@@ -19,25 +19,28 @@ void add_item_scores(const pb::ItemScores& scores, pb::ItemChunk& chunk) {
 }  // namespace
 
 EndedRun::EndedRun(PoolClient& pool, const pb::JobRow& row)
-    : pool_(&pool), job_(row.job()), run_(row.run()), is_done_(row.state() == pb::JOB_STATE_DONE) {}
+    : pool_(&pool),
+      job_(row.job()),
+      run_(row.run()),
+      has_all_answers_(row.state() == pb::JOB_STATE_DONE && !row.request().is_open()) {}
 
 Result<EndedRun> EndedRun::open(PoolClient& pool, const pb::JobRow& row) {
   EndedRun run(pool, row);
-  if (run.is_done_) {
-    run.tasks_.assign(row.result().tasks().begin(), row.result().tasks().end());
-    return run;
-  }
+  const bool is_done = row.state() == pb::JOB_STATE_DONE;
+  if (is_done) run.tasks_.assign(row.result().tasks().begin(), row.result().tasks().end());
+  if (run.has_all_answers_) return run;
   MUSTER_TRY(const pb::ItemsReply stored,
              through_outage(pool, [&] { return pool.items(row.job(), row.run()); }));
   std::map<std::string_view, const pb::TaskResult*> scored;
   for (const pb::TaskResult& task : row.partial().tasks()) scored[task.task()] = &task;
   for (const pb::TaskMarks& marks : stored.tasks()) {
+    run.marks_[marks.task()] = marks.marks();
+    if (is_done) continue;
     pb::TaskResult& task = run.tasks_.emplace_back();
     if (const auto found = scored.find(marks.task()); found != scored.end()) task = *found->second;
     task.set_task(marks.task());
     task.set_items(std::ssize(marks.marks()));
     task.set_task_digest(marks.task_digest());
-    run.marks_[marks.task()] = marks.marks();
   }
   return run;
 }
@@ -48,7 +51,7 @@ wire::ItemCursor EndedRun::answers(const std::string& task, const pb::ItemScores
     if (chunk && scores != nullptr) add_item_scores(*scores, *chunk);
     return chunk;
   };
-  if (is_done_) return {task, read};
+  if (has_all_answers_) return {task, read};
   const auto marks = marks_.find(task);
   return {task, read, marks == marks_.end() ? std::string() : marks->second};
 }

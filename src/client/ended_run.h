@@ -31,9 +31,9 @@ class EndedRun {
   PoolClient* pool_;
   std::string job_;
   uint32_t run_;
-  bool is_done_;
+  bool has_all_answers_;  // An open job may be done without them.
   std::vector<pb::TaskResult> tasks_;
-  std::map<std::string, std::string> marks_;  // By task, unless the run is done.
+  std::map<std::string, std::string> marks_;  // By task, unless the run has all answers.
 };
 
 }  // namespace muster::client

@@ -81,6 +81,9 @@ Result<std::vector<eval::TaskData>> read_job_tasks(PoolClient& pool, const pb::J
   if (manifest.empty()) return fail(Code::kNotFound, "job " + row.job() + " has no pages");
   MUSTER_TRY(auto tasks, wire::unpack_pages(manifest, page_reader(pool, row), only));
   for (eval::TaskData& task : tasks) {
+    if (row.request().is_open() && (only.empty() || only == task.task)) {
+      MUSTER_TRY(task, wire::unpack_items(row, page_reader(pool, row), task.task, 0, SIZE_MAX));
+    }
     wire::record_token_limit(row.model(), task.config);
     eval::apply_unawaited_think_end(row.request().think_end_token(), task.items);
   }

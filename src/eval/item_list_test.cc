@@ -25,6 +25,13 @@ TEST(ItemList, FactsAreThoseOfTheWrittenOutSamples) {
   }
 }
 
+TEST(ItemList, JoinedListsKeepTheirOrder) {
+  const ItemList all = ItemList::joined({two_prompts().slice(1, 2), ItemList(), two_prompts()});
+  std::string prompts;
+  for (const Item& item : all) prompts += item.requests[0].context;
+  EXPECT_EQ(prompts, "bab");
+}
+
 TEST(ItemList, ViewsKeepTheirSampleNumbers) {
   const ItemList all = two_prompts().repeated(3);
   const ItemList some = all.slice(1, 5).select({3, 0});

@@ -1,7 +1,7 @@
 // A page and a manifest that a client uploaded (wire/pages/pages.h). The input is tried as a page
-// under the scoring that its first byte chooses, as the last part of a large page, as a manifest,
-// as a section, and as compressed bytes. Tasks that are accepted can be judged, and packing and
-// unpacking them again changes nothing.
+// under the scoring that its first byte chooses, as the last part of a large page, as a page of
+// an open job, as a manifest, as a section, and as compressed bytes. Tasks that are accepted can be
+// judged, and packing and unpacking them again changes nothing.
 #include "wire/pages/pages.h"
 
 #include <google/protobuf/stubs/logging.h>
@@ -14,6 +14,7 @@
 #include "eval/tasks/evaluate.h"
 #include "input.h"
 #include "target.h"
+#include "wire/pages/appended_items.h"
 #include "wire/pages/compression.h"
 #include "wire/pages/page_item.h"
 
@@ -124,6 +125,46 @@ void check_as_last_part(std::string_view bytes) {
   MUSTER_CHECK(page || page.error().code == Code::kDataLoss);
 }
 
+// A second turn, which shares text with the item of page_of().
+std::string second_turn() {
+  pb::Page page;
+  MUSTER_CHECK(page.ParseFromString(page_of(0)));
+  wire::AppendedItems items;
+  MUSTER_CHECK(items.add(page.items(0)));
+  pb::PageItem& item = *page.mutable_items(0);
+  item.set_parent(0);
+  item.mutable_requests(0)->set_context("Q: and then?");
+  item = items.shortened(item);
+  return page.SerializeAsString();
+}
+
+// Both readers of an open job accept the same items, and restore them alike.
+void check_as_appended(const std::string& bytes) {
+  Pages pages;
+  pb::JobRow run;
+  for (const std::string& one : {page_of(0), bytes}) {
+    pb::Page page;
+    if (!page.ParseFromString(one)) return;
+    pb::AppendedPage& ref = *run.add_appended();
+    ref.set_digest(store(pages, one));
+    ref.set_items(static_cast<uint32_t>(page.items_size()));
+  }
+  const wire::PageReader read = [&](const std::string& digest) { return pages.at(digest); };
+  wire::AppendedReader reader(run, read);
+  wire::AppendedItems items;
+  for (const pb::AppendedPage& ref : run.appended()) {
+    const pb::Page page = wire::read_listed_page(wire::to_page_ref(ref), read).value_or(pb::Page());
+    for (const pb::PageItem& stored : page.items()) {
+      const size_t index = items.size();
+      const auto item = reader.at(index).and_then(wire::from_page_item);
+      MUSTER_CHECK(items.add(stored).has_value() == item.has_value());
+      if (!item) return;
+      const eval::Item held = items.read(index, eval::Detail::kAll);
+      MUSTER_CHECK(held.requests == item->requests && held.messages == item->messages);
+    }
+  }
+}
+
 void check_job(const Pages& pages, const std::string& manifest) {
   const auto tasks = read(pages, manifest);
   if (!tasks) {
@@ -164,6 +205,7 @@ void run(std::string_view bytes) {
   check_job(pages, store(pages, rest));
   check_job(pages, store(pages, root_of(rest)));
   if (choice == 0) check_as_last_part(rest);
+  check_as_appended(rest);
   const auto inflated = wire::decompress(rest, 4096);
   MUSTER_CHECK(!inflated || inflated->size() <= 4096);
 }
@@ -183,6 +225,7 @@ std::vector<std::string> seeds() {
     all.push_back(choice + root_of(manifest));
     all.push_back(choice + with_samples(manifest));
   }
+  all.push_back("0" + second_turn());
   all.push_back("0" + wire::compress(std::string(5000, 'x'), 1));
   return all;
 }

@@ -11,8 +11,10 @@
 #include "cli/flags/model_args.h"
 #include "cli/flags/server_address.h"
 #include "cli/jobs/ask_input.h"
+#include "cli/jobs/ask_stream.h"
 #include "cli/jobs/interrupt.h"
 #include "cli/jobs/sweep.h"
+#include "cli/local/kept_runs.h"
 #include "cli/local/local_run.h"
 #include "cli/output/ask_output.h"
 #include "client/ended_run.h"
@@ -34,6 +36,7 @@ struct AskOptions {
   ServerAddress server;
   client::ShareOptions share;
   bool json = false, share_weights = false, prefer_model_limit = false, partial = false;
+  bool stream = false;
 };
 
 struct ReportOptions {
@@ -56,10 +59,6 @@ Result<wire::AskedItems> read_asked_file(const std::string& file, Hasher& input)
   auto asked = read.and_then([&] { return reader.finish(); });
   if (!asked) return fail(in_input_file(asked.error(), file));
   return asked;
-}
-
-void print_ask_event(const Json& event) {
-  std::printf("%s\n", event.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
 }
 
 Status print_answers(client::PoolClient& pool, const pb::JobRow& row, const wire::AskedItems& asked,
@@ -106,24 +105,34 @@ bool has_generation(const eval::TaskData& task) {
   });
 }
 
-Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
+Result<pb::JobRequest> make_ask_request(const AskOptions& options, bool generates) {
   MUSTER_TRY(client::RunOptions run, resolve_ask_options(options));
   const bool thinks = !std::exchange(*run.options.mutable_think_end_token(), "").empty();
-  if (std::ranges::any_of(asked.tasks, has_generation)) {
+  if (generates) {
     if (thinks)
       return fail(Code::kUnsupported,
                   "--model_args: put think_end_token into each request instead");
     MUSTER_TRY_STATUS(check_generation_args(options.model.model_args));
   }
-  MUSTER_TRY(pb::JobRequest request, client::make_request(run));
-  client::PoolClient pool(server);
+  return client::make_request(run);
+}
+
+std::optional<client::ShareOptions> share_options_of(const AskOptions& options) {
   std::optional<client::ShareOptions> share;
   if (options.share_weights) share.emplace(options.share).proxy = options.server.proxy;
+  return share;
+}
+
+Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
+  MUSTER_TRY(const auto server, options.server.access_of_person());
+  MUSTER_TRY(pb::JobRequest request,
+             make_ask_request(options, std::ranges::any_of(asked.tasks, has_generation)));
+  client::PoolClient pool(server);
+  const auto share = share_options_of(options);
   MUSTER_TRY(request, client::upload_job_data(pool, std::move(request), asked.tasks, share));
   if (options.prefer_model_limit) request.clear_keeps_token_limit();
   Sweep sweep(pool, {.json = options.json, .detaches_silently = options.json},
-              {SweepJob{.run_name = run.name}});
+              {SweepJob{.run_name = options.run.name}});
   MUSTER_TRY_STATUS(sweep.submit(sweep.jobs().front(), request));
   MUSTER_TRY_STATUS(sweep.wait());
   const pb::JobRow& row = sweep.jobs().front().row;
@@ -131,11 +140,32 @@ Status ask_pool(const AskOptions& options, const wire::AskedItems& asked) {
   return sweep.exit_status();
 }
 
+// An open job is never resumed, so a temporary pool is finished however the stream ends.
+Status stream_to_chosen_pool(const CLI::App& command, AskOptions& options) {
+  Status streamed;
+  const auto stream = [&]() -> Status {
+    MUSTER_TRY(const auto server, options.server.access_of_person());
+    MUSTER_TRY(pb::JobRequest request, make_ask_request(options, /*generates=*/true));
+    client::PoolClient pool(server);
+    MUSTER_TRY(streamed, stream_answers(pool, {.file = expanded(options.file),
+                                               .request = std::move(request),
+                                               .share = share_options_of(options),
+                                               .name = options.run.name,
+                                               .strip_thinking = options.strip_thinking,
+                                               .prefer_model_limit = options.prefer_model_limit}));
+    return {};
+  };
+  MUSTER_TRY_STATUS(submit_to_chosen_pool(
+      command, {options.server, options.run, options.model, options.share_weights}, "", stream));
+  return streamed;
+}
+
 Status read_and_ask(const CLI::App& command, AskOptions& options) {
   watch_for_interrupt();
   // A wrong flag is reported before the input is read, which may be a terminal.
   client::RunOptions checked;
   MUSTER_TRY_STATUS(apply_lm_eval_flags(options.model, checked));
+  if (options.stream) return stream_to_chosen_pool(command, options);
   Hasher input;
   MUSTER_TRY(const wire::AskedItems asked, read_asked_file(options.file, input));
   return submit_to_chosen_pool(command,
@@ -155,10 +185,10 @@ Result<std::string> read_report_file(const std::string& file) {
 }
 
 Status report_metrics(const ReportOptions& options) {
-  MUSTER_TRY(const auto server, options.server.access_of_person());
+  MUSTER_TRY(const auto source, RunSource::open(options.server));
   auto text = read_report_file(options.file);
   if (!text) return fail(in_input_file(text.error(), options.file));
-  client::PoolClient pool(server);
+  client::PoolClient pool(source.access());
   if (const auto json = parse_json(*text, text->size()); json && json->contains("tasks")) {
     auto scores = host::read_score_report(*json);
     if (!scores) return fail(in_input_file(scores.error(), options.file));
@@ -195,6 +225,11 @@ void add_ask_command(CLI::App& app, Commands& commands, client::HubDownload down
       ->add_flag("--partial", options->partial,
                  "If the job fails or is cancelled, still print the answers that it has")
       ->group("Output");
+  command
+      ->add_flag("--stream", options->stream,
+                 "Send each line as soon as it is read, and print each answer as soon as it is "
+                 "settled. Implies --json")
+      ->group("Output");
   add_job_flags(*command, options->run);
   add_share_flags(*command, options->share_weights, options->share);
   add_server_flags(*command, options->server);
@@ -223,7 +258,7 @@ void add_report_command(CLI::App& app, Commands& commands) {
   command->add_option("--run", options->run, "The run of the job (default: the latest)")
       ->type_name("N")
       ->check(CLI::Range(1, 1'000'000'000));
-  add_server_flags(*command, options->server);
+  add_run_source_flags(*command, options->server);
   command->footer("Example:\n  muster report 3f2a9c1e metrics.json");
   commands["report"] = [options] { return report_metrics(*options); };
 }

@@ -1,9 +1,12 @@
 #include "cli/output/ask_output.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <vector>
 
+#include "eval/generation_settings.h"
 #include "eval/tasks/evaluate.h"
+#include "wire/model/model_label.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/notes.h"
 
@@ -51,7 +54,51 @@ int64_t agreeing_votes_of(const pb::ItemResult& result) {
                        [](const pb::ItemVote& vote) { return vote.agrees() && !vote.late(); });
 }
 
+Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
+
+// `files` is the model or one of its parts. The pool does not know the commit of a Hub repository
+// that --share_weights has sent.
+template <typename Files>
+Json pinned_files_json(const pb::ModelPin& model, const Files& files) {
+  const std::string shared = wire::shared_hub_name(model, files.path());
+  return {{"name", shared.empty() ? files.name() : shared},
+          {"revision", text_or_null(files.revision())},
+          {"commit", shared.empty() ? Json(files.commit()) : Json()},
+          {"path", shared.empty() ? text_or_null(files.path()) : Json()}};
+}
+
+Json generation_defaults_json(const pb::Generation& message) {
+  const eval::Generation defaults = wire::from_message(message);
+  Json json{{"end_tokens", defaults.end_tokens}};
+  if (defaults.do_sample) json["do_sample"] = *defaults.do_sample;
+  if (defaults.max_tokens > 0) json["max_tokens"] = defaults.max_tokens;
+  if (!defaults.suppressed_tokens.empty()) json["suppress_tokens"] = defaults.suppressed_tokens;
+  for (const eval::GenerationSetting& setting : eval::kGenerationSettings)
+    setting.write(defaults, json);
+  return json;
+}
+
 }  // namespace
+
+Json pinned_model_json(const pb::ModelPin& model) {
+  const pb::ModelOptions& options = model.options();
+  Json json = pinned_files_json(model, model);
+  json["dtype"] = model.dtype();
+  json["has_chat_template"] = model.has_chat_template();
+  json["tokenizer"] =
+      options.has_tokenizer() ? pinned_files_json(model, options.tokenizer()) : Json();
+  json["adapter"] = options.has_adapter() ? pinned_files_json(model, options.adapter()) : Json();
+  json["subfolder"] = text_or_null(options.subfolder());
+  json["gguf_file"] = text_or_null(options.gguf_file());
+  json["max_length"] = options.max_length() > 0 ? Json(options.max_length()) : Json();
+  json["add_bos_token"] = options.has_add_bos_token() ? Json(options.add_bos_token()) : Json();
+  json["generation"] = generation_defaults_json(model.generation());
+  return json;
+}
+
+void print_ask_event(const Json& event) {
+  std::printf("%s\n", event.dump(-1, ' ', true, Json::error_handler_t::replace).c_str());
+}
 
 Json answer_event(size_t position, const std::string& task, const eval::Item& item,
                   const pb::ItemResult& result, const std::string& strip_thinking) {
@@ -96,7 +143,7 @@ Json done_event(const pb::JobRow& row) {
           {"run", row.run()},
           {"model", {{"name", model.name()}, {"commit", model.commit()}, {"dtype", model.dtype()}}},
           {"has_chat_template", row.model().has_chat_template()},
-          {"note", row.result().note()},
+          {"note", wire::whole_note(row.result())},
           {"tasks", std::move(tasks)}};
 }
 

@@ -17,7 +17,7 @@ Error postponed_lookup(const Error& error) {
 
 Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items,
                                              const std::function<Digest(size_t)>& digest_of,
-                                             PageServer& server) {
+                                             PageServer& server, size_t from) {
   if (row.request().force()) return roles::ReusableAnswers();
   pb::FindAnswers asked;
   asked.set_job(row.job());
@@ -25,7 +25,7 @@ Result<roles::ReusableAnswers> find_reusable(const pb::JobRow& row, size_t items
   asked.set_accepts_single_votes(true);
   auto& digests = *asked.mutable_request_digests();
   Spool spool;
-  for (size_t first = 0; first < items;) {
+  for (size_t first = from; first < items;) {
     for (size_t i = first + digests.size(); i < std::min(items, first + kDigestsPerFind); ++i) {
       digests.Add(std::string(digest_of(i).view()));
     }

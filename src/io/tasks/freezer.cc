@@ -58,6 +58,20 @@ void Freezer::evaluate(pb::Role owner, const roles::Evaluate& evaluate) {
                                                    "too many jobs are waiting for their metrics")));
 }
 
+void Freezer::read_appended(pb::Role owner, const roles::ReadAppended& command) {
+  const auto post_failure = [this, owner, run = command.run, call = command.call](Error error) {
+    if (error.code == Code::kInterrupted) error.code = Code::kTryLater;
+    inbox_.post(owner,
+                roles::AppendedRead{.run = run, .items = fail(std::move(error)), .call = call});
+  };
+  const bool is_queued = appended_reads_.put([this, owner, command, post_failure] {
+    auto read = wire::in_words(guarded([&] { return open_runs_.read(command, server_); }));
+    if (!read) return post_failure(read.error());
+    inbox_.post(owner, *std::move(read));
+  });
+  if (!is_queued) post_failure({Code::kTryLater, "too many jobs are waiting for their requests"});
+}
+
 void Freezer::spill(const roles::SpillTexts& texts) {
   (void)spills_.put([texts] {
     const Status moved = move_to_spool(texts.pieces);

@@ -8,6 +8,7 @@
 #include "eval/data_source.h"
 #include "host/lm_eval/task_process.h"
 #include "host/ports.h"
+#include "io/tasks/open_runs.h"
 #include "io/tasks/page_server.h"
 #include "io/tasks/shared_tasks.h"
 #include "io/work_pool.h"
@@ -30,6 +31,7 @@ class Freezer final : public host::Compute {
 
   void freeze(pb::Role owner, const roles::FreezeRequests& freeze) override;
   void evaluate(pb::Role owner, const roles::Evaluate& evaluate) override;
+  void read_appended(pb::Role owner, const roles::ReadAppended& command) override;
   void spill(const roles::SpillTexts& texts) override;
 
  private:
@@ -40,6 +42,8 @@ class Freezer final : public host::Compute {
   // By job: the flag that stops its latest evaluation. Only evaluate() uses the map.
   std::map<std::string, std::weak_ptr<std::atomic<bool>>> superseded_;
   SharedTasks shared_;
+  OpenRuns open_runs_;
+  WorkPool appended_reads_{4, kMostWaiting};  // A client waits, so no build may delay them.
   WorkPool with_data_sets_{4, kMostWaiting}, without_data_sets_{4, kMostWaiting};
   WorkPool evaluations_{2, kMostWaiting}, spills_{1, kMostWaiting};
   WorkPool lm_eval_builds_{2, kMostWaiting}, lm_eval_scores_{2, kMostWaiting};

@@ -37,6 +37,16 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
   if (!std::equal(names.begin(), names.end(), tasks.begin(), tasks.end(), is_named)) {
     return fail(Code::kDataLoss, "the uploaded tasks are not those that the job names");
   }
+  const auto fits_job = [&](const eval::TaskData& task) {
+    if (!request.is_open()) return !task.items.empty();
+    return task.items.empty() && task.scoring.output == eval::Output::kUnscored &&
+           task.scoring.metrics.empty();
+  };
+  if (!std::ranges::all_of(tasks, fits_job)) {
+    return fail(Code::kDataLoss,
+                "an open job must begin with an unscored task without items, and no other job may");
+  }
+  if (request.is_open()) return {};
   const std::set<int> declared(request.kinds().begin(), request.kinds().end());
   const std::vector<pb::RequestKind> kinds = wire::kinds_in(tasks);
   if (declared == std::set<int>(kinds.begin(), kinds.end())) return {};
@@ -44,15 +54,7 @@ Status check_upload_matches(const pb::JobRequest& request, const roles::FrozenTa
 }
 
 Result<roles::FrozenTasks> read_stored_tasks(const pb::JobRow& row, PageServer& server) {
-  const auto read = [&](const std::string& digest) -> Result<std::string> {
-    pb::GetPage asked;
-    asked.set_job(row.job());
-    asked.set_run(row.run());
-    asked.set_digest(digest);
-    MUSTER_TRY(pb::GetPageReply reply, retried_unless_final(server.get(asked)));
-    return std::move(*reply.mutable_packed());
-  };
-  return wire::unpack_pages(wire::manifest_of(row), read);
+  return wire::unpack_pages(wire::manifest_of(row), run_page_reader(row, server));
 }
 
 Result<roles::FrozenTasks> build_run_tasks(pb::JobRow row, eval::DataSource& data,
@@ -88,22 +90,14 @@ Result<LoadedTasks> load_tasks(const pb::JobRow& row, PageServer& server, eval::
   return loaded;
 }
 
-// Equal keys mean equal tasks, while the data stays the same. Every field of the request counts
-// unless it is known not to. The owner counts because a digest must not give access to an upload.
-std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_eval) {
-  pb::JobRow key;
-  key.set_manifest(wire::manifest_of(row));
-  key.set_researcher(wire::page_owner(row));
-  if (!wire::manifest_of(row).empty()) return key.SerializeAsString();
-  pb::JobRequest& request = *key.mutable_request() = row.request();
-  request.clear_model();
-  request.clear_typed_name();
-  request.clear_directory_pin();
-  request.mutable_options()->clear_adapter();
-  const bool reads_tokenizer = request.lm_eval().apply_chat_template() ||
-                               (wire::route_of(row).needs_lm_eval() && !lm_eval.stock_only);
-  if (reads_tokenizer) *key.mutable_model() = row.model();
-  return key.SerializeAsString();
+// A coordinator sees a directory only through the request's template files.
+pb::ModelPin without_directories(pb::ModelPin model) {
+  pb::ModelOptions options = model.options();
+  if (!options.tokenizer().path().empty()) options.mutable_tokenizer()->Clear();
+  if (!options.adapter().path().empty()) options.mutable_adapter()->Clear();
+  if (!model.path().empty()) model.Clear();
+  *model.mutable_options() = std::move(options);
+  return model;
 }
 
 Status store_pages(const wire::PackedJob& pages, PageServer& server) {
@@ -131,6 +125,38 @@ struct TasksOfRun {
 };
 
 }  // namespace
+
+// Every field of the request counts
+// unless it is known not to. The owner counts because a digest must not give access to an upload.
+std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_eval) {
+  pb::JobRow key;
+  key.set_manifest(wire::manifest_of(row));
+  key.set_researcher(wire::page_owner(row));
+  if (!wire::manifest_of(row).empty()) return key.SerializeAsString();
+  pb::JobRequest& request = *key.mutable_request() = row.request();
+  request.clear_model();
+  request.clear_typed_name();
+  request.clear_directory_pin();
+  request.mutable_options()->clear_adapter();
+  const bool reads_tokenizer = request.lm_eval().apply_chat_template() ||
+                               (wire::route_of(row).needs_lm_eval() && !lm_eval.stock_only);
+  if (reads_tokenizer) {
+    request.mutable_options()->clear_tokenizer();  // The pin has it.
+    *key.mutable_model() = lm_eval.stock_only ? without_directories(row.model()) : row.model();
+  }
+  return key.SerializeAsString();
+}
+
+wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server) {
+  return [&row, &server](const std::string& digest) -> Result<std::string> {
+    pb::GetPage asked;
+    asked.set_job(row.job());
+    asked.set_run(row.run());
+    asked.set_digest(digest);
+    MUSTER_TRY(pb::GetPageReply reply, retried_unless_final(server.get(asked)));
+    return std::move(*reply.mutable_packed());
+  };
+}
 
 bool needs_data_sets(const pb::JobRow& row) {
   return wire::manifest_of(row).empty() &&

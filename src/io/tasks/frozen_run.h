@@ -6,8 +6,15 @@
 #include "io/tasks/page_server.h"
 #include "io/tasks/shared_tasks.h"
 #include "roles/role.h"
+#include "wire/pages/page_parts.h"
 
 namespace muster::io {
+
+// Jobs with equal keys have equal tasks, while the data stays the same.
+std::string sharing_key(const pb::JobRow& row, const host::LmEvalSettings& lm_eval);
+
+// Reads a run's pages; both arguments outlive it. kTryLater: the failure is not the job's fault.
+wire::PageReader run_page_reader(const pb::JobRow& row, PageServer& server);
 
 // Whether freeze_run() reads data sets, which may mean a long download.
 bool needs_data_sets(const pb::JobRow& row);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "base/generation/foreign_settings.h"
 #include "base/printable.h"
@@ -127,7 +128,7 @@ Status read_asked_request(const Json& json, std::optional<std::string>& context,
 }
 
 // The keys that only serve to show an item.
-Status read_asked_display(const Json& json, pb::PageItem& item) {
+Status read_asked_display(const Json& json, bool is_streamed, pb::PageItem& item) {
   MUSTER_TRY(const auto gold, get_optional(json, "gold", get_int));
   item.set_gold(gold.value_or(0));
   for (const Json& length : get_or_null(json, "lengths")) {
@@ -136,21 +137,21 @@ Status read_asked_display(const Json& json, pb::PageItem& item) {
   }
   const Json& messages = get_or_null(json, "messages");
   if (messages.is_null()) return {};
-  const auto is_message = [](const Json& one) {
-    return get_string(one, "role") && get_string(one, "content");
+  // A message with a tool call may have no content.
+  const auto is_message = [&](const Json& one) {
+    return get_string(one, "role") && (is_streamed || get_string(one, "content"));
   };
   if (!messages.is_array() || !std::all_of(messages.begin(), messages.end(), is_message)) {
-    return fail(Code::kDataLoss,
-                "messages must be a list of objects with the strings role and content");
+    return fail(Code::kDataLoss, std::string("messages must be a list of objects with the ") +
+                                     (is_streamed ? "string role" : "strings role and content"));
   }
   item.set_messages(messages.dump());
   return {};
 }
 
 // The item stays in its packed form until it is checked, because unpacking copies contexts.
-Result<pb::PageItem> read_asked_item(const Json& json) {
+Result<pb::PageItem> read_asked_item(const Json& json, int64_t doc_id, bool is_streamed) {
   pb::PageItem item;
-  MUSTER_TRY(const int64_t doc_id, get_unsigned<int64_t>(json, "doc_id"));
   item.set_doc_id(doc_id);
   MUSTER_TRY(const auto target, get_optional(json, "target", get_string));
   item.set_target(target.value_or(""));
@@ -163,21 +164,76 @@ Result<pb::PageItem> read_asked_item(const Json& json) {
       return fail(read.error().in("request " + std::to_string(item.requests_size())));
     }
   }
-  MUSTER_TRY_STATUS(read_asked_display(json, item));
+  MUSTER_TRY_STATUS(read_asked_display(json, is_streamed, item));
   MUSTER_TRY_STATUS(check_page_item(item));
   return item;
 }
 
+Status check_asked_keys(const Json& json, bool is_streamed) {
+  std::vector<std::string_view> keys = {"task",   "doc_id", "requests", "doc",
+                                        "target", "gold",   "lengths",  "messages"};
+  if (is_streamed) keys.emplace_back("parent");
+  return check_keys(json, keys);
+}
+
+std::string line_too_long() {
+  return "the line is longer than " + std::to_string(AskedItemsReader::kMaxLineBytes) +
+         " bytes; shorten the item";
+}
+
+std::string_view without_byte_order_mark(std::string_view line) {
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  return line.starts_with(kByteOrderMark) ? line.substr(kByteOrderMark.size()) : line;
+}
+
+bool is_blank_line(std::string_view line) {
+  return line.find_first_not_of(" \t\r") == std::string_view::npos;
+}
+
+// Fills in the keys of `out` as far as they are valid.
+Result<pb::PageItem> read_streamed_item(std::string_view line, StreamedItem& out) {
+  if (line.size() > AskedItemsReader::kMaxLineBytes) return fail(Code::kDataLoss, line_too_long());
+  if (!is_utf8(line)) return fail(Code::kDataLoss, "the line is not valid UTF-8");
+  MUSTER_TRY(const Json json, parse_json(line, AskedItemsReader::kMaxLineBytes));
+  MUSTER_TRY(const auto task, get_optional(json, "task", get_string));
+  if (task) MUSTER_TRY_STATUS(check_task_name(*task));
+  out.task = task.value_or(out.task);
+  MUSTER_TRY(const auto doc_id, get_optional(json, "doc_id", get_unsigned<int64_t>));
+  out.doc_id = doc_id.value_or(out.doc_id);
+  MUSTER_TRY_STATUS(check_asked_keys(json, /*is_streamed=*/true));
+  MUSTER_TRY(const auto parent, get_optional(json, "parent", get_unsigned<uint64_t>));
+  if (parent && *parent >= out.index)
+    return fail(Code::kDataLoss, "parent must be the index of an earlier line");
+  out.parent = parent;
+  return read_asked_item(json, out.doc_id, /*is_streamed=*/true);
+}
+
 }  // namespace
+
+std::vector<StreamedItem> StreamedItemsReader::add(std::string_view piece) {
+  std::vector<StreamedItem> lines;
+  while (true) {
+    const size_t end = piece.find('\n');
+    if (line_.size() <= AskedItemsReader::kMaxLineBytes) line_ += piece.substr(0, end);
+    if (end == std::string_view::npos) return lines;
+    piece.remove_prefix(end + 1);
+    const std::string whole = std::exchange(line_, "");
+    const std::string_view line =
+        items_ == 0 ? without_byte_order_mark(whole) : std::string_view(whole);
+    if (is_blank_line(line)) continue;
+    StreamedItem& streamed = lines.emplace_back();
+    streamed.index = items_++;
+    streamed.task = kStreamTask;
+    streamed.doc_id = static_cast<int64_t>(streamed.index);
+    streamed.item = read_streamed_item(line, streamed);
+  }
+}
 
 Status AskedItemsReader::add(std::string_view piece) {
   while (true) {
     const size_t end = piece.find('\n');
     line_ += piece.substr(0, end);
-    if (line_.size() > kMaxLineBytes) {
-      return fail(at_line("the line is longer than " + std::to_string(kMaxLineBytes) +
-                          " bytes; shorten the item"));
-    }
+    if (line_.size() > kMaxLineBytes) return fail(at_line(line_too_long()));
     if (end == std::string_view::npos) return {};
     MUSTER_TRY_STATUS(end_line());
     piece.remove_prefix(end + 1);
@@ -194,13 +250,9 @@ Result<AskedItems> AskedItemsReader::finish() {
 }
 
 Status AskedItemsReader::end_line() {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   std::string_view line = line_;
-  if (line_number_ == 1 && line.starts_with(kByteOrderMark)) {
-    line.remove_prefix(kByteOrderMark.size());
-  }
-  const bool is_blank = line.find_first_not_of(" \t\r") == std::string_view::npos;
-  if (const Status added = is_blank ? Status() : add_item(line); !added) {
+  if (line_number_ == 1) line = without_byte_order_mark(line);
+  if (const Status added = is_blank_line(line) ? Status() : add_item(line); !added) {
     if (added.error().code == Code::kDisk) return fail(added.error());
     return fail(at_line(is_utf8(line) ? added.error().message : "the line is not valid UTF-8"));
   }
@@ -211,11 +263,11 @@ Status AskedItemsReader::end_line() {
 
 Status AskedItemsReader::add_item(std::string_view line) {
   MUSTER_TRY(const Json json, parse_json(line, kMaxLineBytes));
-  MUSTER_TRY_STATUS(check_keys(
-      json, {"task", "doc_id", "requests", "doc", "target", "gold", "lengths", "messages"}));
+  MUSTER_TRY_STATUS(check_asked_keys(json, /*is_streamed=*/false));
   MUSTER_TRY(const std::string name, get_string(json, "task"));
   MUSTER_TRY_STATUS(check_task_name(name));
-  MUSTER_TRY(pb::PageItem packed, read_asked_item(json));
+  MUSTER_TRY(const int64_t doc_id, get_unsigned<int64_t>(json, "doc_id"));
+  MUSTER_TRY(pb::PageItem packed, read_asked_item(json, doc_id, /*is_streamed=*/false));
   MUSTER_TRY_STATUS(size_.add(packed));
   const auto [entry, is_new] = task_indices_.try_emplace(name, asked_.tasks.size());
   if (task_indices_.size() > kMaxJobTasks) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,6 +43,30 @@ class AskedItemsReader {
   JobSize size_;
   ItemSpool spool_;
   AskedItems asked_;
+};
+
+inline constexpr char kStreamTask[] = "stream";  // The only task of `muster ask --stream`.
+
+// A line of `muster ask --stream`. An invalid line has as many of the keys as could be read.
+struct StreamedItem {
+  size_t index = 0;  // Among the lines that are not empty.
+  std::string task;
+  int64_t doc_id = 0;
+  std::optional<size_t> parent;  // Below `index`.
+  Result<pb::PageItem> item;     // It has passed check_page_item(), and has no parent.
+};
+
+// Reads that input piece by piece. An invalid line does not affect the others.
+class StreamedItemsReader {
+ public:
+  // The lines that this piece completes. A piece may end anywhere.
+  std::vector<StreamedItem> add(std::string_view piece);
+  // The last line, if it has no line break.
+  std::vector<StreamedItem> finish() { return add("\n"); }
+
+ private:
+  std::string line_;  // What exceeds the limit by more than a piece is dropped.
+  size_t items_ = 0;
 };
 
 }  // namespace muster::wire

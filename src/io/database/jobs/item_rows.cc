@@ -29,13 +29,16 @@ void write_marks(soci::session& sql, const roles::SaveItems& save) {
     const std::string piece = marks.substr(done, kMarksPerPart - offset);
     std::string fresh = std::string(offset, wire::kOpenItem) + piece;
     fresh.resize(std::min(kMarksPerPart, chunk.items() - part * kMarksPerPart), wire::kOpenItem);
+    // The task of an open job grows, so the stored marks may end before the piece begins.
+    const std::string padding(offset + 1, wire::kOpenItem);
     sql << "INSERT INTO item_marks (job, run, task, part, task_digest, items, marks) VALUES (:job, "
         << save.run << ", :task, " << part << ", :digest, " << chunk.items()
-        << ", :fresh) ON CONFLICT (job, run, task, part) DO UPDATE SET marks = "
-           "SUBSTR(item_marks.marks, 1, "
+        << ", :fresh) ON CONFLICT (job, run, task, part) DO UPDATE SET items = CASE WHEN "
+           "excluded.items > item_marks.items THEN excluded.items ELSE item_marks.items END, "
+           "marks = SUBSTR(item_marks.marks || :padding, 1, "
         << offset << ") || :piece || SUBSTR(item_marks.marks, " << offset + piece.size() + 1 << ")",
         soci::use(save.job), soci::use(chunk.task()), soci::use(digest), soci::use(fresh),
-        soci::use(piece);
+        soci::use(padding), soci::use(piece);
     done += piece.size();
   }
 }
@@ -67,9 +70,10 @@ std::vector<pb::TaskMarks> read_marks(soci::session& sql, const std::string& job
       pb::TaskMarks& task = tasks.emplace_back();
       task.set_task(name);
       task.set_task_digest(from_hex(row.get<std::string>(1)).value_or(""));
-      task.mutable_marks()->assign(static_cast<size_t>(row.get<long long>(2)), wire::kOpenItem);
     }
     std::string& marks = *tasks.back().mutable_marks();
+    const auto items = static_cast<size_t>(row.get<long long>(2));
+    if (items > marks.size()) marks.resize(items, wire::kOpenItem);
     const size_t begin = static_cast<size_t>(row.get<long long>(3)) * kMarksPerPart;
     if (begin < marks.size()) marks.replace(begin, part.size(), part);
   }

@@ -69,6 +69,15 @@ TEST_P(ItemRowsTest, MarksOfATaskAreALineInWhateverOrderItsChunksCome) {
   EXPECT_TRUE(archive_->marks("ab", 1)->empty());
 }
 
+TEST_P(ItemRowsTest, TheMarksOfAnOpenJobGrowAndNeverShrink) {
+  save({items_of(0, 0, 1, 1), items_of(4, 4, 1, 6)});
+  EXPECT_EQ(marks(), "P000P0");
+  save({items_of(2, 2, 1, 3)});
+  EXPECT_EQ(marks(), "P0P0P0");
+  save({items_of(9000, 9000, 1, 9001)});
+  EXPECT_EQ(marks(), "P0P0P0" + std::string(8994, '0') + "P");
+}
+
 TEST_P(ItemRowsTest, AChunkOfALargeTaskWritesOnlyItsOwnPartsOfTheMarks) {
   save({items_of(9, 2047, 2, 192'000), items_of(10, 2049, 1, 192'000),
         items_of(99, 191'999, 1, 192'000)});

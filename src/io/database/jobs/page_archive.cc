@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "base/cause.h"
 #include "base/digest.h"
 #include "base/hex.h"
 #include "base/name_key.h"
@@ -122,7 +123,8 @@ Status check_page_quota(soci::session& sql, const std::string& owner, const std:
   return fail(Code::kUnsupported,
               "your uploads would take " + std::to_string(used + bytes) +
                   " bytes on the server; the limit is " + std::to_string(quota_bytes) +
-                  ". The server deletes an upload once it has been unused for --retain days");
+                  ". The server deletes an upload once it has been unused for --retain days",
+              Cause::kUsageQuota);
 }
 
 Status check_reportable(const pb::Holder& caller, const pb::JobRow& row) {
@@ -289,19 +291,13 @@ Status PageArchive::mark_pages_of_recent_runs(int64_t cutoff_ms) {
 }
 
 Status PageArchive::mark_pages_of(const pb::JobRow& row) {
-  const std::string &manifest = wire::manifest_of(row), owner = wire::page_owner(row);
-  if (manifest.empty()) return {};
-  auto digests = wire::list_pages(manifest, [&](const std::string& digest) {
+  const std::string owner = wire::page_owner(row);
+  const auto read = [&](const std::string& digest) {
     return writer_.read([&](soci::session& sql) { return read_page(sql, owner, digest); });
-  });
-  if (!digests) {
-    // A job whose manifest is missing or malformed has no pages to protect.
-    const Code code = digests.error().code;
-    return code == Code::kNotFound || code == Code::kDataLoss ? Status() : fail(digests.error());
-  }
-  digests->push_back(manifest);
+  };
+  MUSTER_TRY(const std::vector<std::string> digests, wire::list_run_pages(row, read));
   const int64_t used_ms = wire::is_over(row.state()) ? row.ended_at_ms() : options_.now_ms();
-  return mark_pages_used(writer_, owner, *digests, used_ms);
+  return mark_pages_used(writer_, owner, digests, used_ms);
 }
 
 }  // namespace muster::io

@@ -226,6 +226,17 @@ TEST_P(PageArchiveTest, PagesAreKeptWhileTheyAreInUse) {
   EXPECT_EQ(pages_on_day(18), 0);
 }
 
+TEST_P(PageArchiveTest, AppendedPagesAreKeptWhileTheirJobRuns) {
+  const wire::PackedJob open = wire::pack_open_job("t", "id").value(), other = job_asking("turn");
+  ASSERT_TRUE(upload(ada, open));
+  ASSERT_TRUE(upload(ada, other));
+  pb::JobRow row = save_upload("aa", open);
+  row.add_appended()->set_digest(other.pages.front().digest);
+  save(row);
+  EXPECT_EQ(pages_on_day(10), 2) << "the other job's manifest is unused";
+  EXPECT_TRUE(get(ada, "aa", other.pages.front().digest));
+}
+
 TEST_P(PageArchiveTest, OnlyTheOwnerOfAFinishedUploadReports) {
   const wire::PackedJob job = job_asking("text");
   save_upload("aa11", job);

@@ -76,9 +76,13 @@ struct Move {
 };
 
 // The first that a job of `poor` could use; none: there is none.
-std::optional<Move> find_move(const Situation& pool, std::deque<Lent>& to_give, const Share& poor) {
-  for (auto lent = to_give.begin(); lent != to_give.end(); ++lent) {
+std::optional<Move> find_move(const Situation& pool, Share& rich, const Share& poor) {
+  for (auto lent = rich.to_give->begin(); lent != rich.to_give->end(); ++lent) {
+    // Two open jobs with half a group each would wait for ever, so they take turns (open_shares.h).
+    const pb::JobRow& giver = pool.jobs.at(lent->job).row;
+    const bool is_last_group = giver.request().is_open() && rich.has <= votes_per_item(giver);
     for (const auto& [job, lacks] : poor.lacks) {
+      if (is_last_group && pool.jobs.at(job).row.request().is_open()) continue;
       if (lacks == 0 || pool.loans.has_released(job, lent->machine)) continue;
       const pb::ModelPin& model = pool.jobs.at(job).row.model();
       if (can_serve(*pool.nodes.find(lent->machine), model)) return Move{lent, job};
@@ -107,7 +111,7 @@ std::map<std::string, std::set<std::string>> recalls(const Situation& pool) {
     for (auto& [researcher, share] : shares) {
       if (share.has < poor->has + 2 || (from != nullptr && share.has <= from->has)) continue;
       if (!share.to_give) share.to_give = all_lent(pool, share.jobs);
-      auto found = find_move(pool, *share.to_give, *poor);
+      auto found = find_move(pool, share, *poor);
       if (!found) continue;
       move = std::move(found);
       from = &share;

@@ -85,6 +85,7 @@ void Lender::report_losses(Instant now, Effects& effects) {
 
 bool Lender::plan_open_jobs(Instant now) {
   constexpr Duration kPlanInterval = seconds(1);
+  if (next_open_plan_ && now < *next_open_plan_ && !loans_.has_moved()) return false;
   OpenShares::Plan plan = open_shares_.plan(now, pool_);
   loans_.set_limits(std::move(plan.limits));
   next_open_plan_ = plan.depends_on_time ? std::optional(now + kPlanInterval) : std::nullopt;

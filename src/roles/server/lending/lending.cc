@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -292,6 +293,9 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
   const auto& lent = pool.loans.lent(job.job());
   const std::set<std::string> storing =
       has_plain_answers(pool, job) ? storage_owners(pool) : std::set<std::string>();
+  std::optional<pb::ModelPin> with_large_prompts;
+  if (job.request().is_open())
+    wire::add_need(pb::FEATURE_LARGE_PROMPTS, with_large_prompts.emplace(job.model()));
   for (const std::string& machine : lent) {
     auto* loan = lend.add_loans();
     loan->set_machine(machine);
@@ -301,6 +305,7 @@ pb::Lend lend_message(const Situation& pool, const pb::JobRow& job) {
     loan->set_assumed_speed(assumed_speed(node.hello, job.model()));
     loan->set_reads_answers(storing.contains(loan->owner()));
     loan->set_gives_logprobs(gives_logprobs(node));
+    loan->set_lacks_large_prompts(with_large_prompts && !can_serve(node, *with_large_prompts));
     loan->set_agreed(pool.standings.agreed(machine));
   }
   for (std::string& machine : pool.standings.quarantined(kMostQuarantined)) {

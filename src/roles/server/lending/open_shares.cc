@@ -21,13 +21,14 @@ bool has_lasted(const std::optional<Instant>& since, Instant now, Duration durat
   return since && now - *since >= duration;
 }
 
-// One of a researcher's open jobs, while their machines are divided.
+// An open job that is not dormant, while the machines are divided.
 struct OpenPeer {
   const pb::JobRow* row = nullptr;
   OpenShares::History* history = nullptr;
-  MachineSet kept;                            // Lent to it, and not recalled.
-  std::map<std::string, std::string> voters;  // The voter that each suitable machine counts as.
-  size_t needed = 0;                          // Voters, as far as the machines offer them.
+  std::string researcher{};                     // Its key_of().
+  MachineSet kept{};                            // Lent to it, and not recalled.
+  std::map<std::string, std::string> voters{};  // The voter that each suitable machine counts as.
+  size_t needed = 0;                            // Voters, as far as the machines offer them.
 
   [[nodiscard]] bool is_idle() const { return history->idle_since.has_value(); }
   [[nodiscard]] size_t voters_among(const MachineSet& machines) const {
@@ -39,9 +40,15 @@ struct OpenPeer {
     return distinct.size();
   }
   [[nodiscard]] bool can_spare(const std::string& machine) const {
-    MachineSet rest = kept;
-    rest.erase(machine);
-    return voters_among(rest) >= std::min(needed, voters_among(kept));
+    const auto own = voters.find(machine);
+    if (own == voters.end()) return true;
+    MachineSet others;
+    for (const std::string& other : kept) {
+      const auto voter = voters.find(other);
+      if (other != machine && voter != voters.end()) others.insert(voter->second);
+      if (others.size() >= needed || others.contains(own->second)) return true;
+    }
+    return false;
   }
 };
 
@@ -64,13 +71,20 @@ class PeerDivision {
   }
 
   void divide() {
-    limit_to_shares();
-    OpenPeer* first = nullptr;
+    std::map<std::string, std::vector<OpenPeer*>> by_researcher;
+    std::vector<OpenPeer*> starved;
     for (OpenPeer& peer : peers_) {
-      const auto& since = peer.history->starved_since;
-      if (since && (first == nullptr || *since < *first->history->starved_since)) first = &peer;
+      by_researcher[peer.researcher].push_back(&peer);
+      if (peer.history->starved_since) starved.push_back(&peer);
     }
-    if (first != nullptr) find_group_for(*first);
+    for (const auto& [researcher, own] : by_researcher) {
+      if (own.size() > 1) limit_to_shares(own);
+    }
+    std::ranges::stable_sort(starved, {},
+                             [](const OpenPeer* peer) { return *peer->history->starved_since; });
+    for (OpenPeer* peer : starved) {
+      if (find_group_for(*peer)) return;
+    }
   }
 
  private:
@@ -79,7 +93,6 @@ class PeerDivision {
     MachineSet owners;
     for (const std::string& machine : all) {
       if (!suits_job(pool_, *peer.row, machine)) continue;
-      usable_.insert(machine);
       owners.insert(peer.voters[machine] =
                         voting_owner(pool_, machine, *pool_.nodes.find(machine)));
     }
@@ -115,19 +128,25 @@ class PeerDivision {
   }
 
   // Deals the machines out in groups. The oldest job gets those that fill no group.
-  void limit_to_shares() {
-    std::vector<size_t> shares(peers_.size());
-    size_t left = usable_.size();
-    for (size_t next = 0; left >= votes_per_item(*peers_[next].row);
-         next = (next + 1) % peers_.size()) {
-      shares[next] += votes_per_item(*peers_[next].row);
-      left -= votes_per_item(*peers_[next].row);
+  void limit_to_shares(const std::vector<OpenPeer*>& own) {
+    MachineSet usable;
+    for (const OpenPeer* peer : own) {
+      usable.insert(peer->kept.begin(), peer->kept.end());
+      for (const std::string& machine : pool_.loans.idle()) {
+        if (peer->voters.contains(machine)) usable.insert(machine);
+      }
+    }
+    std::vector<size_t> shares(own.size());
+    size_t left = usable.size();
+    for (size_t next = 0; left >= votes_per_item(*own[next]->row); next = (next + 1) % own.size()) {
+      shares[next] += votes_per_item(*own[next]->row);
+      left -= votes_per_item(*own[next]->row);
     }
     if (shares.back() == 0) return;
     shares.front() += left;
-    for (size_t i = 0; i < peers_.size(); ++i) {
-      plan_.limits[peers_[i].row->job()] = shares[i];
-      recall_beyond(shares[i], peers_[i]);
+    for (size_t i = 0; i < own.size(); ++i) {
+      plan_.limits[own[i]->row->job()] = shares[i];
+      recall_beyond(shares[i], *own[i]);
     }
   }
 
@@ -135,8 +154,8 @@ class PeerDivision {
   void recall_beyond(size_t share, OpenPeer& peer) {
     const MachineSet& before = pool_.loans.recalled(peer.row->job());
     std::vector<std::string> machines(peer.kept.begin(), peer.kept.end());
-    std::ranges::stable_partition(machines,
-                                  [&](const std::string& one) { return before.contains(one); });
+    std::stable_partition(machines.begin(), machines.end(),
+                          [&](const std::string& one) { return before.contains(one); });
     for (const std::string& machine : machines) {
       if (peer.kept.size() > share && peer.can_spare(machine)) recall(machine, peer);
     }
@@ -148,7 +167,8 @@ class PeerDivision {
     plan_.recalls[peer.row->job()].insert(machine);
   }
 
-  void find_group_for(OpenPeer& starved) {
+  // Returns whether it found a whole group. Otherwise it recalls nothing.
+  bool find_group_for(OpenPeer& starved) {
     MachineSet group = starved.kept;
     const auto joins = [&](const std::string& machine) {
       const size_t before = starved.voters_among(group);
@@ -157,17 +177,24 @@ class PeerDivision {
       return group.contains(machine);
     };
     for (const std::string& machine : loose_) joins(machine);
+    const bool has_own_group = std::ranges::any_of(peers_, [&](const OpenPeer& peer) {
+      return peer.researcher == starved.researcher && peer.history->turn_since;
+    });
+    std::vector<std::pair<std::string, OpenPeer*>> taken;
     for (const bool takes_only_spare : {true, false}) {
       for (OpenPeer& peer : peers_) {
-        if (&peer == &starved || (!takes_only_spare && is_in_turn(peer))) continue;
-        const MachineSet machines = peer.kept;
-        for (const std::string& machine : machines) {
-          if ((!takes_only_spare || peer.can_spare(machine)) && joins(machine))
-            recall(machine, peer);
+        if (&peer == &starved || (has_own_group && peer.researcher != starved.researcher)) continue;
+        OpenPeer rest = peer;
+        for (const std::string& machine : peer.kept) {
+          const bool may_go = takes_only_spare ? rest.can_spare(machine) : !is_in_turn(peer);
+          if (!may_go || !joins(machine)) continue;
+          rest.kept.erase(machine);
+          taken.emplace_back(machine, &peer);
         }
       }
     }
-    if (group.size() == starved.kept.size()) return;
+    if (starved.voters_among(group) < starved.needed) return false;
+    for (const auto& [machine, peer] : taken) recall(machine, *peer);
     // Until the group is complete, the machines that become free go to no other peer.
     for (const OpenPeer& peer : peers_) {
       if (&peer != &starved) plan_.limits[peer.row->job()] = peer.kept.size();
@@ -176,14 +203,14 @@ class PeerDivision {
       const size_t recalled = plan_.recalls[starved.row->job()].size();
       limit->second = std::max(limit->second, group.size() + recalled);
     }
+    return true;
   }
 
   Instant now_;
   const Situation& pool_;
   std::vector<OpenPeer> peers_;
   OpenShares::Plan& plan_;
-  MachineSet loose_;   // Free, or recalled by this object.
-  MachineSet usable_;  // By any peer.
+  MachineSet loose_;  // Free, or recalled by this object.
 };
 
 // The machines that jobs with work could still use, by job.
@@ -197,7 +224,7 @@ std::map<std::string, size_t> unmet_wishes(const Situation& pool) {
   return wishes;
 }
 
-// `is_peer`: the idle job is not dormant, so PeerDivision decides what its peers get.
+// `is_peer`: the idle job is not dormant, so its researcher's open jobs get only their shares.
 void recall_for_others(const Situation& pool, const pb::JobRow& idle, bool is_peer,
                        std::map<std::string, size_t>& wishes, OpenShares::Plan& plan) {
   for (const std::string& machine : pool.loans.lent(idle.job())) {
@@ -227,17 +254,15 @@ OpenShares::Plan OpenShares::plan(Instant now, const Situation& pool) {
   if (histories_.empty() || pool.jobs.live().size() < 2) return plan;
   plan.depends_on_time = true;
   auto wishes = unmet_wishes(pool);
-  std::map<std::string, std::vector<OpenPeer>> by_researcher;
+  std::vector<OpenPeer> peers;
   for (auto& [id, history] : histories_) {
     const pb::JobRow& row = pool.jobs.at(id).row;
     const bool is_peer = !has_lasted(history.idle_since, now, kDormantAfter);
     if (has_lasted(history.idle_since, now, kIdleGrace))
       recall_for_others(pool, row, is_peer, wishes, plan);
-    if (is_peer)
-      by_researcher[muster::key_of(row.researcher())].push_back({.row = &row, .history = &history});
+    if (is_peer) peers.push_back({&row, &history, muster::key_of(row.researcher())});
   }
-  for (auto& [researcher, peers] : by_researcher) {
-    if (peers.size() < 2) continue;
+  if (peers.size() > 1) {
     std::ranges::stable_sort(peers, {},
                              [](const OpenPeer& peer) { return peer.row->accepted_at_ms(); });
     PeerDivision(now, pool, std::move(peers), plan).divide();

@@ -14,13 +14,13 @@ namespace muster::roles::server {
 // Decides how many machines each open job may have, and which it must give back. An open job never
 // finishes by itself, and a machine that changes jobs loads another model and loses its cache.
 //
-// - An idle job keeps its machines, unless it has been idle for kIdleGrace and a job that is not
-//   one of its peers wants them.
-// - Peers are one researcher's open jobs that had work within kDormantAfter, such as a model and
-//   its judge. If there are enough machines, they divide them in groups of --redundancy, whether
-//   they are idle or not.
-// - A peer that has work and lacks a group takes one: at once from an idle peer, and otherwise
-//   after that peer's turn. The one that has waited longest goes first.
+// - An idle job keeps its machines. After kIdleGrace it gives back those that a closed job or
+//   another researcher wants, and after kDormantAfter those that any job wants.
+// - One researcher's open jobs, such as a model and its judge, divide their machines in groups of
+//   --redundancy if there are enough. An idle job has its share until it is dormant.
+// - A job that has work and lacks a group takes one from other open jobs: at once from an idle one,
+//   and otherwise after that one's turn. The job that has waited longest goes first. It takes from
+//   other researchers only if its own researcher has no group.
 class OpenShares {
  public:
   static constexpr Duration kIdleGrace = seconds(5);  // Covers the pause between two turns.

@@ -103,6 +103,7 @@ class Loans {
   // Whether a job has, wants, gives back or is to give back anything else than when this was asked
   // last.
   [[nodiscard]] bool take_moved() { return std::exchange(moved_, false); }
+  [[nodiscard]] bool has_moved() const { return moved_; }
   [[nodiscard]] const std::set<std::string>& idle() const { return idle_; }
   [[nodiscard]] size_t size() const;  // Machines that are lent.
   // Looks at all of it (checked).
