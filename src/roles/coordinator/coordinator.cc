@@ -26,6 +26,8 @@ const pb::JobKey* assignment_of(const pb::Envelope& envelope) {
       return &envelope.items_committed().key();
     case pb::Envelope::kScoresCommitted:
       return &envelope.scores_committed().key();
+    case pb::Envelope::kAppended:
+      return &envelope.appended().key();
     case pb::Envelope::kStopJob:
       return &envelope.stop_job().key();
     case pb::Envelope::kChargeNoted:
@@ -63,6 +65,7 @@ Effects Coordinator::step(Instant now, const Event& event) {
       overloaded{[&](const Received& received) { on_message(now, received.envelope, effects); },
                  [&](const ModelPinned& pinned) { on_pinned(pinned, effects); },
                  [&](const RequestsFrozen& frozen) { on_frozen(now, frozen, effects); },
+                 [&](const AppendedRead& read) { on_pages_read(now, read, effects); },
                  [&](const Evaluated& evaluated) { on_evaluated(now, evaluated, effects); },
                  [&](const LineUp&) { on_line(now, true); },
                  [&](const LineDown&) { on_line(now, false); },
@@ -71,7 +74,7 @@ Effects Coordinator::step(Instant now, const Event& event) {
                  },
                  Ignores<Tick, Stored, NodeJoined, NodeLeft, Misspoken, ModelLoading, ModelLoaded,
                          Scoring, ItemScored, RecordsRead, DigestsRead, JobsFound, MailsTaken,
-                         MailSent, AppendedRead, DiskUse, ClockSet>{}},
+                         MailSent, DiskUse, ClockSet>{}},
       event);
   for (auto& [id, job] : jobs_) {
     // On a new line nothing is said of a job before it is known whose pool this is: one that begins
@@ -102,6 +105,12 @@ void Coordinator::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& 
   const auto job = jobs_.find(frozen.run.job);
   const bool current = job != jobs_.end() && is_of(frozen.run, job->second.key());
   if (current) job->second.on_frozen(now, frozen, effects);
+}
+
+void Coordinator::on_pages_read(Instant now, const AppendedRead& read, Effects& effects) {
+  const auto job = jobs_.find(read.run.job());
+  const bool current = job != jobs_.end() && same_key(read.run, job->second.key());
+  if (current) job->second.on_pages_read(now, read, effects);
 }
 
 void Coordinator::on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects) {

@@ -24,6 +24,7 @@ class Coordinator final : public Role {
  private:
   void on_line(Instant now, bool up);
   void on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects);
+  void on_pages_read(Instant now, const AppendedRead& read, Effects& effects);
   void on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects);
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
   void on_assign(Instant now, const pb::Assign& assign, Effects& effects);

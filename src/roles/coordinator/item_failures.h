@@ -21,6 +21,9 @@ namespace muster::roles::coordinator {
 // When attempts fail in a task that has no answer yet, up to kMaxProbes evenly spaced items become
 // probes and are tried first. If all of them fail, the task's other items fail without an attempt.
 //
+// The requests of an open job are unrelated, so it has no probes. If no other machine can try one,
+// the objection of a trusted machine, or of the researcher's own, needs no wait.
+//
 // No record states a failure, so the next coordinator or run tries the item again.
 class ItemFailures {
  public:
@@ -38,6 +41,10 @@ class ItemFailures {
   // Follows Items::fail().
   void on_failed_attempt(Instant now, const std::string& machine, const Item& item,
                          bool is_objection, Effects& effects);
+  // The item was appended. It fails at once if no pool can carry it or `refusal` is not empty.
+  void on_appended(const Item& item, const std::string& refusal, Effects& effects);
+  // Keeps appended items with large prompts from machines that cannot receive them.
+  void exclude_older_workers(Instant now, Effects& effects);
   // Fails the items and tasks that have waited long enough.
   void watch(Instant now, Effects& effects);
   // Another machine may be about to come, so every wait begins again.
@@ -52,6 +59,7 @@ class ItemFailures {
   struct Watched {
     Instant since{};  // When a machine could last try it.
     std::set<std::string> objectors;
+    Instant failed_at{};  // The last attempt.
   };
   struct Suspect {
     ItemIndices attempted;
@@ -61,6 +69,7 @@ class ItemFailures {
   void suspect_task(const Item& item);
   void end_probes_of_answered_tasks();
   [[nodiscard]] ItemIndices overdue_items(Instant now, Effects& effects);
+  [[nodiscard]] Duration wait_for(const Watched& watched) const;
   void give_up(const Item& item, Effects& effects);
   void give_up_task(size_t task, const std::vector<uint32_t>& probes, Effects& effects);
   [[nodiscard]] std::string describe(const Item& item) const;
@@ -74,6 +83,7 @@ class ItemFailures {
   std::map<uint32_t, Watched> watched_;        // Items that exclude a machine.
   std::map<size_t, Suspect> suspects_;         // Tasks with failed attempts and without an answer.
   std::map<std::string, size_t> unconfirmed_;  // Objections to items that have not failed.
+  ItemIndices large_;                          // Appended, and possibly unanswered.
   size_t failed_tasks_ = 0;
 };
 

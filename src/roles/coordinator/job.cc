@@ -36,11 +36,23 @@ uint64_t life_of(Rng stream, Instant began) {
   return life;
 }
 
+// An open job has no end at which provisional items could settle.
+pb::JobRow row_to_run(pb::JobRow row) {
+  row.clear_appended();
+  pb::JobRequest& request = *row.mutable_request();
+  if (request.is_open() && request.adaptive()) {
+    request.set_adaptive(false);
+    request.set_redundancy(2);
+  }
+  return row;
+}
+
 }  // namespace
 
 Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::string& run_secret,
          const pb::Capabilities& server)
-    : row_(std::move(row)),
+    : pages_(row, life_of(rng.fork("reads"), now)),
+      row_(row_to_run(std::move(row))),
       key_(key_of(row_)),
       rng_(rng),
       started_(now),
@@ -60,11 +72,13 @@ Job::Job(pb::JobRow row, const Keys& keys, Rng rng, Instant now, const std::stri
       classes_(key_),
       failing_(redundancy(), quorum_wait(), situation(), settling_, classes_),
       item_failures_(key_, quorum_wait(), situation(), items_, settling_),
+      quorum_waits_(redundancy(), quorum_wait(), situation(), settling_, classes_),
       supervising_(key_, row_.assignments(),
                    {items_, leases_, machines_, leasing_, owners_, standings_, settling_, journal_,
                     grants_, failing_, item_failures_, report_}) {
   items_.set_classes({row_.numeric_classes().begin(), row_.numeric_classes().end()});
   if (!row_.model().path().empty() && !row_.model().has_shared()) failing_.expect_local_model();
+  machines_.set_researcher(row_.researcher());
   if (is_taken_over()) machines_.expect_others(now + kServerGrace);
 }
 
@@ -94,9 +108,13 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
            ? "limited by building the requests with lm-eval"
            : "limited by building the requests; --data_dir on the coordinator avoids downloads"});
   tasks_ = *frozen.tasks;
-  reusable_ = frozen.reusable;
-  settling_.take_reusable(reusable_);
-  items_.freeze(tasks_, rng_);
+  if (row_.request().is_open()) {
+    if (const Status opened = open(*tasks_); !opened) return give_up(opened.error(), effects);
+  } else {
+    if (!frozen.reusable.empty()) reusable_.push_back(frozen.reusable);
+    settling_.take_reusable(frozen.reusable);
+    items_.freeze(tasks_, rng_);
+  }
   // Whoever was quarantined before there were items: their votes do not count either.
   for (const std::string& machine : standings_.quarantined()) {
     for (const Item& item : items_) (void)items_.distrust(item.index(), machine);
@@ -116,9 +134,11 @@ void Job::on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects)
                     "data set changed: the requests differ from those that the job started with"},
                    effects);
   }
-  effects.note("job " + short_id(key_.job()) + ": " + std::to_string(items_.size()) + " items of " +
-                   std::to_string(items_.frozen().tasks().size()) + " tasks",
-               {.job = key_.job()});
+  const std::string size = std::to_string(items_.size()) + " items of " +
+                           std::to_string(items_.frozen().tasks().size()) + " tasks";
+  effects.note(
+      "job " + short_id(key_.job()) + ": " + (items_.can_grow() ? "open for requests" : size),
+      {.job = key_.job()});
   phase_ = Phase::kCommitting;
   pb::Envelope commit = envelope_to_server();
   *commit.mutable_commit_frozen()->mutable_key() = key_;
@@ -152,6 +172,8 @@ void Job::on_message(Instant now, const pb::Envelope& envelope, Effects& effects
       return chunks_.on_committed(envelope.items_committed());
     case pb::Envelope::kScoresCommitted:
       return early_scores_.on_committed(envelope.scores_committed());
+    case pb::Envelope::kAppended:
+      return pages_.on_appended(envelope.appended(), effects);
     case pb::Envelope::kStopJob:
       return stop(now, effects);
     case pb::Envelope::kChargeNoted:
@@ -190,6 +212,7 @@ void Job::on_pool_state(Instant now, const pb::PoolState& state) {
 void Job::excuse_waits(Instant now) {
   failing_.excuse();
   item_failures_.excuse(now);
+  quorum_waits_.excuse(now);
 }
 
 void Job::on_line(Instant now, bool up) {
@@ -232,7 +255,9 @@ void Job::advance(Instant now, Effects& effects) {
   overtaken_.send_due(now, effects);
   if (phase_ == Phase::kReading) begin_running(now, effects);
   if (phase_ == Phase::kRunning && !reusable_.empty()) reuse(now, effects);
-  if (phase_ == Phase::kRunning && reusable_.empty()) run(now, effects);
+  if (phase_ == Phase::kRunning && reusable_.empty())
+    pages_.has_ended() ? close(now, effects) : run(now, effects);
+  if (items_.can_grow() && phase_ <= Phase::kRunning) advance_open(now, effects);
   for (const std::string& machine : leases_.take_changed_machines()) {
     timeline_.set_busy(now, machine, !leases_.of(machine).empty());
   }
@@ -244,15 +269,20 @@ void Job::advance(Instant now, Effects& effects) {
     chunks_.note(items_.take_changed_results());
     chunks_.send_due(now, items_, effects);
   }
-  const bool complete = items_.acknowledged() + items_.failed() == items_.size() &&
-                        chunks_.all_kept() && !standings_.has_open_charges();
-  if (phase_ == Phase::kRunning && complete) begin_evaluating(now, effects);
+  if (phase_ == Phase::kRunning && is_complete()) begin_evaluating(now, effects);
   if (phase_ == Phase::kRunning) early_scores_.evaluate_due(now, situation(), effects);
   early_scores_.send_due(now, effects);
   if (phase_ == Phase::kEvaluating && route_of(row_).scored_by == ScoredBy::kLmEval)
     report(now, effects);  // It can take minutes.
   if (phase_ == Phase::kFlushing) wait_for_news(now, effects);
   if (phase_ != Phase::kFlushing) request_.send_due(now, effects);
+}
+
+bool Job::is_complete() const {
+  if (standings_.has_open_charges()) return false;
+  if (items_.can_grow())
+    return is_closing_ && items_.acknowledged() == items_.settled() && !chunks_.has_news();
+  return items_.acknowledged() + items_.failed() == items_.size() && chunks_.all_kept();
 }
 
 void Job::check() const {
@@ -277,6 +307,7 @@ void Job::run(Instant now, Effects& effects) {
   // A lease's answers may be among the unread records. New leases wait until those are read.
   const std::optional<Instant> behind_since = journal_.behind_since();
   if (!behind_since && !journal_.is_cut_off(now)) supervising_.expire_leases(now, effects);
+  item_failures_.exclude_older_workers(now, effects);
   settling_.watch_owners(now, effects);
   settling_.continue_texts(now, effects);
   supervising_.prepare_machines(now, effects);
@@ -284,6 +315,7 @@ void Job::run(Instant now, Effects& effects) {
   if (now - behind_since.value_or(now) < Feeds::kMaxLag)
     leasing_.grant_all(now, situation(), effects);
   settling_.settle_provisional(now, effects);
+  quorum_waits_.watch(now, effects);
   give_up_if(failing_.settle_what_waited(now, effects), effects);
   const bool may_add_class = items_.rules().classes.size() < Items::kMostClasses;
   if (may_add_class && (classes_.is_asking() || classes_.is_lost())) item_failures_.excuse(now);
@@ -358,20 +390,23 @@ void Job::on_answer(Instant now, const OpenedRecord& opened, const std::string& 
 
 // Once all that is stored has been read, what was settled before is adopted and work begins.
 void Job::begin_running(Instant now, Effects& effects) {
+  if (!pages_.has_read_assigned()) return;
   // Before the server has said whose votes count, and whether of distinct owners, nothing settles.
   if (!journal_.all_read() || !machines_.has_heard() || !classes_are_known(now, effects)) return;
   phase_ = Phase::kRunning;
   started_ = now;
   settling_.begin(now, effects);
-  if (server_keeps_partial_) early_scores_.begin(now, tasks_);
+  if (server_keeps_partial_ && !items_.can_grow()) early_scores_.begin(now, tasks_);
 }
 
 // One batch per step, so that the host can move its texts to disk before the next.
 void Job::reuse(Instant now, Effects& effects) {
   const ReuseRules rules{.votes = redundancy(), .distinct_owners = owners_.are_many()};
-  reused_ += reuse_answers(reusable_.take_batch(TextStore::kBatchBytes), rules, standings_, items_);
+  reused_ += reuse_answers(reusable_.front().take_batch(TextStore::kBatchBytes), rules, standings_,
+                           items_);
+  if (reusable_.front().empty()) reusable_.pop_front();
   if (!reusable_.empty()) return effects.wake_by(now);
-  if (reused_ == 0) return;
+  if (reused_ == 0 || items_.can_grow()) return;
   effects.note("job " + short_id(key_.job()) + ": reusing the answers to " +
                    std::to_string(reused_) + " of " + std::to_string(items_.size()) + " items",
                {.job = key_.job()});
@@ -396,11 +431,12 @@ void Job::on_class_committed(Instant now, const pb::ClassCommitted& committed, E
 // ---- What the server is told.
 
 void Job::begin_evaluating(Instant now, Effects& effects) {
-  const std::string count = items_.failed() == 0 ? "all" : std::to_string(items_.settled()) + " of";
+  const std::string count =
+      items_.settled() == items_.size() ? "all" : std::to_string(items_.settled()) + " of";
   effects.note("job " + short_id(key_.job()) + ": " + count + " " + std::to_string(items_.size()) +
                    " items settled",
                {.job = key_.job()});
-  end(Phase::kEvaluating);
+  end(items_.can_grow() ? Phase::kFlushing : Phase::kEvaluating);
   *finish_.mutable_result() =
       job_result(row_, items_, to_seconds(now - started_), job_notes(situation()));
   add_timeline(now);
@@ -538,13 +574,17 @@ void Job::report(Instant now, Effects& effects) {
 pb::Activity::Phase Job::shown_phase() const {
   if (phase_ < Phase::kReading) return pb::Activity::BUILDING;
   if (phase_ > Phase::kRunning) return pb::Activity::SCORING;
-  const bool has_begun = machines_.any_was_ready() || items_.open() == 0;
+  const bool needs_no_model = items_.open() == 0 && (items_.size() > 0 || !items_.can_grow());
+  const bool has_begun = machines_.any_was_ready() || needs_no_model;
   return has_begun ? pb::Activity::COMPUTING : pb::Activity::LOADING;
 }
 
 pb::Activity Job::activity(Instant now, const std::vector<std::string>& released) {
   const std::string before = bottlenecks_.warning();
-  bottlenecks_.note(now, find_bottleneck(situation(), redundancy(), released, now));
+  // The client sets an open job's pace.
+  bottlenecks_.note(now, items_.can_grow()
+                             ? Bottleneck()
+                             : find_bottleneck(situation(), redundancy(), released, now));
   pb::Activity activity;
   activity.set_machines(static_cast<uint32_t>(leases_.busy_machines()));
   activity.set_items_done(items_done(situation(), redundancy()));
@@ -557,10 +597,12 @@ pb::Activity Job::activity(Instant now, const std::vector<std::string>& released
   return activity;
 }
 
-void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) const {
+void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) {
+  wish_ = {items_.size(), items_.can_grow() && items_.open() == 0, names};
   pb::Envelope envelope = envelope_to_server();
   pb::WantWorkers& want = *envelope.mutable_want_workers();
   *want.mutable_key() = key_;
+  want.set_is_idle(wish_.is_idle);
   names.resize(std::min(names.size(), kMostWanted));
   want.mutable_released()->Add(names.begin(), names.end());
   for (const std::string& name : machines_.late(now)) {
@@ -574,12 +616,15 @@ void Job::ask_for_workers(Instant now, std::vector<std::string> names, Effects& 
 WaitReason Job::waiting_reason(Instant now) const {
   if (phase_ == Phase::kFreezing || phase_ == Phase::kEvaluating) return {retry_.reason()};
   if (phase_ == Phase::kFlushing) return {kItemsNotStored};
+  if (!pages_.failure().empty()) return {pages_.failure()};
   if (!journal_.has_stores())
     return {"no storage node is available; start one with 'muster worker'"};
   if (journal_.is_cut_off(now)) return {"no storage node is responding"};
   if (phase_ == Phase::kSealing) return {"preparing the run on the storage nodes"};
   if (phase_ == Phase::kReading) return {"reading the run's records from the storage nodes"};
   if (chunks_.is_unheard()) return {kItemsNotStored};
+  if (!is_closing_ && !quorum_waits_.waiting_reason().text.empty())
+    return quorum_waits_.waiting_reason();
   if (std::string reason = item_failures_.waiting_reason(); !reason.empty())
     return {std::move(reason)};
   return coordinator::waiting_reason(situation(), classes_.is_lost(), failing_.is_stuck());

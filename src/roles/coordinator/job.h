@@ -1,11 +1,15 @@
 #pragma once
 
+#include <deque>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/rng.h"
+#include "roles/coordinator/appended_pages.h"
 #include "roles/coordinator/failing.h"
 #include "roles/coordinator/item_failures.h"
+#include "roles/coordinator/quorum_waits.h"
 #include "roles/coordinator/reference_classes.h"
 #include "roles/coordinator/results/activity.h"
 #include "roles/coordinator/results/early_scores.h"
@@ -48,6 +52,9 @@ namespace muster::roles::coordinator {
 //               what came of the items.
 //   finishing   Finish is repeated until the server answers; then over().
 //
+// An open job gains items in every phase up to `running`, and is not evaluated. Once it is closed,
+// it only commits what has settled (job_appending.cc).
+//
 // What each part sees to stands above it; here they are brought together. Answers are learned from
 // storage alone, and count only with the terms that asked for them. A settled item counts once its
 // record is acknowledged.
@@ -65,6 +72,7 @@ class Job {
   // What there is to do first.
   void start(Effects& effects);
   void on_frozen(Instant now, const RequestsFrozen& frozen, Effects& effects);
+  void on_pages_read(Instant now, const AppendedRead& read, Effects& effects);
   void on_evaluated(Instant now, const Evaluated& evaluated, Effects& effects);
   // A message that names this job, or comes from the storage view.
   void on_message(Instant now, const pb::Envelope& envelope, Effects& effects);
@@ -103,6 +111,11 @@ class Job {
   // Somebody had this run before, or this coordinator under another epoch.
   [[nodiscard]] bool is_taken_over() const { return row_.assignments_size() > 1; }
 
+  [[nodiscard]] Status open(const FrozenTasks& tasks);
+  void advance_open(Instant now, Effects& effects);
+  void close(Instant now, Effects& effects);
+  [[nodiscard]] bool is_complete() const;
+
   void on_frozen_committed(const pb::FrozenCommitted& committed, Effects& effects);
   void excuse_waits(Instant now);
   void on_put_done(Instant now, const std::string& store, const pb::PutDone& done);
@@ -125,7 +138,7 @@ class Job {
   void wait_for_news(Instant now, Effects& effects);
   void on_finished();
   void report(Instant now, Effects& effects);
-  void ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects) const;
+  void ask_for_workers(Instant now, std::vector<std::string> names, Effects& effects);
   [[nodiscard]] pb::Activity::Phase shown_phase() const;
   pb::Activity activity(Instant now, const std::vector<std::string>& released);
   void add_timeline(Instant now);
@@ -140,7 +153,8 @@ class Job {
     return {items_, leases_, machines_, owners_, standings_, row_.request().adaptive()};
   }
 
-  pb::JobRow row_;
+  AppendedPages pages_;
+  pb::JobRow row_;  // Without `appended`.
   pb::JobKey key_;
   Rng rng_;
   Instant started_;
@@ -148,9 +162,18 @@ class Job {
   Instant next_run_{};
   bool has_plain_answers_ = false;
   bool server_keeps_partial_;
+  bool is_closing_ = false;
+  // What the last WantWorkers was based on. An open job sends another as soon as that changes.
+  struct Wish {
+    size_t items = 0;
+    bool is_idle = false;
+    std::vector<std::string> released;
+    bool operator==(const Wish&) const = default;
+  };
+  Wish wish_;
 
   std::shared_ptr<const FrozenTasks> tasks_;
-  ReusableAnswers reusable_;  // Until the first lease.
+  std::deque<ReusableAnswers> reusable_;  // None is empty. They are used before any further lease.
   size_t reused_ = 0;
   Retry retry_;        // Of FreezeRequests or Evaluate.
   pb::Finish finish_;  // While evaluating: complete but for the metrics.
@@ -169,6 +192,7 @@ class Job {
   ReferenceClasses classes_;
   Failing failing_;
   ItemFailures item_failures_;
+  QuorumWaits quorum_waits_;
   Report report_;
   Supervising supervising_;
   Timeline timeline_{started_};

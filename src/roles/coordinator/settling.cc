@@ -38,8 +38,11 @@ bool has_right_kind(const Item& item, const pb::Answer& answer) {
   });
 }
 
-// A later segment's verdict holds only after the same earlier tokens.
-std::string settled_digest(const Item& item) { return item.segment > 0 ? item.digest() : ""; }
+// A later segment's verdict holds only after the same earlier tokens. In an open job, a restored
+// database may give an index to another request.
+std::string settled_digest(const Items& items, const Item& item) {
+  return item.segment > 0 || items.can_grow() ? item.digest() : "";
+}
 
 // Whether a valid answer is ignored. Its machine is neither credited nor charged.
 bool is_no_vote(const Item& item, const Vote& vote) {
@@ -165,7 +168,8 @@ void Settling::take_settled(const OpenedRecord& opened) {
   const uint64_t epoch = opened.record.epoch();
   const bool believed = epoch < key_.epoch() &&
                         settled.item() < parts_.items.frozen().index_limit() &&
-                        settled.responses_size() == parts_.items[settled.item()].request_count();
+                        (parts_.items.can_grow() ||
+                         settled.responses_size() == parts_.items[settled.item()].request_count());
   if (!believed || running_) return;
   Adopted& best = adopted_[{settled.item(), settled.request_digest()}];
   if (epoch <= best.epoch) return;
@@ -174,32 +178,44 @@ void Settling::take_settled(const OpenedRecord& opened) {
 }
 
 void Settling::take_reusable(const ReusableAnswers& answers) {
-  if (redundancy_ > 1) first_votes_ = FirstVotes(answers);
+  if (redundancy_ > 1) first_votes_.add(answers);
+}
+
+void Settling::take_appended(Instant now, uint32_t first, Effects& effects) {
+  for (uint32_t i = first; i < parts_.items.size(); ++i) {
+    const Item& item = parts_.items[i];
+    if (early_answers_.contains(i)) MUSTER_PROBE("an answer was read before its page");
+    if (item.is_open()) open_item(now, item, effects);
+  }
 }
 
 // It follows the answers that were read, so it cannot displace one of this run.
 void Settling::add_first_vote(const Item& item) {
-  auto vote = first_votes_.find(item, parts_.items.size());
+  auto vote = first_votes_.find(item, parts_.items.frozen().stride());
   if (!vote || parts_.standings.is_quarantined(vote->machine)) return;
   (void)parts_.items.vote(item.index(), std::move(*vote));
   recount(item);
 }
 
 void Settling::adopt_if_settled(Instant now, const Item& item, Effects& effects) {
-  const auto found = adopted_.extract({item.index(), settled_digest(item)});
-  if (!found.empty()) adopt(now, found.mapped(), effects);
+  const auto found = adopted_.extract({item.index(), settled_digest(parts_.items, item)});
+  if (found.empty() || !item.is_open()) return;
+  if (std::ssize(found.mapped().responses) == item.request_count())
+    adopt(now, found.mapped(), effects);
 }
 
 void Settling::continue_texts(Instant now, Effects& effects) {
   constexpr int kSegmentsPerRound = 256;  // A takeover can find more than one step has time for.
   for (int i = 0; i < kSegmentsPerRound && parts_.items.has_text_to_continue(); ++i) {
-    if (const Item* next = parts_.items.continue_text()) open_segment(now, *next, effects);
+    const Item* next = parts_.items.continue_text();
+    if (next == nullptr) continue;
+    MUSTER_PROBE("a text continues in another segment");
+    open_item(now, *next, effects);
   }
   if (parts_.items.has_text_to_continue()) effects.wake_by(now);
 }
 
-void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
-  MUSTER_PROBE("a text continues in another segment");
+void Settling::open_item(Instant now, const Item& item, Effects& effects) {
   for (const std::string& machine : parts_.standings.quarantined()) {
     (void)parts_.items.distrust(item.index(), machine);
   }
@@ -212,6 +228,7 @@ void Settling::open_segment(Instant now, const Item& item, Effects& effects) {
   }
   early_answers_.erase(item.index());
   running_ = was_running;
+  if (!running_) return;  // begin() does the rest.
   add_first_vote(item);
   adopt_if_settled(now, item, effects);
   settle_if_agreed(now, item, redundancy_, effects);
@@ -238,13 +255,14 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   const Vote& value = *agreeing->front();
   pb::Settled settled;
   settled.set_item(item.index());
-  settled.set_request_digest(settled_digest(item));
+  settled.set_request_digest(settled_digest(parts_.items, item));
   for (const Vote* vote : *agreeing) settled.add_votes(std::string(vote->digest.view()));
   settled.set_numeric_class(value.numeric_class);
   settled.set_model_digest(value.model_digest);
   // One vote confirms nothing, so its own measurement is not the item's tolerance.
   if (agreeing->size() > 1) settled.set_tolerance(item.votes.tolerance());
   const size_t votes = item.votes.count(*agreeing, parts_.items.rules_of(item));
+  if (is_held(*agreeing, votes)) return;
   settled.set_trusted_alone(item.provisional && votes == 1);
   settle(settled, value.responses, votes);
   if (!item.generates() || !value.responses.front().continues()) {
@@ -254,6 +272,14 @@ void Settling::settle_if_agreed(Instant now, const Item& item, size_t enough, Ef
   }
   for (const Vote& vote : item.votes.all()) judge(now, item, vote, effects);
   parts_.leasing.stop_needless(item, effects);
+}
+
+bool Settling::is_held(const ItemVotes::Candidate& agreeing, size_t votes) const {
+  const auto may_stand_alone = [this](const Vote* vote) {
+    return parts_.machines.is_trusted_or_own(vote->machine);
+  };
+  return parts_.items.can_grow() && votes < redundancy_ &&
+         std::ranges::none_of(agreeing, may_stand_alone);
 }
 
 // Everything else is settled, and every check has come out well: what trusted machines said alone
@@ -400,6 +426,12 @@ std::optional<std::string> Settling::settle_whatever_agrees(Instant now, Effects
   for (const Item& item : parts_.items) {
     if (item.is_open() && !item.provisional) open.push_back(item.index());
   }
+  return settle_whatever_agrees(now, open, effects);
+}
+
+std::optional<std::string> Settling::settle_whatever_agrees(Instant now,
+                                                            const std::vector<uint32_t>& open,
+                                                            Effects& effects) {
   for (const uint32_t i : open) {
     const Item& item = parts_.items[i];
     parts_.items.accept_late(i);
@@ -459,8 +491,9 @@ void Settling::count_by_machine(Instant now, const Item& item, Effects& effects)
   settle_if_agreed(now, item, redundancy_, effects);
 }
 
-void Settling::give_up(const Item& item, const std::string& why, Effects& effects) {
-  parts_.items.give_up(item.index(), why);
+void Settling::give_up(const Item& item, const std::string& why, Effects& effects,
+                       bool is_impossible) {
+  parts_.items.give_up(item.index(), why, is_impossible);
   parts_.leasing.stop_needless(item, effects);
   for (const auto& [machine, count] : item.failures)
     parts_.machines.excuse_failure(machine, item.index());

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "roles/coordinator/scheduling/leasing.h"
 #include "roles/coordinator/state/first_votes.h"
@@ -24,6 +25,9 @@ namespace muster::roles::coordinator {
 // With --redundancy auto a trusted machine answers alone, and its item is provisional: open again
 // should the machine be charged, settled at the very end. A machine that could read earlier answers
 // (pb::Loan) earns no trust by an answer after them.
+//
+// A client may execute an open job's replies. They therefore settle with too few votes only if one
+// voter is trusted or the researcher's own.
 class Settling {
  public:
   // All of them outlive the object.
@@ -49,8 +53,11 @@ class Settling {
   void take_settled(const OpenedRecord& opened);
   // The class of such a value that may give none, as far as the rules know; null: there is none.
   [[nodiscard]] const std::string* unknown_class() const;
-  // Before begin(): the answers of earlier runs, of which those with one vote become first votes.
+  // The answers of earlier runs, of which those with one vote become first votes. Call it before
+  // begin(), or before the take_appended() of their items.
   void take_reusable(const ReusableAnswers& answers);
+  // Applies what was already read to the items from `first` on, which were just appended.
+  void take_appended(Instant now, uint32_t first, Effects& effects);
   // All is read.
   void begin(Instant now, Effects& effects);
   // Opens the segments that follow settled ones, with what was already read about them.
@@ -83,8 +90,13 @@ class Settling {
   // an item on which the reference classes are outvoted, and returns the class that should join
   // them.
   [[nodiscard]] std::optional<std::string> settle_whatever_agrees(Instant now, Effects& effects);
+  // The same for only these open items.
+  [[nodiscard]] std::optional<std::string> settle_whatever_agrees(Instant now,
+                                                                  const std::vector<uint32_t>& open,
+                                                                  Effects& effects);
   // The open item gets no value. Later answers to it are ignored.
-  void give_up(const Item& item, const std::string& why, Effects& effects);
+  void give_up(const Item& item, const std::string& why, Effects& effects,
+               bool is_impossible = false);
   // Nobody can vote now. A text waits for more voters only once, so this settles the segments that
   // have as many votes as their predecessors. Returns whether there were any.
   [[nodiscard]] bool settle_like_previous_segments(Instant now, Effects& effects);
@@ -107,11 +119,12 @@ class Settling {
                          Effects& effects);
   bool ask_voters_again(const Item& item, Effects& effects);
   void add_first_vote(const Item& item);
-  void open_segment(Instant now, const Item& item, Effects& effects);
+  void open_item(Instant now, const Item& item, Effects& effects);
   void adopt_if_settled(Instant now, const Item& item, Effects& effects);
   void adopt(Instant now, const Adopted& adopted, Effects& effects);
   void settle(const pb::Settled& settled, Responses responses, size_t votes);
   void settle_if_agreed(Instant now, const Item& item, size_t enough, Effects& effects);
+  [[nodiscard]] bool is_held(const ItemVotes::Candidate& agreeing, size_t votes) const;
   void recount_and_settle(Instant now, const Item& item, Effects& effects);
   void count_by_machine(Instant now, const Item& item, Effects& effects);
   void judge(Instant now, const Item& item, const Vote& vote, Effects& effects);
@@ -128,9 +141,9 @@ class Settling {
   bool running_ = false;
   FirstVotes first_votes_;
   ItemIndices disputes_to_recount_;  // Their last possible voter may have left.
-  // By Settled.item and Settled.request_digest, until begin() or until the segment opens.
+  // By Settled.item and Settled.request_digest, until begin() or until the item opens.
   std::map<std::pair<uint32_t, std::string>, Adopted> adopted_;
-  std::map<uint32_t, std::vector<Answer>> early_answers_;  // To segments that are not open yet.
+  std::map<uint32_t, std::vector<Answer>> early_answers_;  // To items that are not open yet.
 };
 
 }  // namespace muster::roles::coordinator

@@ -68,7 +68,7 @@ void Worker::sign_answers() {
 }
 
 // A message and a disk sync for each answer would cost more than a small model's item. The end of
-// the engine's work is never delayed.
+// the engine's work is never delayed, nor is an urgent answer.
 void Worker::put_answers(Instant now, Effects& effects) {
   if (!in_engine_.empty() && now < put_due_) return effects.wake_by(put_due_);
   sign_answers();
@@ -342,6 +342,7 @@ void Worker::on_grant(const pb::Grant& grant, Effects& effects) {
   effects.note("lease " + std::to_string(id.number) + ": " + std::to_string(lease.items.size()) +
                    (lease.items.size() == 1 ? " item" : " items"),
                {.job = lease.key.job(), .lease = name_of(id)});
+  lease.is_urgent = grant.is_urgent();
   joins_progress_ = grant.reads_more_leases();
   leases_.emplace(id, std::move(lease));
   queued_.push_back(id);
@@ -493,6 +494,7 @@ void Worker::on_scored(Instant now, const ItemScored& scored, Effects& effects) 
   if (lease.items.empty()) std::erase(in_engine_, id);
   lease.unacknowledged.insert(item.item());
   lease.renewed = now;
+  if (lease.is_urgent) put_due_ = now;
   store_answer(id, lease, item, *scored.scores);
   report_progress(now, id, effects);
 }

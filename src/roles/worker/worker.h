@@ -62,6 +62,7 @@ class Worker final : public Role {
     std::string batch_key;
     UnsignedRecords answers;  // Since the last Put.
     bool generates = false;
+    bool is_urgent = false;  // As in pb::Grant.
     Instant
         renewed{};  // By its last answer, or later while its answers wait for the storage nodes.
   };

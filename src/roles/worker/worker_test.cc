@@ -55,11 +55,12 @@ class WorkerTest : public testing::Test {
     EXPECT_TRUE(prepares("coordinator", 4));
     (void)worker.step(Instant(), ModelLoaded{"commit", "exact"});
   }
-  Effects grant(uint64_t lease, uint32_t item, uint32_t count = 1) {
+  Effects grant(uint64_t lease, uint32_t item, uint32_t count = 1, bool is_urgent = false) {
     pb::Envelope envelope;
     envelope.mutable_from()->set_machine("coordinator");
     pb::Grant& grant = *envelope.mutable_grant();
     *grant.mutable_key() = key(4);
+    grant.set_is_urgent(is_urgent);
     grant.mutable_lease()->set_epoch(4);
     grant.mutable_lease()->set_number(lease);
     for (uint32_t i = 0; i < count; ++i) grant.add_items()->set_item(item + i);
@@ -286,6 +287,17 @@ TEST_F(WorkerTest, FastAnswersShareAPutAndTheLastOneIsNotDelayed) {
   EXPECT_EQ(records_put(worker.step(due, Tick{})), 2);
   EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[3], Scores{}})), 0);
   EXPECT_EQ(records_put(worker.step(due, ItemScored{ids[4], Scores{}})), 2);
+}
+
+TEST_F(WorkerTest, StoresEachUrgentAnswerAtOnce) {
+  view.set_number(1);
+  view.add_members()->set_machine("store");
+  lend(1, 4);
+  load();
+  const auto ids = handed_over(grant(1, 0, 3, true));
+  ASSERT_EQ(ids.size(), 3U);
+  const auto is_put = [](const Send& send) { return send.envelope.has_put(); };
+  for (const uint64_t id : ids) EXPECT_EQ(std::ranges::count_if(answer(id).send, is_put), 1);
 }
 
 TEST_F(WorkerTest, AFailedItemWithdrawsTheRestOfItsLeaseOnly) {

@@ -54,6 +54,15 @@ void ItemChunks::cut(const Items& items) {
   }
 }
 
+void ItemChunks::extend(const Items& items) {
+  max_in_flight_ = kMaxInFlightOfOpenJob;
+  for (auto i = static_cast<uint32_t>(chunks_.size()); i < items.size(); ++i) {
+    by_name_[{items.frozen().tasks().front().task, i}] = i;
+    chunks_.push_back({.number = i, .first = i, .begin = i, .end = i + 1, .open = 1});
+    changed_.push_back(0);
+  }
+}
+
 ItemChunks::Chunk& ItemChunks::chunk_of(uint32_t item) {
   const auto after =
       std::upper_bound(chunks_.begin(), chunks_.end(), item,
@@ -122,10 +131,11 @@ void ItemChunks::say_again() {
 
 void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
   std::erase_if(under_way_, [this](size_t index) { return !whole_news_.contains(index); });
-  for (auto next = whole_news_.begin();
-       next != whole_news_.end() && under_way_.size() < kMostAtOnce; ++next) {
-    under_way_.insert(*next);
-  }
+  const auto fill = [this](auto next, auto end) {
+    for (; next != end && under_way_.size() < max_in_flight_; ++next) under_way_.insert(*next);
+  };
+  items.can_grow() ? fill(whole_news_.rbegin(), whole_news_.rend())
+                   : fill(whole_news_.begin(), whole_news_.end());
   say_first(under_way_, now, items, effects);
   if (has_failed_) return say_first(begun_news_, now, items, effects);
   if (!begun_news_.empty()) say_begun(now, items, effects);
@@ -134,7 +144,7 @@ void ItemChunks::send_due(Instant now, const Items& items, Effects& effects) {
 void ItemChunks::say_first(const std::set<size_t>& news, Instant now, const Items& items,
                            Effects& effects) {
   for (size_t in_flight = 0; const size_t index : news) {
-    if (++in_flight > kMostAtOnce) return;
+    if (++in_flight > max_in_flight_) return;
     if (chunks_[index].saying.begin(now, effects)) say(chunks_[index], items, effects);
   }
 }

@@ -30,10 +30,14 @@ namespace muster::roles::coordinator {
 // of what this coordinator said. A chunk has kMostItems items, and fewer where all that their votes
 // may come to would not fit into a message.
 //
+// A client waits for each item of an open job, so each is a chunk of its own. The latest go first,
+// because a successor sends all the earlier ones again.
+//
 // Invariants: all_kept() is true when each chunk was committed whole, as it is now.
 class ItemChunks {
  public:
   static constexpr size_t kMostItems = 256, kMostAtOnce = 4, kMostBegun = 4;
+  static constexpr size_t kMaxInFlightOfOpenJob = 64;
   static constexpr size_t kMostBytes = 900u << 10;  // Of a chunk, at the worst.
   static constexpr Duration kBegunEvery = seconds(4);
 
@@ -42,6 +46,8 @@ class ItemChunks {
 
   // Once, when the items are frozen.
   void cut(const Items& items);
+  // Instead, for an open job: after each Items::append().
+  void extend(const Items& items);
   // What came of the items of the job so named has changed (Items::take_changed_results).
   void note(const ItemIndices& changed);
   // The scores of all items of a task, once they are settled. Its chunks are sent again if the
@@ -102,7 +108,7 @@ class ItemChunks {
   std::set<size_t> whole_news_, begun_news_;                    // The chunks with news.
   std::map<std::string, pb::ItemScores> scores_;                // By task.
   std::set<size_t> under_way_;                                  // Of whole_news_.
-  size_t kept_ = 0;
+  size_t kept_ = 0, max_in_flight_ = kMostAtOnce;
   std::optional<Instant> begun_due_;  // None: no chunk has begun yet.
   size_t next_begun_ = 0;             // The chunk whose turn it is.
   bool has_failed_ = false;           // The run.

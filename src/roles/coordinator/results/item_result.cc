@@ -129,6 +129,7 @@ pb::ItemResult item_result(const Item& item, const eval::Scoring& scoring, size_
     pb::ItemResult failed;
     failed.set_marks(mark::kFailed);
     failed.set_failure(item.last_failure);
+    failed.set_is_impossible(item.is_impossible);
     return failed;
   }
   const std::vector<pb::Response> responses = item.value.responses.whole();

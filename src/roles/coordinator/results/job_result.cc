@@ -149,7 +149,7 @@ void add_classes(std::span<const Item> items, const VotingRules& rules, pb::Task
 void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out) {
   uint32_t least = UINT32_MAX;
   for (const Item& item : items) {
-    if (item.has_failed) continue;
+    if (item.has_failed || (item.is_open() && !item.provisional)) continue;
     const auto votes = static_cast<uint32_t>(item.provisional ? 1 : item.votes_at_settling);
     least = std::min(least, votes);
     if (votes < wanted) out.set_items_below(out.items_below() + 1);
@@ -157,6 +157,12 @@ void add_votes(std::span<const Item> items, uint32_t wanted, pb::TaskResult& out
   }
   out.set_wanted_votes(wanted);
   out.set_least_votes(least == UINT32_MAX ? 0 : least);
+}
+
+std::string note_on_unanswered(const Items& items) {
+  if (!items.can_grow() || items.settled() == items.size()) return "";
+  return std::to_string(items.size() - items.settled()) + " of " + std::to_string(items.size()) +
+         " requests have no answer, because they failed or the job was closed first";
 }
 
 pb::TaskResult describe_task(const FrozenTask& task) {
@@ -238,6 +244,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
   add_cuts(own, row.model(), added);
   add_sampling(row, own, added);
   add_note(note_on_contests(own), added);
+  add_note(note_on_unanswered(items), added);
   add_tolerance(own, task.scoring, added);
   add_note(note_on_ties(added, row.model().dtype()), added);
   const bool generates =

@@ -22,7 +22,7 @@ pb::TaskResult task_result(const pb::JobRow& row, const Items& items, size_t ind
 std::string incomplete_reason(const pb::JobResult& result);
 
 // What a job whose items are all settled or failed comes to, without its metrics: for each task of
-// how many votes it is and of which classes. Pure.
+// how many votes it is and of which classes. An open job may also have unanswered items. Pure.
 //
 //   seconds  the job took under this coordinator
 //   notes    of the job (model_note.h); each task has them behind its own, but only tasks that

@@ -172,8 +172,13 @@ bool is_useful(const Situation& s, const std::string& machine) {
 
 size_t machines_wanted(const Situation& s, Instant now) {
   size_t wanted = s.items.demand().votes_wanted() + s.machines.loading_long(now) + weak_checkers(s);
-  for (const auto& [id, lease] : s.leases.all()) wanted += lease.is_copy ? 0 : 1;
-  return wanted;
+  // An open job would keep a machine that it borrowed for the copy of a young lease.
+  for (const auto& [id, lease] : s.leases.all()) {
+    const bool is_young = s.items.can_grow() && now - lease.granted < Lease::kExclusiveFor;
+    wanted += lease.is_copy || is_young ? 0 : 1;
+  }
+  if (!s.items.can_grow()) return wanted;
+  return std::max({wanted, s.items.demand().redundancy(), s.machines.lent().size()});
 }
 
 std::vector<std::string> released(const Situation& s, Instant now) {
@@ -183,8 +188,8 @@ std::vector<std::string> released(const Situation& s, Instant now) {
                          s.leases.of(name).empty();
     const bool is_held_back = s.machines.backoffs().waits(now, name);
     // Until a reference class is committed, any machine may turn out to belong to it.
-    const bool is_useless =
-        !s.items.rules().classes.empty() && !is_useful(s, name) && !awaits_check(s, name);
+    const bool is_useless = !s.items.can_grow() && !s.items.rules().classes.empty() &&
+                            !is_useful(s, name) && !awaits_check(s, name);
     if (retires || is_held_back || is_useless) names.push_back(name);
   }
   return names;

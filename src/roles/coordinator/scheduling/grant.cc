@@ -31,6 +31,7 @@ pb::Envelope grant_of(const pb::JobKey& key, const LeaseId& id, const Lease& lea
   pb::Grant& grant = *envelope.mutable_grant();
   *grant.mutable_key() = key;
   *grant.mutable_lease() = to_message(id);
+  grant.set_is_urgent(items.can_grow());
   pb::GrantTerms terms;
   terms.set_lease(id.number);
   terms.set_machine(lease.machine);

@@ -60,7 +60,7 @@ void Leasing::grant_all(Instant now, const Situation& s, Effects& effects) {
   using Source = TextAllocator::Source;
   TextAllocator texts(s, now);
   for (const Source source : {Source::kOwn, Source::kChecks, Source::kMoreChecks, Source::kTexts,
-                              Source::kRetries, Source::kWaiting}) {
+                              Source::kMoreTexts, Source::kRetries, Source::kWaiting}) {
     grant_texts(now, texts, source, idle, effects);
   }
   grant_scoring(now, s, idle, effects);
@@ -88,8 +88,8 @@ void Leasing::grant_scoring(Instant now, const Situation& s, const std::vector<s
   Allocator allocator(s, pace, now);
   std::vector<std::string> still_idle;
   for (const std::string& name : names) {
-    // Each batch of scored items would hold up all running texts.
-    if (leases_.texts_of(name) > 0) continue;
+    // Each batch of scored items would hold up all running texts. An open job's may never end.
+    if (leases_.texts_of(name) > 0 && !items_.can_grow()) continue;
     while (can_receive(now, name, effects)) {
       auto lease = allocator.next_lease(name, rng_);
       if (!lease) break;
@@ -378,6 +378,10 @@ void Leasing::trim_batch(const std::string& name, Effects& effects) {
 }
 
 void Leasing::close(const LeaseId& id) { (void)end(id); }
+
+void Leasing::withdraw_all(Effects& effects) {
+  while (!leases_.empty()) withdraw(LeaseId(leases_.all().begin()->first), effects);
+}
 
 void Leasing::suspend(const LeaseId& id) {
   if (const auto lease = end(id)) leases_.await(*lease);

@@ -61,6 +61,7 @@ class Leasing {
   void trim_batch(const std::string& machine, Effects& effects);
   // The lease has come to nothing.
   void close(const LeaseId& id);
+  void withdraw_all(Effects& effects);
   // Its machine is gone, and may be back with it.
   void suspend(const LeaseId& id);
   // The disputed items whose leases have ended since the last call.

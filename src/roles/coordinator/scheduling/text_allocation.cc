@@ -2,14 +2,16 @@
 
 #include <algorithm>
 
+#include "base/probe.h"
 #include "roles/coordinator/scheduling/allocation.h"
 
 namespace muster::roles::coordinator {
 namespace {
 
-// Whether the voter had the same role in the previous segment: generating it, or checking it.
-bool has_cached_prefix(const Item& item, const Vote& previous) {
-  return !item.previous->votes.disputed() && previous.took_draft() == (item.votes.size() > 0);
+// Whether the voter had the same role in the previous segment or turn: generating it, or checking
+// it.
+bool has_cached_prefix(const Item& item, const Item& previous, const Vote& vote) {
+  return !previous.votes.disputed() && vote.took_draft() == (item.votes.size() > 0);
 }
 
 bool has_free_place(const Situation& s, const Item& item) {
@@ -35,8 +37,43 @@ TextAllocator::TextAllocator(const Situation& s, Instant now)
     if (!has_free_place(s, item)) continue;
     if (item.votes.size() == 0) later_segments_.push_back(&item);
     for (const Vote& vote : item.previous->votes.all()) {
-      if (has_cached_prefix(item, vote)) own_.emplace(vote.machine, &item);
+      if (has_cached_prefix(item, *item.previous, vote)) own_.emplace(vote.machine, &item);
     }
+  }
+  if (!s.items.can_grow()) return;
+  find_turns();
+  find_room_for_limited();
+}
+
+void TextAllocator::find_turns() {
+  const Situation& s = situation_;
+  for (const uint32_t i : s.items.demand().turns()) {
+    const Item& item = s.items[i];
+    if (*item.facts->parent >= i || !has_free_place(s, item)) continue;
+    const Item& parent = *s.items.outcome(*item.facts->parent).parts().back();
+    for (const Vote& vote : parent.votes.all()) {
+      if (has_cached_prefix(item, parent, vote)) turns_.emplace(vote.machine, &item);
+    }
+  }
+}
+
+// After a crash an item needs a small batch, and the batches of an open job may never shrink by
+// themselves. The emptiest machine that may take the item therefore drains until it fits.
+void TextAllocator::find_room_for_limited() {
+  const Situation& s = situation_;
+  for (const uint32_t i : s.items.demand().limited()) {
+    const Item& item = s.items[i];
+    const std::string* emptiest = nullptr;
+    size_t fewest = SIZE_MAX;
+    for (const auto& [name, batch] : batches_) {
+      const size_t held = (batch.texts + batch.checks) / batch.engines;
+      if (held >= fewest || !s.machines.may_work(name) || !has_place(s, name, item)) continue;
+      emptiest = &name;
+      fewest = held;
+    }
+    if (emptiest == nullptr) continue;
+    if (!item.needs_lot()) own_.emplace(*emptiest, &item);
+    if (fewest >= item.max_batch) draining_.insert(*emptiest);
   }
 }
 
@@ -60,10 +97,12 @@ std::optional<Lease> TextAllocator::next_lease(const std::string& machine, Sourc
                                                Rng& rng) {
   TextBatch& batch = batches_.at(machine);
   if (batch.is_overdue || !may_send_to(batch)) return std::nullopt;
+  if (draining_.contains(machine) && source != Source::kOwn) return std::nullopt;
   TextDraft draft(batch, machine, now_);
   switch (source) {
     case Source::kOwn:
       offer_own(false, draft);
+      if (!draining_.contains(machine)) offer_turns(draft);
       break;
     case Source::kChecks:
       offer_checks(batch.check_share, rng, draft);
@@ -73,6 +112,9 @@ std::optional<Lease> TextAllocator::next_lease(const std::string& machine, Sourc
       break;
     case Source::kTexts:
       offer_texts(rng, draft);
+      break;
+    case Source::kMoreTexts:
+      if (situation_.items.can_grow()) offer_from(open_texts(), 0, batch.capacity, draft);
       break;
     case Source::kRetries:
       if (batch.texts + batch.checks == 0) offer_own(true, draft);
@@ -113,6 +155,20 @@ void TextAllocator::offer_own(bool takes_retries, TextDraft& draft) const {
   }
 }
 
+// A conversation moves rather than wait in a queue while another machine has room, or keep one
+// machine much busier than the rest.
+void TextAllocator::offer_turns(TextDraft& draft) const {
+  const TextBatch& batch = draft.batch();
+  const bool are_all_full = batch.text_share > batch.capacity;
+  const size_t max_texts =
+      are_all_full ? batch.limit() : std::min(batch.capacity, 2 * (batch.text_share + 1));
+  for (auto [next, end] = turns_.equal_range(draft.machine()); next != end; ++next) {
+    const Item& item = *next->second;
+    if (offer(item, item.votes.size() == 0 ? max_texts : batch.limit(), draft))
+      MUSTER_PROBE("a turn follows its parent");
+  }
+}
+
 void TextAllocator::offer_checks(size_t limit, Rng& rng, TextDraft& draft) const {
   const std::set<uint32_t>& open =
       unleased_checks_ ? *unleased_checks_ : situation_.items.demand().check_positions();
@@ -123,8 +179,7 @@ void TextAllocator::offer_checks(size_t limit, Rng& rng, TextDraft& draft) const
 void TextAllocator::offer_texts(Rng& rng, TextDraft& draft) const {
   const Situation& s = situation_;
   const TextBatch& batch = draft.batch();
-  const std::set<uint32_t>& open =
-      unleased_texts_ ? *unleased_texts_ : s.items.demand().text_positions();
+  const std::set<uint32_t>& open = open_texts();
   if (open.empty() || batch.texts >= batch.text_share) return;
   // Each lease costs signatures, so a full engine's queue is refilled in few large steps.
   if (batch.texts > batch.capacity + batch.queue / 2) return;

@@ -21,10 +21,11 @@ namespace muster::roles::coordinator {
 class TextAllocator {
  public:
   enum class Source : uint8_t {
-    kOwn,         // Items that it was drawn for, and segments whose earlier tokens it has cached.
+    kOwn,         // Items that it was drawn for, and segments and turns that follow its cache.
     kChecks,      // Its share of them, from a random place, so that machines cannot pair up.
     kMoreChecks,  // Those that are left because other machines may not check them.
     kTexts,       // Its share of them: later segments, then texts with its last prefix, then any.
+    kMoreTexts,   // In an open job: those that are left because another machine is pausing.
     kRetries,     // With nothing else to do: an item that it has just failed on.
     kWaiting,     // Texts in another machine's queue. The caller recalls them from that machine.
     kLate,        // Copies of what slow or stalled machines hold.
@@ -38,9 +39,15 @@ class TextAllocator {
 
  private:
   [[nodiscard]] std::set<uint32_t> with_free_places(const std::set<uint32_t>& positions) const;
+  [[nodiscard]] const std::set<uint32_t>& open_texts() const {
+    return unleased_texts_ ? *unleased_texts_ : situation_.items.demand().text_positions();
+  }
+  void find_turns();
+  void find_room_for_limited();
   [[nodiscard]] bool may_send_to(const TextBatch& batch) const;
   bool offer(const Item& item, size_t limit, TextDraft& draft) const;
   void offer_own(bool takes_retries, TextDraft& draft) const;
+  void offer_turns(TextDraft& draft) const;
   void offer_checks(size_t limit, Rng& rng, TextDraft& draft) const;
   void offer_texts(Rng& rng, TextDraft& draft) const;
   void offer_from(const std::set<uint32_t>& positions, uint32_t start, size_t limit,
@@ -53,8 +60,10 @@ class TextAllocator {
   TextStragglers stragglers_;
   // Near the end, the positions that need another lease. They save each machine a search.
   std::optional<std::set<uint32_t>> unleased_texts_, unleased_checks_;
-  std::multimap<std::string, const Item*> own_;  // By machine.
-  std::vector<const Item*> later_segments_;      // That nobody is generating.
+  std::multimap<std::string, const Item*> own_;    // By machine.
+  std::multimap<std::string, const Item*> turns_;  // By the machine that has the parent cached.
+  std::set<std::string> draining_;                 // They get no new conversations or checks.
+  std::vector<const Item*> later_segments_;        // That nobody is generating.
   size_t unconfirmed_bytes_ = 0;
 };
 

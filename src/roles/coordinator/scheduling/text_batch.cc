@@ -142,14 +142,14 @@ void share_checks(std::vector<Sharer> sharers, size_t open_checks) {
 }
 
 // Machines that are still loading the model get a share of the texts. Otherwise the first to be
-// ready would take all those of a small job.
+// ready would take all those of a small job. No request of an open job waits for a load.
 void set_shares(const Situation& s, Instant now, TextBatches& batches) {
   size_t largest = 1;
   for (const auto& [name, batch] : batches)
     largest = std::max(largest, batch.capacity / batch.engines);
   std::vector<Sharer> generators, checkers;
   for (auto& [name, batch] : batches) {
-    if (s.machines.is_ready_soon(name, now))
+    if (s.machines.is_ready_soon(name, now) && !s.items.can_grow())
       generators.push_back({&batch, static_cast<double>(largest)});
     if (!s.machines.may_work(name) || batch.is_overdue) continue;
     checkers.push_back({&batch});

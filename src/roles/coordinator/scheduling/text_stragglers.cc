@@ -52,6 +52,8 @@ bool TextStragglers::is_late_for(const std::string& machine, const Lease& lease,
   const Situation& s = situation_;
   const bool is_exclusive = now_ - lease.granted < Lease::kExclusiveFor;
   if (item.votes.size() > 0) return !is_exclusive && idle_.contains(machine);
+  // A turn's time depends on its prompt and the cache, so it hardly shows a machine's speed.
+  if (is_exclusive && s.items.can_grow()) return false;
   const TextBatch& holder = batches_.at(lease.machine);
   if (holder.is_overdue && holder.is_late_with(lease, s.leases, now_)) return true;
   // A machine that answers one text now and then is never overdue.

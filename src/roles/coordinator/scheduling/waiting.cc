@@ -64,6 +64,11 @@ bool awaits_queued_voter(const Situation& s) {
 }  // namespace
 
 bool is_stuck(const Situation& s, Instant now) {
+  if (s.items.can_grow() && s.items.size() == 0) {
+    const auto may_serve = [&](const auto& entry) { return s.machines.may_serve(entry.first); };
+    return !s.machines.any_was_ready() && !s.machines.others_may_come(now) &&
+           std::ranges::none_of(s.machines.lent(), may_serve);
+  }
   const bool others_may_vote = s.items.demand().wanting().empty() ? s.machines.may_return(now)
                                                                   : s.machines.others_may_come(now);
   if (!s.leases.empty() || others_may_vote) return false;
@@ -107,7 +112,14 @@ std::string pace_note(const Situation& s, size_t redundancy) {
          " votes and fewer machines than that are fast";
 }
 
+WaitReason too_few_voters(bool has_queued_workers) {
+  return has_queued_workers ? WaitReason{kQueuedVoters}
+                            : WaitReason{kTooFewVoters, Cause::kTooFewVoters};
+}
+
 WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
+  const bool is_idle = s.items.can_grow() && s.items.open() == 0;
+  if (is_idle && (s.items.size() > 0 || s.machines.any_was_ready())) return {};
   const auto& lent = s.machines.lent();
   const auto& backoffs = s.machines.backoffs().all();
   if (lent.empty() && !s.machines.nobody_can().empty())
@@ -116,6 +128,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
     const auto& [name, entry] = *backoffs.begin();
     return {"machine " + short_id(name) + ": " + entry.why.message + "; it will be retried later"};
   }
+  if (stuck && s.owners.is_lone_worker() && only_lacks_further_votes(s)) return {};
   if (lent.empty() && !stuck && awaits_queued_voter(s)) return {kQueuedVoters};
   if (lent.empty() && stuck && only_lacks_further_votes(s))
     return {kTooFewVoters, Cause::kTooFewVoters};
@@ -127,7 +140,7 @@ WaitReason waiting_reason(const Situation& s, bool class_is_lost, bool stuck) {
   if (!s.leases.empty()) return {};
   const bool some_cannot = std::any_of(
       lent.begin(), lent.end(), [](const auto& entry) { return !entry.second.unable.empty(); });
-  if (some_cannot) return {waiting_for_the_model(s)};
+  if (some_cannot || is_idle) return {waiting_for_the_model(s)};
   if (s.items.open() == 0) {
     return {"waiting for the storage nodes to store the settled items"};
   }

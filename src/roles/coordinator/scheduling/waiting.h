@@ -10,11 +10,15 @@ namespace muster::roles::coordinator {
 
 // How long after the last vote a job still waits for workers in a batch queue.
 constexpr Duration kMaxQueueWait = seconds(3600);
+// How long an item of an open job waits for a machine that works for another job, which may be open
+// too and never end.
+constexpr Duration kMaxWaitForOthers = seconds(120);
 
 // What holds a job up. Pure.
 
 // No lease is open and nobody may take anything, here or at work elsewhere; and not all is settled.
-// Where no item wants a vote, nobody who is at work elsewhere is waited for.
+// Where no item wants a vote, nobody who is at work elsewhere is waited for. An open job that has
+// no item yet is stuck if no machine can load its model.
 bool is_stuck(const Situation& situation, Instant now);
 
 // Why: every machine that was ever asked says that the model is not there, or cannot run it for
@@ -24,6 +28,9 @@ const Error* nobody_has_the_model(const Situation& situation);
 
 // For `muster why`: says so if there are fewer fast machines than votes per item; otherwise empty.
 std::string pace_note(const Situation& situation, size_t redundancy);
+
+// The reason during a quorum wait.
+WaitReason too_few_voters(bool has_queued_workers);
 
 // What a running job waits for, for a person; empty: for nothing, somebody is at work.
 WaitReason waiting_reason(const Situation& situation, bool class_is_lost, bool stuck);

@@ -20,6 +20,8 @@ class FirstVotes {
   FirstVotes() = default;
   explicit FirstVotes(const ReusableAnswers& answers) : answers_(answers.with_first_votes()) {}
 
+  void add(const ReusableAnswers& answers) { answers_.merge(answers.with_first_votes()); }
+
   // The earlier vote on an open item or segment, in a job of `job_items`. There is none once the
   // text has parted from the earlier one. It parses the whole stored answer.
   [[nodiscard]] std::optional<Vote> find(const Item& item, size_t job_items) const;

@@ -3,14 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "wire/generation_limits.h"
 #include "wire/job_limits.h"
 
 namespace muster::roles::coordinator {
-namespace {
 
-// What the item asks for that no grant or record can carry; empty if there is nothing. Pages check
-// every item in full, but without the model's generation defaults.
+// Pages check every item in full, but without the model's generation defaults.
 std::string excess_of(const eval::ItemFacts& item) {
   if (item.text_bytes > wire::kMaxItemTextBytes) {
     return "asks for " + std::to_string(item.text_bytes >> 10) + " KiB of text; an item may have " +
@@ -22,8 +21,6 @@ std::string excess_of(const eval::ItemFacts& item) {
   return "asks for " + std::to_string(item.max_tokens) + " tokens; max_gen_toks must be 1 to " +
          std::to_string(kMaxGeneratedTokens);
 }
-
-}  // namespace
 
 std::vector<Item> FrozenRequests::freeze(std::shared_ptr<const FrozenTasks> tasks) {
   tasks_ = std::move(tasks);
@@ -53,11 +50,40 @@ std::vector<Item> FrozenRequests::freeze(std::shared_ptr<const FrozenTasks> task
     too_large_ = "the job has more than a million items; use --limit";
   digest_ = std::string(eval::frozen_digest(digests).view());
   index_limit_ = items.size() * (1 + max_tokens / kSegmentTokens);
+  stride_ = static_cast<uint32_t>(items.size());
+  return items;
+}
+
+void FrozenRequests::open(FrozenTask task, const std::string& job) {
+  tasks_ = open_tasks_ = std::make_shared<FrozenTasks>(1, std::move(task));
+  sources_ = std::make_shared<std::vector<Source>>(wire::kMaxOpenJobItems);
+  digest_ = std::string(sha256("open " + job).view());
+  task_digests_ = {digest_};
+  stride_ = wire::kMaxOpenJobItems;
+  index_limit_ = size_t{stride_} * (1 + kMaxGeneratedTokens / kSegmentTokens);
+}
+
+std::vector<Item> FrozenRequests::append(const std::shared_ptr<const eval::ItemList>& list) {
+  FrozenTask& task = open_tasks_->front();
+  auto next = static_cast<uint32_t>(task.items.size());
+  MUSTER_CHECK(next + list->size() <= stride_);
+  std::vector<Item> items;
+  for (const eval::ItemFacts& facts : *facts_.emplace_back(list->facts())) {
+    const auto own_index = static_cast<uint32_t>(items.size());
+    (*sources_)[next] = {list, own_index};
+    items.push_back({.source = list.get(), .facts = &facts, .task_index = own_index});
+    items.back().set_requests(next++, facts.digest);
+  }
+  task.documents = next;
+  task.items = eval::ItemList::on_demand(next, [all = sources_](size_t i, eval::Detail detail) {
+    return (*all)[i].list->read((*all)[i].index, detail);
+  });
   return items;
 }
 
 std::string FrozenRequests::name_of(const Item& item) const {
-  return (*tasks_)[item.task].task + " item " + std::to_string(item.facts->doc_id) +
+  const int64_t number = can_grow() ? item.index() % stride_ : item.facts->doc_id;
+  return (*tasks_)[item.task].task + " item " + std::to_string(number) +
          (item.segment > 0 ? ", segment " + std::to_string(item.segment + 1) : "");
 }
 

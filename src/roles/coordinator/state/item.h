@@ -63,7 +63,7 @@ struct Item {
   // Also derives the measures of work from `facts` and `segment`.
   void set_requests(uint32_t index, const Digest& digest);
 
-  const eval::ItemList* source = nullptr;  // The items of its task.
+  const eval::ItemList* source = nullptr;  // The items of its task, or those appended with it.
   const eval::ItemFacts* facts = nullptr;
   uint32_t task_index = 0;  // In `source`.
   uint32_t job_index = 0;
@@ -92,8 +92,9 @@ struct Item {
   bool is_reused = false;  // An earlier job computed its value. It has no votes.
   std::string chosen;      // Disputed, or failed before: who is to vote next, by lot.
   Instant chosen_until{};
-  bool has_failed = false;  // It gets no value under this epoch. See ItemFailures.
-  bool is_probe = false;    // It shows whether any item of its task can be answered.
+  bool has_failed = false;     // It gets no value under this epoch. See ItemFailures.
+  bool is_impossible = false;  // As in pb::ItemResult.
+  bool is_probe = false;       // It shows whether any item of its task can be answered.
   // After a crash, and until its next vote: the most items that an engine may have along with it,
   // including itself.
   uint32_t max_batch = UINT32_MAX;

@@ -21,8 +21,23 @@ void Items::freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng) {
   }
 }
 
+void Items::open_job(FrozenTask task, const std::string& job) {
+  frozen_.open(std::move(task), job);
+  items_.reserve(frozen_.stride());
+}
+
+// Conversations begin with the same system prompt, so no items are grouped by their prefix.
+void Items::append(const std::shared_ptr<const eval::ItemList>& list) {
+  for (Item& item : frozen_.append(list)) {
+    item.prefix = item.position = item.block = item.index();
+    lease_order_.push_back(item.index());
+    demand_.refresh(items_.emplace_back(std::move(item)));
+  }
+}
+
 bool Items::has(uint32_t index) const {
-  return index < frozen_.index_limit() && (*this)[index].index() == index;
+  return index < frozen_.index_limit() && place_of(index) < size() &&
+         (*this)[index].index() == index;
 }
 
 const Item& Items::operator[](uint32_t index) const {
@@ -126,7 +141,7 @@ void Items::reuse(uint32_t index, Vote value, size_t votes) {
 const Item* Items::continue_text() {
   const uint32_t place = paused_.extract(paused_.begin()).value();
   Item& item = items_[place];
-  texts_.advance(item, static_cast<uint32_t>(size()));
+  texts_.advance(item, frozen_.stride());
   demand_.refresh(item);
   if (!item.is_settled()) return &item;
   text_store_.store(item.value.responses);
@@ -157,10 +172,11 @@ void Items::fail(uint32_t index, const std::string& machine, int weight, const s
   demand_.refresh(item);
 }
 
-void Items::give_up(uint32_t index, const std::string& why) {
+void Items::give_up(uint32_t index, const std::string& why, bool is_impossible) {
   Item& item = at(index);
   MUSTER_CHECK(item.is_open());
   item.has_failed = true;
+  item.is_impossible = is_impossible;
   item.last_failure = why;
   ++failed_;
   changed_results_.insert(place_of(index));
@@ -179,6 +195,7 @@ void Items::set_probe(uint32_t index, bool is_probe) {
 void Items::limit_batch(uint32_t index, size_t max_batch) {
   Item& item = at(index);
   item.max_batch = static_cast<uint32_t>(std::clamp<size_t>(max_batch, 1, item.max_batch));
+  demand_.refresh(item);
 }
 
 void Items::choose(uint32_t index, const std::string& machine, Instant until) {

@@ -30,6 +30,9 @@ class Items {
 
   // Once, before all else. `rng` draws which items are checks.
   void freeze(std::shared_ptr<const FrozenTasks> tasks, Rng& rng);
+  // These two are as in FrozenRequests. Earlier items keep their addresses.
+  void open_job(FrozenTask task, const std::string& job);
+  void append(const std::shared_ptr<const eval::ItemList>& list);
 
   // The rules have changed for all items; each is to be recounted.
   void set_classes(std::vector<std::string> classes);
@@ -65,7 +68,7 @@ class Items {
   // Some attempt of the machine came to nothing; it counts `weight` towards excluding it.
   void fail(uint32_t index, const std::string& machine, int weight, const std::string& why);
   // The item, which is open (checked), has failed for good.
-  void give_up(uint32_t index, const std::string& why);
+  void give_up(uint32_t index, const std::string& why, bool is_impossible = false);
   // When it ends being a probe, every excluded machine gets another attempt.
   void set_probe(uint32_t index, bool is_probe);
   void limit_batch(uint32_t index, size_t max_batch);
@@ -84,6 +87,7 @@ class Items {
     return items_[lease_order_[position]];
   }
   [[nodiscard]] size_t size() const { return items_.size(); }
+  [[nodiscard]] bool can_grow() const { return frozen_.can_grow(); }  // The job is open.
   [[nodiscard]] auto begin() const { return items_.begin(); }
   [[nodiscard]] auto end() const { return items_.end(); }
   [[nodiscard]] size_t settled() const { return settled_; }
@@ -109,9 +113,7 @@ class Items {
 
  private:
   Item& at(uint32_t index) { return const_cast<Item&>((*this)[index]); }
-  [[nodiscard]] uint32_t place_of(uint32_t index) const {
-    return index % static_cast<uint32_t>(size());
-  }
+  [[nodiscard]] uint32_t place_of(uint32_t index) const { return index % frozen_.stride(); }
   void acknowledge_text(uint32_t place);
 
   FrozenRequests frozen_;

@@ -8,7 +8,7 @@
 namespace muster::roles::coordinator {
 
 // The settled segments of a job's long texts, and the text that they add up to so far. Segment s of
-// item i has the index i + s * n, where n is the number of items.
+// item i has the index i + s * n, where n is FrozenRequests::stride().
 class LongTexts {
  public:
   // `item` is a settled segment (checked). Stores it, and replaces it by the next segment, or by

@@ -31,6 +31,10 @@ constexpr double kPatienceFactor = 5;  // Times what it should take.
 
 }  // namespace
 
+void Machines::set_researcher(const std::string& researcher) {
+  researcher_ = owner_of("", researcher);
+}
+
 bool Machines::hear(const pb::Lend& lend) {
   if (lend.revision() < revision_) return false;
   ++changes_;
@@ -64,6 +68,7 @@ std::vector<std::string> Machines::arrive(Instant now, const pb::Lend& lend, Eff
     known.is_vouched_for = loan.trusted();
     known.reads_answers |= loan.reads_answers();
     known.gives_logprobs = loan.gives_logprobs();
+    known.lacks_large_prompts = loan.lacks_large_prompts();
     known.is_outclassed = loan.has_abler_peer();
     if (!is_new) continue;
     if (known.failed_leases == 0) lent_.at(name).assumed_speed = loan.assumed_speed();
@@ -366,6 +371,12 @@ bool Machines::is_weak_checker(const std::string& name) const {
 bool Machines::reads_answers(const std::string& name) const {
   const auto found = known_.find(name);
   return (found != known_.end() && found->second.reads_answers) || holds_plain_answers(name);
+}
+
+bool Machines::is_trusted_or_own(const std::string& name) const {
+  const auto found = known_.find(name);
+  return found != known_.end() &&
+         (found->second.is_vouched_for || found->second.owner == researcher_);
 }
 
 bool Machines::any_was_ready() const {

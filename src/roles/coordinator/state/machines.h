@@ -63,20 +63,23 @@ class Machines {
       Instant watched{};
     };
     std::optional<Patience> patience;
-    bool is_outclassed = false;       // See has_abler_peer().
-    bool reads_answers = false;       // As in pb::Loan, now or earlier.
-    bool gives_logprobs = false;      // As in pb::Loan. Its engine also batches several leases.
-    bool is_vouched_for = false;      // The operator trusts it.
-    int fruitless = 0;                // Leases that came to nothing, since an answer.
-    std::set<uint32_t> failed_items;  // Since its last answer.
-    uint32_t failed_leases = 0;       // In the whole job.
-    double last_speed = 0;            // Unlike Lent::bytes_per_second, it outlasts a loan.
+    bool is_outclassed = false;        // See has_abler_peer().
+    bool reads_answers = false;        // As in pb::Loan, now or earlier.
+    bool gives_logprobs = false;       // As in pb::Loan. Its engine also batches several leases.
+    bool is_vouched_for = false;       // The operator trusts it.
+    bool lacks_large_prompts = false;  // As in pb::Loan.
+    int fruitless = 0;                 // Leases that came to nothing, since an answer.
+    std::set<uint32_t> failed_items;   // Since its last answer.
+    uint32_t failed_leases = 0;        // In the whole job.
+    double last_speed = 0;             // Unlike Lent::bytes_per_second, it outlasts a loan.
     BatchLimit batch_limit;
   };
 
   explicit Machines(uint64_t epoch, uint64_t model_bytes = 0, size_t votes = 2)
       : epoch_(epoch), model_bytes_(model_bytes), votes_(votes) {}
 
+  // As in pb::JobRow.
+  void set_researcher(const std::string& researcher);
   // What the server says; false when it said something newer before.
   bool hear(const pb::Lend& lend);
   // The line is up again, or the job was assigned anew: nobody is missing until then, and the
@@ -176,6 +179,8 @@ class Machines {
   // A known machine that the operator does not trust and that claims a release without single
   // log-probabilities. It could accept a draft without computing anything.
   [[nodiscard]] bool is_weak_checker(const std::string& machine) const;
+  // A known machine that the operator trusts, or that belongs to the job's researcher.
+  [[nodiscard]] bool is_trusted_or_own(const std::string& machine) const;
   [[nodiscard]] bool any_was_ready() const;
   // Lent, and it may be given a lease once it is free.
   [[nodiscard]] bool may_work(const std::string& machine) const;
@@ -229,6 +234,7 @@ class Machines {
   uint64_t changes_ = 0, generated_tokens_ = 0;
   bool heard_ = false, line_up_ = true;
   std::string nobody_can_;
+  std::string researcher_;  // As in Known::owner; empty for an operator.
   uint64_t revision_ = 0;
   uint32_t elsewhere_ = 0;  // Others that could be lent, were they not at work.
   Instant others_until_{};

@@ -61,6 +61,7 @@ class Owners {
   [[nodiscard]] bool must_be_distinct(const Items& items) const;
   [[nodiscard]] Instant last_vote() const { return last_vote_; }
   [[nodiscard]] bool has_queued_workers() const { return has_queued_workers_; }
+  [[nodiscard]] bool is_lone_worker() const { return is_lone_worker_; }
   // How long a job with this --quorum_wait waits for a further machine.
   [[nodiscard]] Duration wait_for_others(Duration quorum_wait) const {
     return is_lone_worker_ ? milliseconds(100) : quorum_wait;

@@ -43,6 +43,8 @@ void VoteDemand::update_sets(const Item& item) {
   const bool touched = item.votes.size() > 0 || !item.failures.empty();
   put(wanting_, item.index(), wants);
   put(continued_, item.index(), wants && item.segment > 0);
+  put(turns_, item.index(), wants && item.segment == 0 && item.generates() && item.facts->parent);
+  put(limited_, item.index(), wants && item.max_batch != UINT32_MAX);
   put(tried_, item.index(), wants && touched && item.votes.lacks_candidate());
   put(by_lot_, item.index(), wants && item.needs_lot());
   put(outvoted_, item.index(), item.is_open() && item.votes.outvotes_candidates());
@@ -61,6 +63,7 @@ void VoteDemand::check(const std::vector<Item>& items) const {
   MUSTER_CHECK(fresh.scoring_ == scoring_ && fresh.texts_ == texts_ && fresh.checks_ == checks_);
   MUSTER_CHECK(fresh.wanting_ == wanting_ && fresh.continued_ == continued_);
   MUSTER_CHECK(fresh.by_lot_ == by_lot_ && fresh.tried_ == tried_ && fresh.outvoted_ == outvoted_);
+  MUSTER_CHECK(fresh.turns_ == turns_ && fresh.limited_ == limited_);
   MUSTER_CHECK(fresh.votes_wanted_ == votes_wanted_ && fresh.provisional_ == provisional_);
 }
 

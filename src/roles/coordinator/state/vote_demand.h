@@ -41,8 +41,12 @@ class VoteDemand {
   [[nodiscard]] const ItemIndices& by_lot() const { return by_lot_; }
   [[nodiscard]] const ItemIndices& continued() const { return continued_; }
   [[nodiscard]] const ItemIndices& tried_without_candidate() const { return tried_; }
+  // Two more: the first segments of texts that have a parent; items with an Item::max_batch.
+  [[nodiscard]] const ItemIndices& turns() const { return turns_; }
+  [[nodiscard]] const ItemIndices& limited() const { return limited_; }
   // The open items on which a majority disagrees with the reference classes.
   [[nodiscard]] const ItemIndices& outvoted() const { return outvoted_; }
+  [[nodiscard]] size_t redundancy() const { return redundancy_; }
   [[nodiscard]] size_t votes_wanted() const { return votes_wanted_; }
   [[nodiscard]] size_t provisional() const { return provisional_; }
   // Rises with each change that may give work, or take it away.
@@ -58,7 +62,7 @@ class VoteDemand {
 
   size_t redundancy_;
   Enough enough_;
-  ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_;
+  ItemIndices wanting_, continued_, by_lot_, tried_, outvoted_, turns_, limited_;
   std::set<uint32_t> scoring_, texts_, checks_;
   size_t votes_wanted_ = 0, provisional_ = 0;
   uint64_t changes_ = 0;

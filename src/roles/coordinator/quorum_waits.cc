@@ -1,0 +1,93 @@
+#include "roles/coordinator/quorum_waits.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/probe.h"
+#include "roles/coordinator/scheduling/waiting.h"
+#include "roles/coordinator/state/voters.h"
+
+namespace muster::roles::coordinator {
+
+void QuorumWaits::watch(Instant now, Effects& effects) {
+  constexpr size_t kItemsPerMillisecond = 100;
+  if (now < next_pass_) return effects.wake_by(next_pass_);
+  forget_finished();
+  next_pass_ = now + milliseconds(waits_.size() / kItemsPerMillisecond);
+  reason_ = {};
+  for (auto& [index, since] : waits_) {
+    const Item& item = situation_.items.outcome(index);
+    if (!lacks_voter(now, item)) {
+      since.reset();
+      continue;
+    }
+    since = std::max(since.value_or(now), excused_);
+    if (const Instant due = *since + wait_for(now, item); now < due) {
+      effects.wake_by(due);
+    } else if (!classes_.is_asking()) {
+      since = now;
+      end_wait(now, item, effects);
+    }
+    if (item.is_open()) note_reason(item);
+  }
+}
+
+void QuorumWaits::forget_finished() {
+  std::erase_if(waits_, [this](const auto& entry) {
+    const Item& item = situation_.items.outcome(entry.first);
+    if (item.is_open() || item.is_settled_segment()) return false;
+    if (item.is_settled() && !item.is_reused) is_pool_small_ = item.votes_at_settling < redundancy_;
+    return true;
+  });
+}
+
+// A job without machines is waiting for its turn among other jobs.
+bool QuorumWaits::lacks_voter(Instant now, const Item& item) const {
+  const Situation& s = situation_;
+  if (!item.is_open() || item.votes.size() == 0 || !s.holders(item).empty()) return false;
+  if (s.machines.lent().empty() ? s.machines.others_may_come(now) : s.machines.may_return(now))
+    return false;
+  return item.needed == 0 || std::ranges::none_of(s.machines.lent(), [&](const auto& entry) {
+           return s.machines.may_serve(entry.first) && may_vote(s, entry.first, item);
+         });
+}
+
+bool QuorumWaits::has_trusted_or_own_vote(const Item& item) const {
+  return std::ranges::any_of(item.votes.all(), [this](const Vote& vote) {
+    return situation_.machines.is_trusted_or_own(vote.machine);
+  });
+}
+
+Duration QuorumWaits::wait_for(Instant now, const Item& item) const {
+  const bool has_waited = is_pool_small_ || (item.previous != nullptr &&
+                                             item.previous->votes_at_settling < redundancy_);
+  const bool is_disputed = item.votes.disputed() || item.awaits_recheck();
+  if (has_waited && !is_disputed && has_trusted_or_own_vote(item)) return {};
+  if (situation_.owners.has_queued_workers()) return quorum_wait_ + kMaxQueueWait;
+  if (situation_.machines.others_may_come(now)) return quorum_wait_ + kMaxWaitForOthers;
+  return situation_.owners.wait_for_others(quorum_wait_);
+}
+
+void QuorumWaits::note_reason(const Item& item) {
+  if (reason_.cause == Cause::kReplyHeld) return;
+  if (item.votes.disputed() || has_trusted_or_own_vote(item)) {
+    reason_ = too_few_voters(situation_.owners.has_queued_workers());
+    return;
+  }
+  MUSTER_PROBE("a reply is held");
+  reason_ = {"a reply is held, because it has fewer than " + std::to_string(redundancy_) +
+                 " votes and none is from your own or a trusted machine; add a machine, or ask an "
+                 "operator for 'muster machine trust'",
+             Cause::kReplyHeld};
+}
+
+void QuorumWaits::end_wait(Instant now, const Item& item, Effects& effects) {
+  const size_t votes = item.votes.size();
+  if (const auto leading_class = settling_.settle_whatever_agrees(now, {item.index()}, effects))
+    classes_.ask_for(now, *leading_class, effects);
+  if (item.is_settled()) is_pool_small_ = item.votes_at_settling < redundancy_;
+  // The next round opens a further segment, leases a repaired text, or ends the other waits.
+  if (!item.is_open() || item.votes.size() != votes) effects.wake_by(now);
+}
+
+}  // namespace muster::roles::coordinator
