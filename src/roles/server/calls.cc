@@ -23,6 +23,7 @@
 #include "roles/server/stored_result.h"
 #include "roles/server/weights_access.h"
 #include "wire/envelope.h"
+#include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_needs.h"
 #include "wire/most_asked.h"
