@@ -17,6 +17,16 @@ TEST(Digest, MatchesThePublishedVectorOfAbc) {
             "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
+TEST(Digest, HexOfEveryByteIsReadBackAndOtherTextIsRefused) {
+  std::string bytes;
+  for (int byte = 0; byte < 256; ++byte) bytes += static_cast<char>(byte);
+  EXPECT_EQ(from_hex(to_hex(bytes)).value(), bytes);
+  EXPECT_EQ(from_hex("4aFf").value(), "J\xff");
+  EXPECT_EQ(from_hex("").value(), "");
+  for (const char* text : {"4", "4g", "g4", "4a:4b0", "\xc3\xa9", "4a "})
+    EXPECT_FALSE(from_hex(text)) << text;
+}
+
 TEST(Digest, FieldsDoNotRunIntoEachOther) {
   Hasher one, other;
   one.add_field("ab");

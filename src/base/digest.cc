@@ -1,10 +1,10 @@
 #include "base/digest.h"
 
-#include <openssl/crypto.h>
-#include <openssl/err.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
 
 #include "base/check.h"
 
@@ -19,6 +19,15 @@ const EVP_MD* algorithm_of(Hasher::Kind kind) {
   return kind == Hasher::Kind::kSha256 ? sha256 : sha1;
 }
 
+constexpr uint8_t kNoHexDigit = 16;
+constexpr auto kHexValues = [] {
+  std::array<uint8_t, 256> values{};
+  values.fill(kNoHexDigit);
+  for (uint8_t i = 0; i < 10; ++i) values['0' + i] = i;
+  for (uint8_t i = 0; i < 6; ++i) values['a' + i] = values['A' + i] = static_cast<uint8_t>(10 + i);
+  return values;
+}();
+
 }  // namespace
 
 std::string to_hex(std::string_view bytes) {
@@ -32,15 +41,22 @@ std::string to_hex(std::string_view bytes) {
   return out;
 }
 
+// All stored pages and results are read through it, and OpenSSL's decoder calls a function per
+// digit.
 Result<std::string> from_hex(std::string_view text) {
-  std::string out(text.size() / 2 + 1, '\0');  // OpenSSL wants room for an end.
-  size_t count = 0;
-  const bool done = OPENSSL_hexstr2buf_ex(reinterpret_cast<unsigned char*>(out.data()), out.size(),
-                                          &count, std::string(text).c_str(), '\0') == 1;
-  ERR_clear_error();
-  if (!done || count * 2 != text.size())
+  const size_t size = text.size() / 2;
+  std::string out(size, '\0');
+  const auto* digits = reinterpret_cast<const unsigned char*>(text.data());
+  char* bytes = out.data();
+  const uint8_t* values = kHexValues.data();
+  unsigned seen = 0;
+  for (size_t i = 0; i < size; ++i) {
+    const unsigned high = values[digits[2 * i]], low = values[digits[2 * i + 1]];
+    seen |= high | low;
+    bytes[i] = static_cast<char>(high << 4U | low);
+  }
+  if (seen >= kNoHexDigit || text.size() % 2 != 0)
     return fail(Code::kDataLoss, "the text is not hexadecimal");
-  out.resize(count);
   return out;
 }
 
