@@ -5,6 +5,21 @@
 #include "io/database/schema/packed_chunk.h"
 
 namespace muster::io {
+namespace {
+
+constexpr int kPackedChunksPerQuery = 16;
+
+// The first item of the last chunk that begins at `item` or before it; 0 if there is none.
+long long chunk_start(soci::session& sql, const std::string& job, uint32_t run,
+                      const std::string& task, uint32_t item) {
+  long long first = 0;
+  sql << "SELECT first FROM item_blobs WHERE job = :job AND run = " << run
+      << " AND task = :task AND first <= " << item << " ORDER BY first DESC LIMIT 1",
+      soci::use(job), soci::use(task), soci::into(first);
+  return first;
+}
+
+}  // namespace
 
 void write_chunk(soci::session& sql, const roles::SaveItems& save) {
   const pb::ItemChunk& chunk = save.chunk;
@@ -28,10 +43,7 @@ pb::ItemChunk read_chunk(soci::session& sql, const ChunkId& id) {
 
 Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string& job, uint32_t run,
                                            const std::string& task, uint32_t from, uint32_t to) {
-  long long first = 0;
-  sql << "SELECT first FROM item_blobs WHERE job = :job AND run = " << run
-      << " AND task = :task AND first <= " << from << " ORDER BY first DESC LIMIT 1",
-      soci::use(job), soci::use(task), soci::into(first);
+  const long long first = chunk_start(sql, job, run, task, from);
   long long at_ms = 0;
   std::string hex;
   soci::statement rows =
@@ -50,6 +62,32 @@ Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string
                                    " cannot be read: " + chunk.error().message);
     }
     chunks.push_back({std::move(*chunk), at_ms});
+  }
+  return chunks;
+}
+
+Result<std::vector<PackedItems>> read_packed_chunks(soci::session& sql, const std::string& job,
+                                                    uint32_t run, const std::string& task,
+                                                    uint32_t from) {
+  const long long start = chunk_start(sql, job, run, task, from);
+  long long first = 0, count = 0;
+  std::string hex;
+  soci::statement rows =
+      (sql.prepare << "SELECT first, count, " << hex_column(sql, "data")
+                   << " FROM item_blobs WHERE job = :job AND run = " << run
+                   << " AND task = :task AND first >= " << start << " AND first + count > " << from
+                   << " ORDER BY first LIMIT " << kPackedChunksPerQuery,
+       soci::use(job), soci::use(task), soci::into(first), soci::into(count), soci::into(hex));
+  rows.execute();
+  std::vector<PackedItems> chunks;
+  while (rows.fetch()) {
+    auto packed = from_hex(hex).and_then(parse_packed_chunk);
+    if (!packed) {
+      return fail(Code::kDisk, "the result of item " + std::to_string(first) + " of " + task +
+                                   " in job " + job + " cannot be read: " + packed.error().message);
+    }
+    chunks.push_back(
+        {static_cast<size_t>(first), static_cast<size_t>(first + count), *std::move(packed)});
   }
   return chunks;
 }

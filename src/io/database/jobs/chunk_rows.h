@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "muster/v1/pages.pb.h"
 #include "roles/database.h"
 
 // The table item_blobs. The functions throw what SOCI throws. Their cost does not grow with the
@@ -34,5 +35,16 @@ struct KeptChunk {
 // The task's chunks that have items in [from, to), in order. kDisk: one cannot be read.
 Result<std::vector<KeptChunk>> read_chunks(soci::session& sql, const std::string& job, uint32_t run,
                                            const std::string& task, uint32_t from, uint32_t to);
+
+// A chunk as it is stored. schema/packed_chunk.h unpacks its parts.
+struct PackedItems {
+  size_t first = 0, end = 0;  // Its items.
+  pb::PackedChunk packed;
+};
+// The task's next few chunks, in order, that have item `from` or later ones. Empty: there is none.
+// kDisk: one cannot be read.
+Result<std::vector<PackedItems>> read_packed_chunks(soci::session& sql, const std::string& job,
+                                                    uint32_t run, const std::string& task,
+                                                    uint32_t from);
 
 }  // namespace muster::io

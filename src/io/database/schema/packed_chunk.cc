@@ -56,13 +56,7 @@ Result<pb::ItemResult> unpack_texts(const pb::PackedTexts& packed, int count) {
 }
 
 Result<pb::Response> read_long_text(soci::session& sql, const std::string& digest) {
-  std::string hex;
-  sql << "SELECT " << hex_column(sql, "data")
-      << " FROM texts WHERE digest = " << binary_literal(sql, digest),
-      soci::into(hex);
-  if (!sql.got_data()) return fail(Code::kDataLoss, "a generated text is missing");
-  pb::PackedTexts packed;
-  if (!from_text(hex, packed)) return corrupt_chunk();
+  MUSTER_TRY(const pb::PackedTexts packed, read_packed_text(sql, digest));
   MUSTER_TRY(pb::ItemResult texts, unpack_texts(packed, 1));
   return std::move(*texts.mutable_responses(0));
 }
@@ -116,12 +110,36 @@ std::string pack_chunk(soci::session& sql, const std::string& job, uint32_t run,
   return packed.SerializeAsString();
 }
 
-Result<pb::ItemChunk> unpack_chunk(soci::session& sql, const std::string& bytes) {
+Result<pb::PackedChunk> parse_packed_chunk(const std::string& bytes) {
   pb::PackedChunk packed;
   if (!packed.ParseFromString(bytes) || !packed.has_chunk()) return corrupt_chunk();
   // A damaged tag would otherwise drop the texts without an error.
   if (!pb::PackedChunk::GetReflection()->GetUnknownFields(packed).empty()) return corrupt_chunk();
-  MUSTER_TRY(auto chunk, unpack_message<pb::ItemChunk>(packed.chunk()));
+  return packed;
+}
+
+Result<pb::ItemChunk> unpack_without_texts(const pb::PackedChunk& packed) {
+  return unpack_message<pb::ItemChunk>(packed.chunk());
+}
+
+Result<pb::PackedTexts> read_packed_text(soci::session& sql, const std::string& digest) {
+  std::string hex;
+  sql << "SELECT " << hex_column(sql, "data")
+      << " FROM texts WHERE digest = " << binary_literal(sql, digest),
+      soci::into(hex);
+  if (!sql.got_data()) return fail(Code::kDataLoss, "a generated text is missing");
+  pb::PackedTexts packed;
+  if (!from_text(hex, packed)) return corrupt_chunk();
+  return packed;
+}
+
+Result<pb::ItemResult> unpack_without_token_ids(const pb::PackedTexts& packed) {
+  return unpack_message<pb::ItemResult>(packed.texts());
+}
+
+Result<pb::ItemChunk> unpack_chunk(soci::session& sql, const std::string& bytes) {
+  MUSTER_TRY(const pb::PackedChunk packed, parse_packed_chunk(bytes));
+  MUSTER_TRY(auto chunk, unpack_without_texts(packed));
   if (packed.has_short_texts()) {
     MUSTER_TRY(pb::ItemResult texts, unpack_texts(packed.short_texts(), chunk.results_size()));
     for (int i = 0; i < chunk.results_size(); ++i) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "muster/v1/pages.pb.h"
 #include "wire/pb.h"
 
 // The column item_blobs.data, and the tables `texts` and `run_texts`. The functions throw what SOCI
@@ -24,5 +25,16 @@ std::string pack_chunk(soci::session& sql, const std::string& job, uint32_t run,
 
 // The chunk as it was given to pack_chunk(). kDataLoss: it or one of its texts is damaged.
 Result<pb::ItemChunk> unpack_chunk(soci::session& sql, const std::string& bytes);
+
+// The functions below read only a part of a chunk, which is several times faster. kDataLoss: that
+// part is damaged.
+
+Result<pb::PackedChunk> parse_packed_chunk(const std::string& bytes);
+// The chunk without its generated texts and their token ids.
+Result<pb::ItemChunk> unpack_without_texts(const pb::PackedChunk& packed);
+// One of PackedChunk.long_texts.
+Result<pb::PackedTexts> read_packed_text(soci::session& sql, const std::string& digest);
+// A response for each text, which has nothing else.
+Result<pb::ItemResult> unpack_without_token_ids(const pb::PackedTexts& packed);
 
 }  // namespace muster::io
