@@ -9,7 +9,7 @@ import json
 import sys
 from pathlib import Path
 
-from lm_eval_wheel import licence, task_definitions
+from lm_eval_wheel import licence, task_definitions, task_names
 from olmo_wheel import Row, Wheel
 from pinned_wheels import LM_EVAL, OLMO, open_wheel
 
@@ -104,6 +104,8 @@ def main() -> None:
     write_if_changed(args.out / "lm-eval.LICENSE", licence(lm_eval))
     literal = f'R"json({json.dumps(task_definitions(lm_eval))})json"\n'
     write_if_changed(args.out / "lm_eval_tasks.inc", literal.encode())
+    names = "".join(f"{kind} {name}\n" for name, kind in sorted(task_names(lm_eval).items()))
+    write_if_changed(args.out / "lm_eval_names.inc", f'R"names({names})names"\n'.encode())
 
 
 if __name__ == "__main__":

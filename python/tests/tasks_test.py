@@ -357,6 +357,10 @@ def test_the_scanned_index_is_lm_evals():
         expected = lm_eval_adapter.index_folder(STOCK_FOLDER)
     assert len(expected) > 10_000
     assert list(scan_folder(STOCK_FOLDER).items()) == list(expected.items())
+    # The website searches these names, which the build took from the wheel.
+    bundled = (tiny.ROOT / "build/deps/bundle/lm_eval_names.inc").read_text().removeprefix('R"names(')
+    kinds = {"TASK": "task", "PY_TASK": "task", "GROUP": "group", "TAG": "tag"}
+    assert set(bundled.splitlines()[:-1]) == {f"{kinds[entry.kind]} {name}" for name, entry in expected.items()}
 
 
 def test_a_standby_child_runs_the_step_that_it_is_sent(tmp_path):

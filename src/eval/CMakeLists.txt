@@ -6,7 +6,7 @@ muster_library(eval FOLDERS tasks
 
 # tools/make_bundle.py writes this folder.
 set(bundle "${CMAKE_SOURCE_DIR}/build/deps/bundle")
-if(NOT EXISTS "${bundle}/lm_eval_tasks.inc")
+if(NOT EXISTS "${bundle}/lm_eval_names.inc")
   message(FATAL_ERROR "${bundle} is incomplete; run ./dev build, which makes it (data/README.md)")
 endif()
 target_include_directories(muster_eval SYSTEM PRIVATE "${bundle}")
