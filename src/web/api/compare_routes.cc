@@ -16,6 +16,7 @@
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
 #include "wire/route.h"
+#include "wire/runs/submitters.h"
 
 namespace muster::web {
 namespace {
@@ -28,6 +29,7 @@ struct CompareQuery {
   std::optional<std::string> cursor;
   size_t size = 0;
   std::optional<Caller> caller;
+  wire::JobViewer viewer;
   bool by_scorer = false;  // By muster's metric instead of the main one.
 };
 
@@ -40,9 +42,9 @@ CompareQuery read_compare_query(Parameters& parameters) {
   }
   query.task = parameters.text("task", kMostTask).value_or("");
   query.only = parameters.text("only", kMostText).value_or("");
-  constexpr const char* kWords[] = {"", "both_right", "only_a", "only_b", "both_wrong"};
+  constexpr const char* kWords[] = {"", "both_right", "only_a", "only_b", "both_wrong", "changed"};
   if (std::find(std::begin(kWords), std::end(kWords), query.only) == std::end(kWords)) {
-    parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong.");
+    parameters.refuse("only", "Use one of: both_right, only_a, only_b, both_wrong, changed.");
   }
   query.by_scorer = parameters.word("by", {"main", "muster"}) == "muster";
   query.cursor = parameters.text("cursor", kMostCursor);
@@ -80,6 +82,8 @@ Json side_json(const CompareQuery& query, const RunItems& run, const TaskCompari
             {"run", run.row.run()},
             {"model", model_json(run.row.model())},
             {"score", nullptr}};
+  if (std::string name = wire::run_name(query.viewer, run.row); !name.empty())
+    side["name"] = std::move(name);
   if (what == nullptr) return side;
   for (const pb::TaskResult& result : run.row.result().tasks()) {
     if (result.task() != what->task) continue;
@@ -125,18 +129,19 @@ struct Pair {
 };
 
 // `from` and the result count A's items. A document is listed as its first item.
-Result<PickedItems> pick(const CompareQuery& query, Pair& tasks, int64_t common, int64_t from) {
+PickedItems pick(const CompareQuery& query, const Pair& tasks, int64_t common, int64_t from) {
   const auto in_a = static_cast<size_t>(tasks.a.outline.samples),
              in_b = static_cast<size_t>(tasks.b.outline.samples);
   const size_t documents = std::min(
       {static_cast<size_t>(common), tasks.a.marks.size() / in_a, tasks.b.marks.size() / in_b});
   const auto is_candidate = [&](size_t number) {
     if (number % in_a != 0) return false;
-    return query.only.empty() ||
-           query.only == who_is_right(is_mostly_right(tasks.a, number / in_a),
-                                      is_mostly_right(tasks.b, number / in_a));
+    const bool by_a = is_mostly_right(tasks.a, number / in_a),
+               by_b = is_mostly_right(tasks.b, number / in_a);
+    if (query.only == "changed") return by_a != by_b;
+    return query.only.empty() || query.only == who_is_right(by_a, by_b);
   };
-  return pick_items({from, documents * in_a, query.size}, is_candidate, tasks.a.text);
+  return pick_items({from, documents * in_a, query.size}, is_candidate);
 }
 
 Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
@@ -161,9 +166,10 @@ Json document_answer_json(const ComparedRunTask& task, const ItemView& first) {
   return json;
 }
 
+// It moves `picked.next` forward if the first items have very long prompts.
 tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems& a,
-                                       const RunItems& b, Pair& tasks,
-                                       const std::vector<int64_t>& numbers) {
+                                       const RunItems& b, Pair& tasks, PickedItems& picked) {
+  const std::vector<int64_t>& numbers = picked.numbers;
   std::vector<int64_t> numbers_in_b;
   for (const int64_t number : numbers)
     numbers_in_b.push_back(number / tasks.a.outline.samples * tasks.b.outline.samples);
@@ -171,6 +177,10 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
   MUSTER_ANSWER(const auto of_b, results_of(sources.archive, b.row, tasks.b.name(), numbers_in_b));
   Json items = Json::array();
   for (size_t i = 0; i < numbers.size(); ++i) {
+    if (tasks.a.text.has_read_enough() || tasks.b.text.has_read_enough()) {
+      picked.next = numbers[i];
+      break;
+    }
     MUSTER_ANSWER(const ItemView in_a, view_of(a.row, tasks.a, of_a, numbers[i]));
     MUSTER_ANSWER(const ItemView in_b, view_of(b.row, tasks.b, of_b, numbers_in_b[i]));
     if (in_a.result == nullptr || in_b.result == nullptr) continue;
@@ -180,6 +190,8 @@ tl::expected<Json, Problem> items_json(const ApiSources& sources, const RunItems
                      {"target", target_line(in_a)},
                      {"a", document_answer_json(tasks.a, in_a)},
                      {"b", document_answer_json(tasks.b, in_b)}});
+    if (!gold_label(in_a).is_null())
+      items.back()["gold_text"] = in_a.question->options[static_cast<size_t>(in_a.question->gold)];
   }
   return items;
 }
@@ -204,8 +216,8 @@ tl::expected<void, Problem> add_items(const ApiSources& sources, const CompareQu
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
     from = place.get<int64_t>();
   }
-  MUSTER_ANSWER(const PickedItems picked, pick(query, tasks, what.common, from));
-  MUSTER_ANSWER(json["items"], items_json(sources, a, b, tasks, picked.numbers));
+  PickedItems picked = pick(query, tasks, what.common, from);
+  MUSTER_ANSWER(json["items"], items_json(sources, a, b, tasks, picked));
   json["text_status"] = to_string(tasks.a.text.status());
   if (picked.next) json["next"] = cursors.make(list, *picked.next);
   return {};
@@ -269,9 +281,9 @@ Answer compare(const ApiSources& sources, const Request& request) {
   Parameters parameters(request, {"a", "b", "task", "by", "only", "limit", "cursor"});
   CompareQuery query = read_compare_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
-  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
-  MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, viewer));
-  MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, viewer));
+  MUSTER_ANSWER(query.viewer, job_viewer(sources, request));
+  MUSTER_ANSWER(const RunItems a, find_run_items(sources, query.a, query.viewer));
+  MUSTER_ANSWER(const RunItems b, find_run_items(sources, query.b, query.viewer));
   // An upload's task shares nothing with a built-in one, whatever it is called.
   const wire::Route of_a = wire::route_of(a.row), of_b = wire::route_of(b.row);
   if (of_a.is_upload() != of_b.is_upload() &&
@@ -281,6 +293,9 @@ Answer compare(const ApiSources& sources, const Request& request) {
   }
   const pb::JobRow& stricter = of_a.read_by != wire::ReadBy::kEveryone ? a.row : b.row;
   MUSTER_ANSWER(query.caller, reader_of(sources, request, stricter));
+  // A sweep can plot a group, whose items are compared task by task.
+  if (std::ranges::count(a.row.result().groups(), query.task, &pb::GroupResult::group) > 0)
+    query.task.clear();
   results::CompareSources compared = compare_sources(sources.archive, query.task);
   if (query.by_scorer) compared.metric = wire::kScorerMetric;
   const auto all = results::compare_runs(a, b, compared);

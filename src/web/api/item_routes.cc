@@ -1,5 +1,6 @@
 // What became of a run's items: a character each, a page of them, one whole; and its files.
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <charconv>
 #include <utility>
@@ -11,8 +12,10 @@
 #include "web/api/find_run.h"
 #include "web/api/sample_text.h"
 #include "web/http/json_reply.h"
-#include "web/items/stored_task.h"
+#include "web/http/turn.h"
+#include "web/items/item_search.h"
 #include "web/json/citation.h"
+#include "web/json/grade_json.h"
 #include "web/json/job_json.h"
 #include "web/request/cursors.h"
 #include "web/request/parameters.h"
@@ -27,6 +30,8 @@ namespace {
 namespace mark = wire::item_mark;
 
 constexpr int64_t kItemsOfAPage = 100, kMostItems = 4'294'967'295;
+constexpr size_t kShortSearchBytes = size_t{8} << 20U, kLongSearchBytes = size_t{256} << 20U;
+constexpr Rate kLongSearches{"long searches at", 0.2, 20};
 
 Answer tell_marks(const ApiSources& sources, const Request& request, const Captured& captured) {
   Parameters parameters(request, {"task"});
@@ -109,23 +114,51 @@ Json matching(const ItemQuery& query, const RunTask& task) {
                        [&](char its_mark) { return takes(query, task, its_mark); });
 }
 
-Result<PickedItems> pick_listed(io::Archive& archive, const pb::JobRow& run, RunTask& task,
-                                const ItemQuery& query, int64_t from) {
-  if (!query.miss) {
-    const auto is_taken = [&](size_t number) { return takes(query, task, task.marks[number]); };
-    return pick_items({from, task.marks.size(), query.size}, is_taken, task.text, query.text);
+// Set while a search reads more than kShortSearchBytes.
+using LongSearch = std::shared_ptr<std::atomic_flag>;
+
+// The marks hold neither texts nor causes, so prompts and results are read. Every search may read a
+// little. One at a time reads much more, and the other workers stay free for everybody else.
+Result<PickedItems> pick_searched(const ApiSources& sources, const Request& request,
+                                  const LongSearch& long_search, const pb::JobRow& run,
+                                  TaskText& text, ItemSearch search) {
+  const ItemRange range{static_cast<int64_t>(search.from), search.end, search.most};
+  search.max_bytes = kShortSearchBytes;
+  MUSTER_TRY(FoundItems found, search_items(sources.archive, run, text, search));
+  const bool is_unfinished = found.end < search.end && found.numbers.size() <= search.most;
+  const auto turn = is_unfinished ? take_turn(long_search) : nullptr;
+  if (turn &&
+      sources.accounts.spend(kLongSearches, network_of(sources.accounts.client(request).address))) {
+    search.from = found.end;
+    search.most -= found.numbers.size();
+    search.max_bytes = kLongSearchBytes;
+    MUSTER_TRY(FoundItems more, search_items(sources.archive, run, text, search));
+    found.numbers.merge(more.numbers);
+    found.end = more.end;
   }
-  // The marks do not hold the cause, so the items' results are read.
-  if (wire::count_of(*query.miss, task.outline.result) == 0) return PickedItems();
-  MUSTER_TRY(const FoundMisses found, find_misses(archive, run, task.outline.result, *query.miss,
-                                                  static_cast<size_t>(from), query.size));
-  const size_t end = std::min(found.end, task.marks.size());
-  const auto is_found = [&](size_t number) { return found.numbers.contains(number); };
-  MUSTER_TRY(PickedItems picked,
-             pick_items({from, end, query.size}, is_found, task.text, query.text));
-  if (!picked.next && end < task.marks.size() && std::cmp_greater(end, from))
-    picked.next = static_cast<int64_t>(end);
+  PickedItems picked =
+      pick_items(range, [&](size_t number) { return found.numbers.contains(number); });
+  if (!picked.next && found.end < range.end) picked.next = static_cast<int64_t>(found.end);
   return picked;
+}
+
+Result<PickedItems> pick_listed(const ApiSources& sources, const Request& request,
+                                const LongSearch& long_search, const pb::JobRow& run, RunTask& task,
+                                const ItemQuery& query) {
+  const auto is_taken = [&](size_t number) {
+    return query.miss.has_value() || takes(query, task, task.marks[number]);
+  };
+  if (!query.miss && query.text.empty())
+    return pick_items({query.from, task.marks.size(), query.size}, is_taken);
+  if (query.miss && wire::count_of(*query.miss, task.outline.result) == 0) return PickedItems();
+  return pick_searched(sources, request, long_search, run, task.text,
+                       {.task = task.name(),
+                        .phrase = query.text,
+                        .miss = query.miss,
+                        .is_candidate = is_taken,
+                        .from = static_cast<size_t>(query.from),
+                        .end = task.marks.size(),
+                        .most = query.size});
 }
 
 tl::unexpected<Problem> text_is_private() {
@@ -141,8 +174,10 @@ tl::expected<RunTask, Problem> task_for(const ApiSources& sources, const Request
   return find_task(sources, run, captured.at("task"), caller);
 }
 
+// The last rows are missing if the first ones have very long prompts.
 tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::JobRow& run,
-                                           RunTask& task, const std::vector<int64_t>& numbers) {
+                                           RunTask& task, const std::vector<int64_t>& numbers,
+                                           const std::string& phrase = "") {
   std::vector<int64_t> settled;
   for (const int64_t number : numbers) {
     if (task.marks[static_cast<size_t>(number)] != wire::kOpenItem) settled.push_back(number);
@@ -151,14 +186,19 @@ tl::expected<Json, Problem> item_rows_json(const ApiSources& sources, const pb::
   Json rows = Json::array();
   for (const int64_t number : numbers) {
     MUSTER_ANSWER(const ItemView item, view_of(run, task, results, number));
-    rows.push_back(item_row_json(item));
+    Json row = item_row_json(item);
+    if (Json match = phrase.empty() ? Json() : match_json(item, phrase); !match.is_null())
+      row["match"] = std::move(match);
+    rows.push_back(std::move(row));
+    if (task.text.has_read_enough()) break;
   }
   return rows;
 }
 
-Answer list_items(const ApiSources& sources, const Request& request, const Captured& captured) {
+Answer list_items(const ApiSources& sources, const Request& request, const Captured& captured,
+                  const LongSearch& long_search) {
   Parameters parameters(request, {"from", "only", "q", "limit", "cursor"});
-  const ItemQuery query = read_item_query(parameters);
+  ItemQuery query = read_item_query(parameters);
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const JobNow job, find_run(sources, captured, request));
   MUSTER_ANSWER(RunTask task, task_for(sources, request, job.row, captured));
@@ -167,13 +207,14 @@ Answer list_items(const ApiSources& sources, const Request& request, const Captu
   const Cursors cursors(pool.pool());
   const std::string list = "items " + job.row.job() + "." + std::to_string(job.row.run()) + " " +
                            task.name() + " " + query.only + "\n" + query.text;
-  int64_t from = query.from;
   if (query.cursor) {
     MUSTER_ANSWER(const Json place, cursors.read(list, *query.cursor, 0));
-    from = place.get<int64_t>();
+    query.from = place.get<int64_t>();
   }
-  MUSTER_ANSWER(const PickedItems picked, pick_listed(sources.archive, job.row, task, query, from));
-  MUSTER_ANSWER(Json rows, item_rows_json(sources, job.row, task, picked.numbers));
+  MUSTER_ANSWER(PickedItems picked,
+                pick_listed(sources, request, long_search, job.row, task, query));
+  MUSTER_ANSWER(Json rows, item_rows_json(sources, job.row, task, picked.numbers, query.text));
+  if (rows.size() < picked.numbers.size()) picked.next = picked.numbers[rows.size()];
   Reply reply =
       json_reply({{"items", std::move(rows)},
                   {"next", picked.next ? Json(cursors.make(list, *picked.next)) : Json(nullptr)},
@@ -349,7 +390,11 @@ void add_item_routes(Routes& routes, const ApiSources& sources) {
                });
   };
   add("/marks", tell_marks);
-  add("/items/{task}", list_items);
+  add("/items/{task}",
+      [long_search = std::make_shared<std::atomic_flag>()](
+          const ApiSources& all, const Request& request, const Captured& captured) {
+        return list_items(all, request, captured, long_search);
+      });
   add("/items/{task}/{number}", tell_item);
   add("/files/results.json", tell_results);
   add("/files/samples/{task}.jsonl", tell_samples);

@@ -17,7 +17,9 @@
 #include "web/accounts_stage_for_test.h"
 #include "web/api/run_task.h"
 #include "web/json/job_json.h"
+#include "wire/pages/appended_items.h"
 #include "wire/pages/item_requests.h"
+#include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 #include "wire/results/grades.h"
 #include "wire/results/item_marks.h"
@@ -131,7 +133,9 @@ class PagedRunsTest : public AccountsStage {
   }
 
   void save_row(pb::JobRow row, const std::vector<eval::TaskData>& all) {
-    const wire::PackedJob packed = wire::pack_pages(all).value();
+    save_packed(std::move(row), wire::pack_pages(all).value());
+  }
+  void save_packed(pb::JobRow row, const wire::PackedJob& packed) {
     row.request().manifest().empty() ? row.set_manifest(packed.manifest)
                                      : row.mutable_request()->set_manifest(packed.manifest);
     const std::string owner = wire::page_owner(row);
@@ -654,19 +658,128 @@ TEST_P(PagedRunsTest, CountedSamplesShowThePromptOfTheirDocument) {
   }
 }
 
-TEST_P(PagedRunsTest, ASearchReadsALimitedNumberOfPagesAndContinues) {
+TEST_P(PagedRunsTest, ASearchCoversManyPagesButAListOfLongPromptsIsShort) {
   eval::Document large = secret_question();
   large.doc["padding"] = std::string(wire::kMostPageBytes / 2, 'x');  // One item per page.
-  std::vector<eval::Document> documents(kMaxPagesPerList + 2, large);
-  documents.back().context = "The needle?";
+  std::vector<eval::Document> documents(66, large);
+  documents.back().context = "The Needle?";
   save(done_run(kFirst), {{task_with("piqa", documents), likelihoods({-2, -1})}});
-  const Json first = of_run("/items/piqa?q=needle");
-  EXPECT_EQ(first["items"], Json::array());
-  ASSERT_TRUE(first["next"].is_string()) << first;
-  const Json second = of_run("/items/piqa?q=needle&cursor=" + first["next"].get<std::string>());
-  ASSERT_EQ(second["items"].size(), 1) << second;
-  EXPECT_EQ(second["items"][0]["number"], kMaxPagesPerList + 1);
-  EXPECT_EQ(second["next"], nullptr);
+  const Json found = of_run("/items/piqa?q=needle");
+  ASSERT_EQ(found["items"].size(), 1) << found;
+  EXPECT_EQ(found["items"][0]["number"], 65);
+  EXPECT_EQ(found["items"][0]["match"], Json::parse(R"({"in": "prompt",
+    "marked": {"before": "The ", "answer": "Needle", "after": "?"}})"));
+  EXPECT_EQ(found["next"], nullptr);
+  const Json first = of_run("/items/piqa");
+  ASSERT_EQ(first["items"].size(), 64);
+  const Json rest = of_run("/items/piqa?cursor=" + first["next"].get<std::string>());
+  ASSERT_EQ(rest["items"].size(), 2);
+  EXPECT_EQ(rest["items"][0]["number"], 64);
+}
+
+TEST_P(PagedRunsTest, ASearchFindsAnswersAndTargetsWithinAVerdictOrCause) {
+  save(done_run(kFirst), {graded_sums({pb::MISS_NONE, pb::MISS_NO_ANSWER, pb::MISS_NONE})});
+  const Json answers = of_run("/items/gsm8k?q=CAF%C3%A9&only=no_answer")["items"];
+  ASSERT_EQ(answers.size(), 1);
+  EXPECT_EQ(answers[0]["number"], 1);
+  EXPECT_EQ(answers[0]["match"]["in"], "answer");
+  EXPECT_EQ(answers[0]["match"]["marked"]["answer"], "Café");
+  const Json targets = of_run("/items/gsm8k?q=%23%23%2018&only=wrong")["items"];
+  ASSERT_EQ(targets.size(), 3);
+  EXPECT_EQ(targets[2]["match"]["in"], "target");
+  EXPECT_EQ(of_run("/items/gsm8k?q=caf&only=right")["items"], Json::array());
+}
+
+TEST_P(PagedRunsTest, AllChangedAnswersAreListedInBothDirections) {
+  std::vector in_a(700, pb::MISS_NONE), in_b = in_a;
+  std::vector<size_t> changed, listed;
+  for (size_t number = 0; number < in_a.size(); ++number) {
+    if (number % 2 == 0) in_a[number] = pb::MISS_NO_ANSWER;
+    if (number % 3 == 0) in_b[number] = pb::MISS_WRONG_ANSWER;
+    if ((number % 2 == 0) != (number % 3 == 0)) changed.push_back(number);
+  }
+  save(done_run(kFirst), {graded_sums(in_a)});
+  save(done_run(kSecond), {graded_sums(in_b)});
+  const std::string path = std::string("/compare?by=muster&only=changed&limit=200&a=") + kFirst +
+                           ".1&b=" + kSecond + ".1";
+  for (Json page = get(path).json();;
+       page = get(path + "&cursor=" + page["next"].get<std::string>()).json()) {
+    for (const Json& item : page.at("items")) listed.push_back(item["number"].get<size_t>());
+    if (page["next"].is_null()) break;
+  }
+  EXPECT_EQ(listed, changed);
+}
+
+TEST_P(PagedRunsTest, AComparisonOfChoicesHasTheirTexts) {
+  save(done_run(kFirst), {{task_with("piqa", {secret_question()}), likelihoods({-2, -1})}});
+  save(done_run(kSecond), {{task_with("piqa", {secret_question()}), likelihoods({-1, -2})}});
+  const Json said =
+      get(std::string("/compare?only=changed&a=") + kFirst + ".1&b=" + kSecond + ".1").json();
+  EXPECT_EQ(said["items"].at(0)["gold_text"], " secret two");
+  EXPECT_EQ(said["items"].at(0)["b"]["chosen_text"], " secret one");
+}
+
+TEST_P(PagedRunsTest, AllTasksOfLmEvalAreSearchedWithoutTheBuiltInOnes) {
+  EXPECT_EQ(get("/tasks/lm-eval?q=IFEval").json()["items"].at(0),
+            (Json{{"name", "ifeval"}, {"kind", "task"}}));
+  const Json many = get("/tasks/lm-eval?q=GSM-8k&limit=3").json();
+  EXPECT_EQ(many["items"].size(), 3);
+  EXPECT_GT(many["matching"], 3);
+  EXPECT_THAT(many.dump(), testing::AllOf(HasSubstr("gsm8k_cot"), Not(HasSubstr("\"gsm8k\""))));
+  EXPECT_EQ(get("/tasks/lm-eval").status, 400);
+}
+
+TEST_P(PagedRunsTest, ARunningOpenJobShowsWholeConversationsToItsOwner) {
+  add("Ada");
+  const std::string asked =
+      R"([{"role":"user","content":[{"type":"text","text":"A secret sum?"}]})";
+  const std::string called = R"(,{"role":"assistant","content":null,"reasoning_content":"Hm.",
+    "tool_calls":[{"id":"c1","type":"function","function":{"name":"add","arguments":"{}"}}]},
+    {"role":"tool","tool_call_id":"c1","content":"18"}])";
+  pb::Page page;
+  for (const auto& [context, messages] :
+       {std::pair("A secret su", asked + "]"), std::pair("m? add: 18", called)}) {
+    pb::PageItem& item = *page.add_items() = wire::to_page_item(
+        {.requests = {{context, "", eval::Kind::kGenerate, {.max_tokens = 64}}}});
+    item.set_messages(messages);
+  }
+  page.mutable_items(1)->set_parent(0);
+  page.mutable_items(1)->set_shared_context_bytes(11);
+  page.mutable_items(1)->set_shared_messages_bytes(static_cast<uint32_t>(asked.size()));
+  wire::PageWriter writer;
+  pb::JobRow row = upload(kFirst);
+  row.set_state(pb::JOB_STATE_RUNNING);
+  row.mutable_request()->set_is_open(true);
+  row.mutable_request()->add_tasks("chat");
+  *row.add_appended() = wire::to_appended_page(writer.add(page.SerializeAsString(), 2).value());
+  pb::Manifest manifest;
+  manifest.add_tasks()->set_task("chat");
+  manifest.mutable_tasks(0)->set_scoring(eval::to_json(eval::Scoring()).dump());
+  save_packed(row, writer.finish(manifest).value());
+  Answered first{task_with("gsm8k", {secret_sum()}), generated("<think>Hm.</think>add")};
+  first.task.task = "chat";
+  save_items(row, first);
+
+  const Browser ada = sign_in("Ada");
+  const std::string items = std::string("/jobs/") + kFirst + "/runs/1/items/chat";
+  const Json rows = get(items, ada).json()["items"];
+  ASSERT_EQ(rows.size(), 2) << rows;
+  EXPECT_EQ(rows[0]["answer"], "add");
+  EXPECT_EQ(rows[0]["right"], nullptr);
+  EXPECT_EQ(rows[1]["question"], "A secret sum?");
+  EXPECT_EQ(rows[1]["tool_result"], "18");
+  const Json item = get(items + "/1", ada).json();
+  EXPECT_EQ(item["parent"], 0);
+  EXPECT_EQ(item["prompt"], "A secret sum? add: 18");
+  EXPECT_EQ(item["messages"], Json::parse(R"([{"role": "user", "content": "A secret sum?"},
+    {"role": "assistant", "content": "", "thinking": "Hm.",
+     "tool_calls": [{"name": "add", "arguments": "{}"}]},
+    {"role": "tool", "content": "18", "tool": "add"}])"));
+  const Json found = get(items + "?q=sum", ada).json()["items"];
+  ASSERT_EQ(found.size(), 1) << "the word begins in the parent";
+  EXPECT_EQ(found[0]["number"], 1);
+  for (const std::string& path : {items, items + "/0", items + "/1", items + "?q=sum"})
+    EXPECT_THAT(get(path).body, Not(testing::AnyOf(HasSubstr("secret"), HasSubstr("Hm."))));
 }
 
 TEST_P(PagedRunsTest, ARunIsComparedWithTheBeginningOfALongerOne) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <string>
 
+#include "eval/tasks/lm_eval_names.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "web/api/api.h"
@@ -83,6 +84,29 @@ Answer list_tasks(const ApiSources& sources, const Request& request) {
   return reply;
 }
 
+bool is_built_in_name(const std::string& name) {
+  return eval::find_group(name) != nullptr ||
+         std::ranges::count(eval::tasks(), name, &eval::Task::name) > 0;
+}
+
+Answer search_lm_eval_tasks(const Request& request) {
+  Parameters parameters(request, {"q", "limit"});
+  const auto word = parameters.text("q", kMostText);
+  if (!word) parameters.refuse("q", "This parameter is required. Give a part of a task's name.");
+  const auto most = static_cast<size_t>(page_size(parameters));
+  MUSTER_ANSWER_CHECK(parameters);
+  Json items = Json::array();
+  int64_t matching = 0;
+  for (const auto& [name, kind] : eval::search_lm_eval_names(*word)) {
+    if (is_built_in_name(std::string(name))) continue;
+    ++matching;
+    if (items.size() < most) items.push_back({{"name", name}, {"kind", kind}});
+  }
+  Reply reply = json_reply({{"items", std::move(items)}, {"matching", matching}});
+  set_tag(request, reply);
+  return reply;
+}
+
 Answer list_problems(const Request& request) {
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
@@ -105,6 +129,8 @@ Answer tell_description(const Request& request) {
 void add_reference_routes(Routes& routes, const ApiSources& sources) {
   routes.add("GET", "/tasks",
              [=](const Request& request, const Captured&) { return list_tasks(sources, request); });
+  routes.add("GET", "/tasks/lm-eval",
+             [](const Request& request, const Captured&) { return search_lm_eval_tasks(request); });
   routes.add("GET", "/problems",
              [](const Request& request, const Captured&) { return list_problems(request); });
   routes.add("GET", "/openapi.json",

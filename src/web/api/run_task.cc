@@ -20,6 +20,15 @@ const pb::TaskMarks* marks_for(const std::vector<pb::TaskMarks>& kept, const std
   return found == kept.end() ? nullptr : &*found;
 }
 
+// The stored marks of an open run lag behind its items.
+std::string marks_of_all_items(const pb::JobRow& run, const TaskOutline& task,
+                               const pb::TaskMarks& kept) {
+  std::string marks = kept.marks();
+  if (run.request().is_open() && std::ssize(marks) < task.items)
+    marks.resize(static_cast<size_t>(task.items), wire::kOpenItem);
+  return marks;
+}
+
 // The kind of an item whose question is not known.
 eval::Kind kind_without_text(const pb::JobRow& run, const eval::Scoring& scoring,
                              const pb::ItemResult* result) {
@@ -74,7 +83,7 @@ Result<std::optional<RunTask>> find_run_task(io::Archive& archive, const pb::Job
   RunTask out{.outline = std::move(*outline), .is_kept = kept != nullptr, .text = TaskText()};
   if (kept != nullptr) {
     out.digest = kept->task_digest();
-    out.marks = kept->marks();
+    out.marks = marks_of_all_items(run, out.outline, *kept);
   } else {
     constexpr int64_t kMaxOpenItems = 1'000'000;  // A manifest may claim more than a job can have.
     const int64_t items = std::clamp<int64_t>(out.outline.items, 0, kMaxOpenItems);
@@ -95,7 +104,7 @@ Result<std::vector<TaskItems>> task_items(io::Archive& archive, const pb::JobRow
     const pb::TaskMarks* kept = marks_for(all_marks, task.outline.task);
     if (kept == nullptr) continue;
     task.digest = to_hex(kept->task_digest());
-    task.marks = kept->marks();
+    task.marks = marks_of_all_items(run, task.outline, *kept);
     task.subjects = subjects_of(TaskText(archive, run, task.outline, kept), task.marks.size());
     if (task.outline.items == 0) task.outline.items = static_cast<int64_t>(task.marks.size());
   }
@@ -197,24 +206,14 @@ Result<Json> charge_json(io::Archive& archive, const pb::Charge& charge) {
               {"at_ms", results.begin()->second.at_ms}};
 }
 
-Result<PickedItems> pick_items(const ItemRange& range,
-                               const std::function<bool(size_t number)>& is_candidate,
-                               TaskText& text, const std::string& words) {
+PickedItems pick_items(const ItemRange& range,
+                       const std::function<bool(size_t number)>& is_candidate) {
   PickedItems picked;
-  std::set<size_t> pages;
-  size_t extra_parts = 0;
   for (auto number = static_cast<size_t>(range.from); number < range.end; ++number) {
     if (!is_candidate(number)) continue;
-    pages.insert(text.page_of(number));
-    const bool may_read = pages.size() + extra_parts <= kMaxPagesPerList;
-    extra_parts += text.extra_parts_at(number);
-    if (may_read && !words.empty()) {
-      MUSTER_TRY(const auto question, text.at(number));
-      if (!question || !question->has(words)) continue;
-    }
-    if (!may_read || picked.numbers.size() == range.most) {
+    if (picked.numbers.size() == range.most) {
       picked.next = static_cast<int64_t>(number);
-      return picked;
+      break;
     }
     picked.numbers.push_back(static_cast<int64_t>(number));
   }

@@ -57,14 +57,9 @@ struct ItemRange {
   int64_t from = 0;
   size_t end = 0, most = 0;
 };
-// One list reads at most this many pages, so that no request keeps a thread for long.
-constexpr size_t kMaxPagesPerList = 32;
-// Picks the first `most` items, from `from` on and before `end`, that pass `is_candidate` and whose
-// question has the lower-case `words`, unless those are empty. It stops early, with `next` set,
-// once the candidates lie on kMaxPagesPerList pages.
-Result<PickedItems> pick_items(const ItemRange& range,
-                               const std::function<bool(size_t number)>& is_candidate,
-                               TaskText& text, const std::string& words = "");
+// Picks the first `most` items, from `from` on and before `end`, that pass `is_candidate`.
+PickedItems pick_items(const ItemRange& range,
+                       const std::function<bool(size_t number)>& is_candidate);
 
 // The view of an item, which lives as long as `task` and `results`. Errors are those of Archive.
 Result<ItemView> view_of(const pb::JobRow& run, RunTask& task,

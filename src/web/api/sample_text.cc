@@ -20,6 +20,11 @@ namespace {
 
 constexpr size_t kSamplePieceBytes = 1U << 20;
 
+// An open run drops its unanswered items when it ends.
+bool has_all_answers(const pb::JobRow& run) {
+  return run.state() == pb::JOB_STATE_DONE && !run.request().is_open();
+}
+
 // The number of the item that follows each page.
 std::vector<size_t> sample_page_ends(const RunTask& task) {
   std::vector<size_t> ends;
@@ -41,7 +46,7 @@ results::SampleLines::ItemReader page_by_page(io::Archive& archive, const pb::Jo
     };
     if (ends.size() == 1) return wire::read_run_items(run, name, ends.front(), digest, read);
     const size_t to = *std::ranges::upper_bound(ends, from);
-    MUSTER_TRY(auto data, wire::unpack_items(wire::manifest_of(run), read, name, from, to));
+    MUSTER_TRY(auto data, wire::unpack_items(run, read, name, from, to));
     wire::record_token_limit(run.model(), data.config);
     eval::apply_unawaited_think_end(run.request().think_end_token(), data.items);
     return data;
@@ -58,7 +63,7 @@ wire::ItemCursor sample_answers(io::Archive& archive, const pb::JobRow& row, con
     }
     return chunk;
   };
-  if (row.state() == pb::JOB_STATE_DONE) return {task.name(), read};
+  if (has_all_answers(row)) return {task.name(), read};
   return {task.name(), read, task.marks};
 }
 
@@ -80,7 +85,7 @@ Result<Reply> samples_reply(io::Archive& archive, const pb::JobRow& run, const R
                                       .read_items = page_by_page(archive, run, task),
                                       .answers = sample_answers(archive, run, task),
                                       .result = task.outline.result};
-  if (run.state() != pb::JOB_STATE_DONE) source.repeats = run.request().repeats();
+  if (!has_all_answers(run)) source.repeats = run.request().repeats();
   const auto lines = std::make_shared<results::SampleLines>(std::move(source));
   MUSTER_TRY(std::string first, next_sample_piece(*lines));
   Reply reply{.type = "application/jsonl"};

@@ -3,19 +3,14 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/lower_case.h"
 #include "eval/item.h"
+#include "web/items/conversation.h"
 #include "wire/bounds.h"
 #include "wire/pages/item_requests.h"
 #include "wire/pages/pages.h"
 
 namespace muster::web {
 namespace {
-
-bool has_text(std::string_view text, std::string_view wanted) {
-  return std::search(text.begin(), text.end(), wanted.begin(), wanted.end(),
-                     [](char there, char want) { return lower(there) == want; }) != text.end();
-}
 
 std::string text_of(const Json& doc, std::initializer_list<const char*> keys) {
   for (const char* key : keys) {
@@ -104,19 +99,6 @@ std::string headline_of(const Question& question, const Json& doc) {
                    Question::kMostBegin);
 }
 
-// Content that is not text, such as a list of parts, is given as JSON text.
-Json conversation_of(const std::string& stored) {
-  Json turns = Json::array();
-  const Json messages = parse_json(stored, wire::kMostPageBytes).value_or(Json());
-  if (!messages.is_array()) return turns;
-  for (const Json& message : messages) {
-    const Json& content = get_or_null(message, "content");
-    turns.push_back({{"role", in_a_line(text_of(message, {"role"}), Question::kMostOption)},
-                     {"content", content.is_string() ? content : Json(content.dump())}});
-  }
-  return turns;
-}
-
 }  // namespace
 
 std::string in_a_line(std::string text, size_t most) {
@@ -137,20 +119,21 @@ Question question_of(const pb::PageItem& item, int64_t shots) {
   const Json doc = parse_json(item.doc(), wire::kMostPageBytes).value_or(Json());
   if (!doc.is_null()) question.doc = item.doc();
   if (!item.messages().empty()) question.messages = conversation_of(item.messages());
+  if (item.has_parent()) question.parent = item.parent();
   question.options = options_of(question, doc);
   question.subject = subject_of(doc);
   question.begins = headline_of(question, doc);
   return question;
 }
 
-bool Question::has(std::string_view wanted) const {
-  const auto in_context = [&](const std::optional<std::string>& context) {
-    return context && has_text(*context, wanted);
-  };
-  return has_text(std::string_view(prompt).substr(examples), wanted) ||
-         std::any_of(contexts.begin(), contexts.end(), in_context) ||
-         std::any_of(choices.begin(), choices.end(),
-                     [&](const std::string& choice) { return has_text(choice, wanted); });
+bool has_phrase(const pb::PageItem& item, int64_t shots, TextFinder& finder) {
+  for (const pb::Request& request : item.requests()) {
+    const std::string_view context = request.context();
+    const size_t examples = examples_in(context, item.examples_bytes(), shots);
+    if (finder.find_in(context.substr(examples)) || finder.find_in(request.continuation()))
+      return true;
+  }
+  return finder.find_in(item.target()).has_value();
 }
 
 std::string subject_of(const Json& doc) {

@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "eval/item.h"
 #include "muster/v1/pages.pb.h"
+#include "web/items/text_finder.h"
 #include "wire/pb.h"
 
 namespace muster::web {
@@ -32,20 +33,21 @@ struct Question {
   std::string target;
   int64_t words = 0, bytes = 0;
   eval::Generation generation;
-  std::string doc;                // JSON. Empty for a rebuilt item.
-  size_t examples = 0;            // Bytes at the prompt's beginning that are examples.
-  std::string subject;            // Empty: none.
-  std::string begins;             // How the question begins, in a line of kMostBegin bytes.
-  std::optional<Digest> digest;   // Of its requests. Known only for a rebuilt item.
-  Json messages = Json::array();  // Before the chat template: objects with `role` and `content`.
-
-  // Whether the question or a choice has this text, but for the case of ASCII letters; it is in
-  // lower case. Examples are not looked at: a subject's items share them.
-  [[nodiscard]] bool has(std::string_view lower) const;
+  std::string doc;                 // JSON. Empty for a rebuilt item.
+  size_t examples = 0;             // Bytes at the prompt's beginning that are examples.
+  std::string subject;             // Empty: none.
+  std::string begins;              // How the question begins, in a line of kMostBegin bytes.
+  std::optional<Digest> digest;    // Of its requests. Known only for a rebuilt item.
+  Json messages = Json::array();   // Before the chat template; see conversation_of().
+  std::optional<uint32_t> parent;  // The earlier item whose conversation it continues.
 };
 
 // An item of a page, which need not be well-formed. `shots` is its task's number of examples.
 Question question_of(const pb::PageItem& item, int64_t shots);
+
+// Whether the item's prompt, a choice or its target has the phrase. Few-shot examples do not count,
+// because many items share them.
+bool has_phrase(const pb::PageItem& item, int64_t shots, TextFinder& finder);
 
 // The text on one line of at most `most` bytes.
 std::string in_a_line(std::string text, size_t most);

@@ -8,6 +8,7 @@
 
 #include "muster/v1/pages.pb.h"
 #include "results/item_scores.h"
+#include "web/items/packed_results.h"
 #include "wire/pages/pages.h"
 #include "wire/pages/run_items.h"
 
@@ -15,10 +16,12 @@ namespace muster::web {
 namespace {
 
 constexpr size_t kMaxComparedValues = 10'000, kMaxComparedBytes = 32u << 20;
-constexpr size_t kMaxSearchedChunks = 256, kMaxSearchedBytes = size_t{16} << 20U;
+// Results are read without their texts, and take about 250 bytes each.
+constexpr size_t kMaxComparedResultBytes = size_t{64} << 20U;
 
 struct ReadBudget {
   size_t values = kMaxComparedValues, bytes = kMaxComparedBytes;
+  size_t result_bytes = kMaxComparedResultBytes;
 };
 
 // A page has a shared context once, but in memory each request has its own copy.
@@ -62,13 +65,17 @@ Result<std::vector<double>> read_compared_values(io::Archive& archive, const pb:
   });
   if (!is_proportion && count > budget.values) return fail(too_many);
   if (!is_proportion) budget.values -= count;
+  PackedResults stored(archive, run, task.task());
   const auto read = [&](uint32_t item) -> Result<pb::ItemChunk> {
-    if (budget.bytes == 0) return fail(too_many);
-    auto chunk = read_chunk(archive, run, task.task(), item);
-    if (chunk) budget.bytes -= std::min(budget.bytes, chunk->ByteSizeLong());
-    return chunk;
+    if (stored.bytes_read() >= budget.result_bytes) return fail(too_many);
+    MUSTER_TRY(const io::PackedItems* found, stored.seek(item));
+    if (found == nullptr) return fail(Code::kNotFound, "an item's answers are not stored");
+    MUSTER_TRY(const pb::ItemChunk* chunk, stored.without_texts());
+    return *chunk;
   };
-  return results::read_document_values(read, task, index, count);
+  auto values = results::read_document_values(read, task, index, count);
+  budget.result_bytes -= std::min(budget.result_bytes, stored.bytes_read());
+  return values;
 }
 
 }  // namespace
@@ -98,29 +105,6 @@ results::CompareSources compare_sources(io::Archive& archive, const std::string&
             return data ? std::string(results::first_documents_digest(task, data->items).view())
                         : "";
           }};
-}
-
-Result<FoundMisses> find_misses(io::Archive& archive, const pb::JobRow& run,
-                                const pb::TaskResult& task, pb::Miss miss, size_t from,
-                                size_t most) {
-  FoundMisses found{.numbers = {}, .end = from};
-  size_t chunks = 0, bytes = 0;
-  while (std::cmp_less(found.end, task.items()) && found.numbers.size() <= most &&
-         ++chunks <= kMaxSearchedChunks && bytes < kMaxSearchedBytes) {
-    const auto chunk = read_chunk(archive, run, task.task(), static_cast<uint32_t>(found.end));
-    if (!chunk && chunk.error().code != Code::kNotFound) return fail(chunk.error());
-    const size_t begin = found.end++;
-    if (!chunk) continue;
-    bytes += chunk->ByteSizeLong();
-    size_t number = chunk->first();
-    for (const pb::ItemResult& item : chunk->results()) {
-      if (number >= begin && item.has_grade() && item.grade().miss() == miss)
-        found.numbers.insert(number);
-      ++number;
-    }
-    found.end = std::max(found.end, number);
-  }
-  return found;
 }
 
 }  // namespace muster::web

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "wire/pages/appended_items.h"
 #include "wire/pages/manifest.h"
 #include "wire/pages/pages.h"
 #include "wire/results/document_count.h"
@@ -40,7 +41,7 @@ void take_from_result(const pb::JobRequest& request, const pb::TaskResult& resul
                       TaskOutline& out) {
   out.version = result.version();
   out.shots = result.num_fewshot();
-  out.items = result.items();
+  if (!request.is_open()) out.items = result.items();
   out.documents = result.documents();
   out.result = wire::with_item_metrics(result);
   out.samples = std::max<int64_t>(1, wire::items_per_document(result));
@@ -70,11 +71,11 @@ void take_from_manifest(const pb::JobRequest& request, const pb::ManifestTask& l
   out.config = listed.config();
   out.pages.assign(listed.pages().begin(), listed.pages().end());
   out.stored_samples = wire::samples_of(listed);
-  out.items = static_cast<int64_t>(wire::item_count(listed));
+  if (!request.is_open()) out.items = static_cast<int64_t>(wire::item_count(listed));
 }
 
 TaskOutline outline_from_request(const pb::JobRow& run, const std::string& task) {
-  TaskOutline outline{.task = task};
+  TaskOutline outline{.task = task, .items = static_cast<int64_t>(wire::appended_item_count(run))};
   // Data counts as gated until the result or the manifest says otherwise. Both can be missing.
   outline.is_restricted =
       wire::route_of(run).read_by != wire::ReadBy::kEveryone && !wire::manifest_of(run).empty();

@@ -4,11 +4,14 @@
 #include <utility>
 
 #include "eval/thinking.h"
+#include "wire/pages/compression.h"
 #include "wire/pages/page_item.h"
 #include "wire/pages/pages.h"
 
 namespace muster::web {
 namespace {
+
+constexpr size_t kMinCountedPageBytes = size_t{16} << 10U;
 
 // Before a task has stored items, only the digest of the whole run is known.
 bool can_rebuild_whole_run(const pb::JobRow& run) {
@@ -55,6 +58,16 @@ TaskText::TaskText(io::Archive& archive, const pb::JobRow& run, TaskOutline outl
       owner_(wire::page_owner(run)),
       think_end_(eval::think_end_text_of(run.request().think_end_token())),
       outline_(std::move(outline)) {
+  if (run.request().is_open()) {
+    if (think_end_.empty()) think_end_ = "</think>";  // Only to fold it; nothing is scored here.
+    appended_.emplace(run, [read = stored_pages(archive, owner_),
+                            bytes = bytes_read_](const std::string& digest) {
+      auto packed = read(digest);
+      *bytes += std::max(kMinCountedPageBytes, packed ? packed->size() : 0);
+      return packed;
+    });
+    return;
+  }
   size_t end = 0;
   for (const pb::PageRef& page : outline_.pages)
     page_ends_.push_back(end += size_t{page.items()} * outline_.stored_samples);
@@ -71,13 +84,9 @@ std::string TaskText::subject_at(size_t number) const {
 }
 
 size_t TaskText::page_of(size_t number) const {
+  if (appended_) return number / wire::kMostPageItems;
   const auto end = std::upper_bound(page_ends_.begin(), page_ends_.end(), number);
   return static_cast<size_t>(end - page_ends_.begin());
-}
-
-size_t TaskText::extra_parts_at(size_t number) const {
-  const size_t page = page_of(number);
-  return page < page_ends_.size() ? static_cast<size_t>(outline_.pages[page].more_parts_size()) : 0;
 }
 
 Status TaskText::load(size_t page) {
@@ -87,10 +96,82 @@ Status TaskText::load(size_t page) {
   if (read) {
     page_ = *std::move(read);
     loaded_ = page;
+    *bytes_read_ += std::max(kMinCountedPageBytes, page_.ByteSizeLong());
   } else {
     status_ = TextStatus::kDropped;
   }
   return {};
+}
+
+// A page holds its texts verbatim, so most pages need no parsing. Its digest is not checked,
+// because that takes as long as unpacking, and at() checks whatever is shown.
+Status TaskText::load_if_it_has(size_t page, TextFinder& finder) {
+  const pb::PageRef& ref = outline_.pages[page];
+  if (!ref.more_parts().empty()) return load(page);
+  loaded_.reset();
+  MUSTER_TRY(const auto packed, archive_->page(owner_, ref.digest()));
+  const auto bytes = wire::decompress(packed.value_or(""), wire::kMostPageBytes);
+  if (!bytes) return load(page);  // It finds the cause.
+  *bytes_read_ += std::max(kMinCountedPageBytes, bytes->size());
+  return finder.find_in(*bytes) ? load(page) : Status();
+}
+
+Result<TaskText::Matches> TaskText::search_from(size_t number, TextFinder& finder) {
+  Matches matches{.numbers = {}, .end = SIZE_MAX};
+  if (status_ != TextStatus::kShown) return matches;
+  if (appended_) {
+    matches.end = number + 1;
+    MUSTER_TRY(const auto item, read_appended(number));
+    if (item && has_phrase(*item, outline_.shots, finder)) matches.numbers.push_back(number);
+    return matches;
+  }
+  if (page_ends_.empty() && rebuilt_ != nullptr && number < rebuilt_->data.items.size()) {
+    matches.end = number + 1;
+    if (has_phrase(wire::to_page_item(rebuilt_->data.items[number]), outline_.shots, finder))
+      matches.numbers.push_back(number);
+    return matches;
+  }
+  const size_t page = page_of(number);
+  if (page == page_ends_.size()) return matches;
+  matches.end = page_ends_[page];
+  MUSTER_TRY_STATUS(load_if_it_has(page, finder));
+  if (loaded_ != page) return matches;
+  size_t first = first_of(page);
+  for (const pb::PageItem& item : page_.items()) {
+    const size_t end = first + outline_.stored_samples;
+    if (end > number && has_phrase(item, outline_.shots, finder)) {
+      for (size_t sample = std::max(first, number); sample < end; ++sample)
+        matches.numbers.push_back(sample);
+    }
+    first = end;
+  }
+  return matches;
+}
+
+Result<std::optional<pb::PageItem>> TaskText::read_appended(size_t number) {
+  if (number >= appended_->size()) return std::nullopt;
+  auto item = appended_->at(number);
+  if (!item && item.error().code != Code::kDataLoss) return fail(item.error());
+  if (!item) {
+    status_ = TextStatus::kDropped;
+    return std::nullopt;
+  }
+  *bytes_read_ += item->ByteSizeLong();
+  return *std::move(item);
+}
+
+Result<std::optional<Question>> TaskText::read_question(size_t number) {
+  if (appended_) {
+    MUSTER_TRY(const auto item, read_appended(number));
+    if (!item) return std::nullopt;
+    return question_of(*item, outline_.shots);
+  }
+  const size_t page = page_of(number);
+  if (page == page_ends_.size()) return std::nullopt;
+  if (loaded_ != page) MUSTER_TRY_STATUS(load(page));
+  if (loaded_ != page) return std::nullopt;
+  const size_t index = (number - first_of(page)) / outline_.stored_samples;
+  return question_of(page_.items(static_cast<int>(index)), outline_.shots);
 }
 
 Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
@@ -103,16 +184,13 @@ Result<std::shared_ptr<const Question>> TaskText::at(size_t number) {
     question.digest = rebuilt_->digests[number];
     return std::make_shared<const Question>(std::move(question));
   }
-  const size_t page = page_of(number);
-  if (page == page_ends_.size()) return none;
-  if (loaded_ != page) MUSTER_TRY_STATUS(load(page));
-  if (loaded_ != page) return none;
-  const size_t first = page == 0 ? 0 : page_ends_[page - 1];
-  Question question = question_of(
-      page_.items(static_cast<int>((number - first) / outline_.stored_samples)), outline_.shots);
-  if (question.kind == eval::Kind::kGenerate)
-    eval::prepare_to_split(question.prompt, think_end_, question.generation);
-  return std::make_shared<const Question>(std::move(question));
+  const size_t read_before = bytes_read();
+  MUSTER_TRY(auto question, read_question(number));
+  listed_bytes_ += bytes_read() - read_before;
+  if (!question) return none;
+  if (question->kind == eval::Kind::kGenerate)
+    eval::prepare_to_split(question->prompt, think_end_, question->generation);
+  return std::make_shared<const Question>(*std::move(question));
 }
 
 }  // namespace muster::web

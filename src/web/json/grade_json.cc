@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "web/json/generation_json.h"
 #include "wire/results/grades.h"
@@ -101,6 +103,31 @@ Json compared_text_json(const ItemView& item) {
     json["grade"] = std::move(grade);
   }
   return json;
+}
+
+Json match_json(const ItemView& item, const std::string& phrase) {
+  std::vector<std::pair<const char*, std::string_view>> texts;
+  const std::string answer = generated_text(item).value_or(""), thinking = generated_thinking(item);
+  texts.emplace_back("answer", answer);
+  texts.emplace_back("thinking", thinking);
+  if (const Question* question = item.question.get()) {
+    texts.emplace_back("prompt", std::string_view(question->prompt).substr(question->examples));
+    for (const auto& context : question->contexts) {
+      if (context) texts.emplace_back("prompt", *context);
+    }
+    for (const std::string& choice : question->choices) texts.emplace_back("choice", choice);
+    texts.emplace_back("target", question->target);
+  }
+  TextFinder finder(phrase);
+  for (const auto& [part, text] : texts) {
+    const auto at = finder.find_in(text);
+    if (!at) continue;
+    pb::Grade span;
+    span.set_begin(static_cast<uint32_t>(*at));
+    span.set_end(static_cast<uint32_t>(*at + finder.phrase_bytes()));
+    return {{"in", part}, {"marked", marked_text_json(span, text, kRowExcerpt)}};
+  }
+  return nullptr;
 }
 
 }  // namespace muster::web

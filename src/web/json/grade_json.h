@@ -18,4 +18,8 @@ Json grade_json(const ItemView& item, bool whole);
 // 2,000 bytes of its thinking, and its grade. Null if the item is not settled or is private.
 Json compared_text_json(const ItemView& item);
 
+// Where the item has a searched phrase, with an excerpt in which that is marked. The generated
+// text is preferred. Null if no text that is shown has it.
+Json match_json(const ItemView& item, const std::string& phrase);
+
 }  // namespace muster::web

@@ -220,6 +220,15 @@ void add_sample_place(const ItemView& item, Json& json) {
                     {"count", item.samples}};
 }
 
+// The turns of one conversation often have the same question, so a row says which turn it is.
+void add_turn(const ItemView& item, Json& json) {
+  if (!item.question || item.question->messages.empty()) return;
+  if (item.question->parent) json["parent"] = *item.question->parent;
+  const Json& last = item.question->messages.back();
+  if (last.at("role") != "tool") return;
+  json["tool_result"] = in_a_line(last.at("content").get<std::string>(), Question::kMostOption);
+}
+
 size_t choices_in(const ItemView& item) {
   if (item.result != nullptr) return static_cast<size_t>(item.result->responses_size());
   return item.question != nullptr ? item.question->choices.size() : 0;
@@ -249,6 +258,7 @@ void add_requests(const ItemView& item, Json& json) {
   const Question* question = item.question.get();
   if (question != nullptr && !question->doc.empty()) json["document"] = question->doc;
   if (question != nullptr && !question->messages.empty()) json["messages"] = question->messages;
+  if (question != nullptr && question->parent) json["parent"] = *question->parent;
   const bool is_unscored = item.scoring->output == eval::Output::kUnscored;
   const bool is_generated = item.kind == eval::Kind::kGenerate;
   if (question != nullptr && !question->target.empty() &&
@@ -355,6 +365,7 @@ Json item_row_json(const ItemView& item) {
             {"tie", has_mark(item, mark::kTie)},
             {"votes", vote_count_json(item)}};
   add_sample_place(item, json);
+  add_turn(item, json);
   if (item.failure) json["failure"] = *item.failure;
   if (item.kind == eval::Kind::kGenerate) json.update(ending_json(item));
   if (Json grade = grade_json(item, false); !grade.is_null()) json["grade"] = std::move(grade);
@@ -405,16 +416,17 @@ Json settled_item_json(const ItemView& item) {
 }
 
 Json compare_answer_json(const ItemView& item) {
-  Json loglikelihood = only_loglikelihood(item);
+  Json json{{"chosen", chosen_label(item)},
+            {"answer", answer_line(item)},
+            {"right", has_mark(item, mark::kRight)},
+            {"loglikelihood", only_loglikelihood(item)},
+            {"margin", margin_of(item)},
+            {"disagreed", has_mark(item, mark::kDisagreed)}};
   if (const auto chosen = chosen_of(values_of(item))) {
-    loglikelihood = item.result->responses(static_cast<int>(*chosen)).loglikelihood();
+    json["loglikelihood"] = item.result->responses(static_cast<int>(*chosen)).loglikelihood();
+    if (item.question) json["chosen_text"] = item.question->options[*chosen];
   }
-  return {{"chosen", chosen_label(item)},
-          {"answer", answer_line(item)},
-          {"right", has_mark(item, mark::kRight)},
-          {"loglikelihood", std::move(loglikelihood)},
-          {"margin", margin_of(item)},
-          {"disagreed", has_mark(item, mark::kDisagreed)}};
+  return json;
 }
 
 }  // namespace muster::web
