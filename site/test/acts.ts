@@ -709,6 +709,21 @@ await test('own work: the form finds lm-eval’s tasks and corrects their spelli
   await page.getByRole('button', { name: 'Use mmlu_pro' }).click();
   await until('both are in the URL', async () => (await at(page)) === '/submit?tasks=ifeval,mmlu_pro');
 });
+await test('own work: the form finds any task of lm-eval, and keeps it listed once it is chosen', 'user=lender', async (page) => {
+  await shown(page, '/submit');
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('XWinograd');
+  await page.getByRole('checkbox', { name: /^xwinograd_fr / }).check();
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('no such task');
+  await page.getByText('Try a shorter word.').waitFor();
+  await page.getByRole('searchbox', { name: 'Search tasks' }).fill('');
+  assert.equal(await page.getByRole('checkbox', { name: /^xwinograd_fr / }).isChecked(), true);
+  await until('it is in the URL', async () => (await at(page)) === '/submit?tasks=xwinograd_fr');
+});
+await test('own work: a job leads to the answers that changed', '', async (page) => {
+  await shown(page, run(kWithGroups));
+  await page.getByRole('navigation', { name: 'Answers that changed' }).getByRole('link').first().click();
+  await until('the comparison is open', async () => /^\/compare\?a=.*&only=changed$/.test(await at(page)));
+});
 await test('own work: a lender of the binary can lend GPUs', 'user=lender', async (page) => {
   await shown(page, '/join');
   await page.getByRole('radio', { name: /^Linux binary/ }).check();

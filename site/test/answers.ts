@@ -108,6 +108,8 @@ const kAnswers: Record<string, Ask> = {
   citeRun: (p) => a_run(p, (job) => ok({ text: `${fx.model(job.model).name} on ${job.tasks[0]!.task} (0-shot, n = 100), computed by a pool of lent machines, two votes an item. https://pool.example/jobs/${job.job}/${job.run}`, bibtex: `@misc{muster-${job.job.slice(0, 8)}, title = {A run}}` })),
   cancelJob: cancel,
   cancelRun: cancel,
+  patchRun: (p, _q, b, s) => a_run(p, (job) => ok({ ...fx.detail_of(job, s), ...(b as fx.Schemas['RunPatch']) })),
+  removeRun: (p) => a_run(p, () => ok({ kept_for_others: false })),
   submitJob: (_p, _q, b) => {
     const job = fx.kJobs[1]!;
     const is_there = (b as { model: string }).model === fx.kFirstDone();
@@ -133,6 +135,11 @@ const kAnswers: Record<string, Ask> = {
   getModel: (p, q, _b, s) => model_detail(p, q, s),
   getModelSweeps: (p, q) => model_sweeps(p, q),
   listTasks: () => ok({ ...fx.task_list(), has_lm_eval: true }),
+  searchLmEvalTasks: (_p, q) => {
+    const word = (q.get('q') ?? '').toLowerCase().replace(/[\s_*-]/g, '');
+    const items = ['ifeval', 'mmlu_pro', 'xwinograd_fr', 'xwinograd_jp'].filter((name) => name.replaceAll('_', '').includes(word)).map((name) => ({ name, kind: 'task' }));
+    return ok({ items, matching: items.length });
+  },
   compare: (_p, q, _b, s) => comparison(q, s),
   listProblems: () => ok({ items: kProblems }),
   getDescription: () => ok(kDescription),

@@ -100,7 +100,7 @@ export function comparison(query: URLSearchParams, scenario: fx.Scenario): Reply
   const kind = (pair: (typeof pairs)[0]) => (pair.a.right ? (pair.b.right ? 'both_right' : 'only_a') : pair.b.right ? 'only_b' : 'both_wrong');
   const counts = { both_right: 0, only_a: 0, only_b: 0, both_wrong: 0 };
   pairs.forEach((pair) => ++counts[kind(pair)]);
-  const only = query.get('only'), page = paged(pairs.filter((pair) => !only || kind(pair) === only), query);
+  const only = query.get('only'), page = paged(pairs.filter((pair) => !only || (only === 'changed' ? pair.a.right !== pair.b.right : kind(pair) === only)), query);
   const difference = (counts.only_b - counts.only_a) / n, half = (1.96 * Math.sqrt(counts.only_a + counts.only_b)) / n;
   const p = mcnemar(counts.only_a, counts.only_b), p_adjusted = Math.min(1, p * tasks.length), more = counts.only_b - counts.only_a;
   const sentence = `On the ${n_a === n_b ? `same ${n} items` : `${n} items that both answered`}, B answers ${Math.abs(more)} ${more < 0 ? 'fewer' : 'more'} correctly than A; that ${p_adjusted < 0.05 ? 'is unlikely to be' : 'may be'} chance (${p_value(p_adjusted).replaceAll('\u00a0', ' ')}).`;

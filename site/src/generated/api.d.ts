@@ -165,10 +165,18 @@ export interface paths {
         get: operations["getRun"];
         put?: never;
         post?: never;
-        delete?: never;
+        /**
+         * Remove a run
+         * @description Allowed for the run's submitters and for operators. It erases the scores, the answers and the texts that no other run uses. Returns 409 if the run is active.
+         */
+        delete: operations["removeRun"];
         options?: never;
         head?: never;
-        patch?: never;
+        /**
+         * Rename a run or make it private
+         * @description Allowed for the run's submitters and for operators. Both changes apply to all runs of the job, and its id stays. Returns 409 if the job cannot be made private, because it is active or another researcher has submitted it too.
+         */
+        patch: operations["patchRun"];
         trace?: never;
     };
     "/jobs/{job}/runs/{run}/reasons": {
@@ -451,6 +459,26 @@ export interface paths {
         };
         /** List the available tasks */
         get: operations["listTasks"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/tasks/lm-eval": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Search the names of lm-eval's tasks
+         * @description A pool can run these tasks if `has_lm_eval` of /tasks is true.
+         */
+        get: operations["searchLmEvalTasks"];
         put?: never;
         post?: never;
         delete?: never;
@@ -2068,7 +2096,7 @@ export interface components {
             ended_at_ms: number | null;
             /** @description The user who submitted the run. Null if the caller is not signed in. If the submitter has no account, only operators see the name. */
             by: components["schemas"]["UserRef"] | null;
-            /** @description Whether the caller submitted the run. */
+            /** @description Whether the caller submitted the run. Operators also own the runs of the pool's own tokens. */
             mine: boolean;
             /** @description The main metric of each group, and of each task that no group's score includes. Empty until the run is done, and for an upload, which has `upload_scores`. */
             scores: components["schemas"]["Score"][];
@@ -2080,6 +2108,10 @@ export interface components {
             more_scores?: number;
             /** @description The tasks as the user named them: a requested group replaces its tasks. */
             selection?: components["schemas"]["TaskName"][];
+            /** @description What the caller has named the run. Operators also see other users' names. Absent if it has none. */
+            name?: string;
+            /** @description Present if the submitter adds items while it runs, so that `total` grows. */
+            open?: boolean;
             /** @description True if only the job's owner and operators see it. Absent otherwise. */
             private?: boolean;
             /** @description Whether the submitter built the requests, with the lm-eval plugin or from a file. Such a job is never ranked, whatever its tasks are called. */
@@ -2117,6 +2149,30 @@ export interface components {
             does_not_compile: number;
             /** @description The scorer of muster_acc, which decided. Absent if the task's main metric decided. */
             scorer?: string;
+        };
+        /** @description Where an item has the text of `q`. In `marked`, `answer` is that text. It is absent if the text occurs only after a stop string. */
+        Match: {
+            /**
+             * @description The part of the item.
+             * @enum {string}
+             */
+            in: "answer" | "thinking" | "prompt" | "choice" | "target";
+            marked: components["schemas"]["MarkedText"];
+        };
+        /** @description Names that the supported version of lm-eval has, without the built-in ones. */
+        LmEvalNames: {
+            /** @description The shortest matches. */
+            items: {
+                /** @description The name. */
+                name: string;
+                /**
+                 * @description What it names.
+                 * @enum {string}
+                 */
+                kind: "task" | "group" | "tag";
+            }[];
+            /** @description The number of all matches. */
+            matching: number;
         };
         /** @description The scored text in three pieces. If the place of the answer is not known, `before` has all of it. In a list, the pieces are shortened. */
         MarkedText: {
@@ -2522,6 +2578,8 @@ export interface components {
              * @description The number of event log entries.
              */
             reasons: number;
+            /** @description Present if the caller may rename the run, make it private or remove it. */
+            can_change?: boolean;
             /** @description Whether the run is active and the caller may cancel it. */
             can_cancel: boolean;
             /** @description The last event that this map reflects. Apply later events to update it. */
@@ -2585,6 +2643,11 @@ export interface components {
         TextStatus: "shown" | "private" | "dropped" | "not_built" | "other_release";
         /** @description A summary of an item. */
         ItemRow: {
+            match?: components["schemas"]["Match"];
+            /** @description In an open job, the earlier item whose conversation this one continues. */
+            parent?: components["schemas"]["ItemNumber"];
+            /** @description The beginning of the last message, if that is a tool's result. */
+            tool_result?: string;
             number: components["schemas"]["ItemNumber"];
             /** @description The subject. May be empty. */
             subject: string;
@@ -2725,6 +2788,8 @@ export interface components {
         };
         /** @description The prompts and answers of a run. */
         Item: {
+            /** @description In an open job, the earlier item whose conversation this one continues. */
+            parent?: components["schemas"]["ItemNumber"];
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             model: components["schemas"]["ModelRef"];
@@ -2811,6 +2876,17 @@ export interface components {
             };
             /** @description The conversation from which a chat template made the prompt. */
             messages?: {
+                /** @description The message's reasoning_content, if any. */
+                thinking?: string;
+                /** @description The tool whose result this is, if that is known. */
+                tool?: string;
+                /** @description The tools that the message calls, if any. */
+                tool_calls?: {
+                    /** @description The function's name. */
+                    name: string;
+                    /** @description Its arguments, usually as JSON text. */
+                    arguments: string;
+                }[];
                 /** @description Such as system, user or assistant. */
                 role: string;
                 /** @description Its text. */
@@ -3252,6 +3328,8 @@ export interface components {
         };
         /** @description One of the two runs. */
         CompareSide: {
+            /** @description The name that the caller has given the run, if any. */
+            name?: string;
             job: components["schemas"]["JobId"];
             run: components["schemas"]["RunNumber"];
             model: components["schemas"]["ModelRef"];
@@ -3276,6 +3354,8 @@ export interface components {
         };
         /** @description One run's answer to an item. */
         CompareAnswer: {
+            /** @description The beginning of the chosen text. */
+            chosen_text?: string;
             /** @description The label of the model's choice, or null if unknown. */
             chosen: string | null;
             /** @description Whether the choice is correct. */
@@ -3300,6 +3380,8 @@ export interface components {
         };
         /** @description An item that both runs answered. */
         CompareItem: {
+            /** @description The beginning of the correct choice's text. */
+            gold_text?: string;
             number: components["schemas"]["ItemNumber"];
             /** @description The beginning of the question. */
             question: string;
@@ -3912,6 +3994,23 @@ export interface components {
             /** @description The new label. An empty string removes it. */
             label: string;
         };
+        /** @description Your name for a run: one line of at most 100 bytes that cannot be taken for a job id, a flag or a path. It is no part of the job's id. Only you and the operators see it. */
+        RunName: string;
+        /** @description A request to change a run. */
+        RunPatch: {
+            /** @description The new name. An empty string removes it. */
+            name?: components["schemas"]["RunName"];
+            /**
+             * @description Make the run private. This cannot be undone.
+             * @constant
+             */
+            private?: true;
+        };
+        /** @description The outcome of a removal. */
+        RunRemoval: {
+            /** @description Whether the run stays, because another researcher has submitted it too. */
+            kept_for_others: boolean;
+        };
         /** @description The job to run. */
         SubmitRequest: {
             /**
@@ -3932,6 +4031,7 @@ export interface components {
              * @default false
              */
             force: boolean;
+            name?: components["schemas"]["RunName"];
             /** @description Show the run only to you and the operators. The server may make every run private. */
             private?: boolean;
             /** @description Replaces num_fewshot for some tasks. A key is a task, group, tag or pattern; of several that select a task, the one with the fewest tasks wins. */
@@ -5641,6 +5741,87 @@ export interface operations {
             503: components["responses"]["Unavailable"];
         };
     };
+    removeRun: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The full job id. */
+                job: components["parameters"]["job"];
+                /** @description The run number. */
+                run: components["parameters"]["run"];
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The caller no longer has the run. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RunRemoval"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            422: components["responses"]["Unprocessable"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
+    patchRun: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description The `csrf` value from GET /session. With a session cookie, a missing or wrong value returns 403. Ignored with a bearer token. */
+                "X-Muster-CSRF"?: components["parameters"]["csrf"];
+            };
+            path: {
+                /** @description The full job id. */
+                job: components["parameters"]["job"];
+                /** @description The run number. */
+                run: components["parameters"]["run"];
+            };
+            cookie?: never;
+        };
+        /** @description What to change. */
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["RunPatch"];
+            };
+        };
+        responses: {
+            /** @description The updated resource. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["JobDetail"];
+                };
+            };
+            400: components["responses"]["BadRequest"];
+            401: components["responses"]["Unauthorized"];
+            403: components["responses"]["Forbidden"];
+            404: components["responses"]["NotFound"];
+            409: components["responses"]["Conflict"];
+            413: components["responses"]["TooLarge"];
+            415: components["responses"]["UnsupportedMediaType"];
+            422: components["responses"]["Unprocessable"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
     listRunReasons: {
         parameters: {
             query?: {
@@ -5808,7 +5989,7 @@ export interface operations {
                 from?: components["schemas"]["ItemNumber"];
                 /** @description Return only these items: right, wrong, disagreed (a vote disagreed), below (fewer votes than required), ties, failed, or open (neither settled nor failed). right and wrong follow the main metric. The other values select by `grade.cause`; such a page may be short or empty and still have `next`. */
                 only?: "right" | "wrong" | "disagreed" | "below" | "ties" | "failed" | "open" | "wrong_answer" | "no_answer" | "cut_at_limit" | "unfinished_thinking" | "does_not_compile";
-                /** @description Return only items whose question or choices contain this text, ignoring ASCII case. Few-shot examples are not searched. */
+                /** @description Return only items whose prompt, choices, target or generated text, including its thinking, contain this text, ignoring ASCII case. Few-shot examples are not searched. */
                 q?: string;
                 /** @description Maximum number of items. */
                 limit?: number;
@@ -6768,6 +6949,51 @@ export interface operations {
             503: components["responses"]["Unavailable"];
         };
     };
+    searchLmEvalTasks: {
+        parameters: {
+            query: {
+                /** @description A part of the name. Case, spaces, hyphens, underscores and asterisks are ignored. */
+                q: string;
+                /** @description Maximum number of rows. */
+                limit?: components["parameters"]["limit"];
+            };
+            header?: {
+                /** @description The ETag of a cached response. Returns 304 if that response is still current. */
+                "If-None-Match"?: components["parameters"]["if_none_match"];
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Search the names of lm-eval's tasks */
+            200: {
+                headers: {
+                    ETag: components["headers"]["ETag"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "name": "ifeval",
+                     *           "kind": "task"
+                     *         }
+                     *       ],
+                     *       "matching": 1
+                     *     }
+                     */
+                    "application/json": components["schemas"]["LmEvalNames"];
+                };
+            };
+            304: components["responses"]["NotModified"];
+            400: components["responses"]["BadRequest"];
+            429: components["responses"]["TooManyRequests"];
+            500: components["responses"]["Internal"];
+            503: components["responses"]["Unavailable"];
+        };
+    };
     compare: {
         parameters: {
             query: {
@@ -6777,8 +7003,8 @@ export interface operations {
                 b: string;
                 /** @description A task that both runs include. Defaults to the first. */
                 task?: components["schemas"]["TaskName"];
-                /** @description The items to list. Defaults to all. */
-                only?: "both_right" | "only_a" | "only_b" | "both_wrong";
+                /** @description The items to list. `changed` is only_a and only_b together. Defaults to all. */
+                only?: "both_right" | "only_a" | "only_b" | "both_wrong" | "changed";
                 /** @description main: each task's main metric. muster: muster_acc, or its average over several samples. A leaderboard then takes the scorer that most models have, and keeps the main metric for a task without muster_acc. Scores of different scorers are never ranked together or compared. */
                 by?: components["parameters"]["by"];
                 /** @description Maximum number of rows. */

@@ -23,6 +23,14 @@ export function look_by(right: boolean | null): Look {
   return right === null ? 'settled' : right ? 'right' : 'wrong';
 }
 
+// The first item after `number` that is settled and not right. Null if there is none.
+export function next_wrong(marks: string, number: number): number | null {
+  for (let i = number + 1; i < marks.length; ++i) {
+    if ((bits_of(marks, i) & (kSettled | kRight)) === kSettled) return i;
+  }
+  return null;
+}
+
 export interface MarkCounts { open: number; failed: number; right: number; wrong: number; disagreed: number; below: number; ties: number }
 
 // Right and wrong are counted whether or not a vote disagreed, as the list's filters are.

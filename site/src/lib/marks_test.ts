@@ -13,6 +13,10 @@ test('a tally counts a disputed item under its verdict, too, as the filters do',
   expect(marks.tally(right + wrong + disputed + tie_below + '0')).toEqual({ open: 1, failed: 0, right: 2, wrong: 2, disagreed: 1, below: 1, ties: 1 });
 });
 
+test('the next wrong item is neither pending nor failed', () => {
+  expect([0, 3, 4].map((number) => marks.next_wrong(wrong + '04' + disputed + wrong + right, number))).toEqual([4, 4, null]);
+});
+
 test('a failed item is neither pending, wrong nor short of votes', () => {
   expect(marks.look_of(marks.bits_of('4', 0))).toBe('failed');
   expect(marks.tally('4')).toEqual({ open: 0, failed: 1, right: 0, wrong: 0, disagreed: 0, below: 0, ties: 0 });

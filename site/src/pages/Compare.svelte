@@ -14,6 +14,7 @@
   import Pager from '../parts/controls/Pager.svelte';
   import RunPicker from '../parts/jobs/RunPicker.svelte';
   import Shown from '../parts/display/Shown.svelte';
+  import { run_label } from '../parts/scores/comparison.ts';
   import { GET, type Schemas } from '../lib/api.ts';
   import { count, score, signed } from '../lib/format.ts';
   import { kNoText } from '../lib/item_words.ts';
@@ -24,8 +25,8 @@
   import { go, place, with_query } from '../lib/router.svelte.ts';
 
   const kRun = /^[0-9a-f]{16}\.[1-9][0-9]{0,8}$/;
-  const kOnly = ['only_a', 'only_b', 'both_wrong', 'both_right'] as const;
-  const kByMajority = [{ value: '', text: 'All' }, { value: 'only_a', text: 'Only A mostly correct' }, { value: 'only_b', text: 'Only B mostly correct' }];
+  const kOnly = ['changed', 'only_a', 'only_b', 'both_wrong', 'both_right'] as const;
+  const kByMajority = [{ value: '', text: 'All' }, { value: 'changed', text: 'Changed' }, { value: 'only_a', text: 'Only A mostly correct' }, { value: 'only_b', text: 'Only B mostly correct' }];
   const side = (name: string) => (kRun.test(place.query.get(name) ?? '') ? place.query.get(name)! : null);
   const a = $derived(side('a')), b = $derived(side('b'));
   const only = $derived(kOnly.find((word) => word === place.query.get('only')));
@@ -46,13 +47,13 @@
   const swap = () => go(with_query({ a: b, b: a, only: only === 'only_a' ? 'only_b' : only === 'only_b' ? 'only_a' : (only ?? null) }));
 </script>
 
-<svelte:head><title>{data ? `${data.a.model.label ?? data.a.model.name} and ${data.b.model.label ?? data.b.model.name}` : 'Compare'} · muster</title></svelte:head>
+<svelte:head><title>{data ? `${run_label(data.a)} and ${run_label(data.b)}` : 'Compare'} · muster</title></svelte:head>
 
 <h1>Compare</h1>
 <div class="pickers no-print">
-  <RunPicker side="a" chosen={a} name={data?.a.model.label ?? data?.a.model.name ?? null} other={a === null ? b : null} />
+  <RunPicker side="a" chosen={a} name={data ? run_label(data.a) : null} other={a === null ? b : null} />
   <button class="small" onclick={swap} disabled={a === null && b === null}>Swap</button>
-  <RunPicker side="b" chosen={b} name={data?.b.model.label ?? data?.b.model.name ?? null} other={a} />
+  <RunPicker side="b" chosen={b} name={data ? run_label(data.b) : null} other={a} />
 </div>
 {#if a === null || b === null}
   {@const [missing, there] = a === null ? ['A', 'B'] : ['B', 'A']}
@@ -80,7 +81,7 @@
           <h2>{data.task} <span class="second metric">{[...new Set([data.a.score, data.b.score].flatMap((one) => (one ? [metric(one.metric, one.filter)] : [])))].join(' / ')}</span></h2>
           {#each [['A', data.a], ['B', data.b]] as const as [letter, one] (letter)}
             {#if one.score}
-              <div class="line"><span class="strong">{letter}</span><span class="who"><ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
+              <div class="line"><span class="strong">{letter}</span><span class="who">{#if one.name !== undefined}<strong class="cut" dir="auto">{one.name}</strong>{/if}<ModelLink model={one.model} href={run_path(one.job, one.run)} /><span class="caption">@{one.model.commit.slice(0, 8)} {with_options(one.model.dtype, one.model)}{one.score.reported ? ', reported' : ''}</span></span><span class="strong">{score(one.score.value)}</span><Interval {axis} value={one.score.value} interval={one.score.interval} chance={one.score.chance} /></div>
             {/if}
           {/each}
           <div class="line"><span></span><span></span><span></span><AxisLine {axis} most={5} /></div>
@@ -100,7 +101,7 @@
             {#if data.test === 'mcnemar'}<Fourfold counts={data.counts} />
             {:else}<Filters name="only" label="Filter documents" choices={kByMajority} />{/if}
             {#if data.text_status && data.text_status !== 'shown'}<p class="second small-text">{kNoText[data.text_status]}</p>{/if}
-            {#if data.items.length === 0}<Empty says="No items match this filter." />
+            {#if data.items.length === 0}<Empty says={only === 'changed' ? 'Both runs get the same questions right.' : 'No items match this filter.'} />
             {:else if data.items.some((item) => item.a.text ?? item.b.text)}<CompareTexts items={data.items} a={data.a} b={data.b} task={data.task} by_muster={by !== undefined} is_filtered={only !== undefined} />
             {:else}<CompareItems items={data.items} a={data.a} b={data.b} task={data.task} />{/if}
             <Pager next={data.next} />
@@ -117,6 +118,7 @@
   .metric { font-weight: 400 }
   .line { display: grid; grid-template-columns: 1rem minmax(4rem, 20rem) 5rem minmax(0, 1fr); gap: 0.75rem; align-items: center }
   .who { display: flex; flex-direction: column; align-items: flex-start; min-width: 0 }
+  .who strong { max-width: 100% }
   .stack { gap: 0.75rem }
   @media (max-width: 639px) {
     .pickers { grid-template-columns: minmax(0, 1fr) }

@@ -11,12 +11,14 @@
   import LongText from '../parts/display/LongText.svelte';
   import Missing from '../parts/display/Missing.svelte';
   import ModelLink from '../parts/scores/ModelLink.svelte';
+  import NextWrong from '../parts/items/NextWrong.svelte';
   import Prompt from '../parts/items/Prompt.svelte';
   import Samples from '../parts/items/Samples.svelte';
   import Shown from '../parts/display/Shown.svelte';
   import VoteList from '../parts/items/VoteList.svelte';
   import When from '../parts/display/When.svelte';
   import { disagreement, grade_sentence } from '../parts/items/grades.ts';
+  import { with_link_keys } from '../lib/access/link_keys.ts';
   import { GET } from '../lib/api.ts';
   import { counted, margin } from '../lib/format.ts';
   import { kNoText, verdict } from '../lib/item_words.ts';
@@ -34,7 +36,7 @@
     marks: (event) => event.job === job && event.run === run && event.task === task && event.numbers.includes(number) && item.again(),
     resync: () => item.again(),
   });
-  const raw = $derived(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true`);
+  const raw = $derived(with_link_keys(`/api/v1/jobs/${job}/runs/${run}/items/${encodeURIComponent(task)}/${number}?whole=true`));
 </script>
 
 <svelte:head><title>{task} item {number} · {item.data?.model.label ?? item.data?.model.name ?? 'muster'}</title></svelte:head>
@@ -43,6 +45,7 @@
   <span class="row">
     {#if number > 0}<a class="button small" rel="prev" href={item_path(job, run, task, number - 1)}>‹ {number - 1}</a>{/if}
     {#if item.data && number + 1 < item.data.items}<a class="button small" rel="next" href={item_path(job, run, task, number + 1)}>{number + 1} ›</a>{/if}
+    {#if typeof item.data?.right === 'boolean'}<NextWrong {job} {run} {task} {number} />{/if}
     <a class="small-text" href="{run_path(job, run)}?task={encodeURIComponent(task)}">All items</a>
   </span>
   <span class="row small-text"><Copy text={location.href} what="the link" label="Copy link" /><a href={raw}>Raw JSON</a></span>
@@ -64,7 +67,7 @@
     {#if data.failure}<section class="card" aria-labelledby="cause-title"><h2 id="cause-title">Cause</h2><LongText text={data.failure} /></section>{/if}
     {#if data.text_status && data.text_status !== 'shown'}<p class="card second">{kNoText[data.text_status]}</p>
     {:else if data.messages}
-      <Conversation messages={data.messages} />
+      <Conversation messages={data.messages} earlier={data.parent === undefined ? undefined : item_path(job, run, task, data.parent)} />
       <details><summary class="second small-text">The exact prompt, with the chat template</summary><Prompt item={data} show_all={() => (whole = true)} {raw} /></details>
     {:else if data.prompt !== ''}<Prompt item={data} show_all={() => (whole = true)} {raw} />{/if}
     {#if data.generation}<Generated generation={data.generation} grade={data.grade} />{/if}

@@ -2,6 +2,7 @@
   // The texts that two runs generated, side by side. A question on which they agree is folded, unless a filter chose it.
   import type { Schemas } from '../../lib/api.ts';
   import { item_path } from '../../lib/words.ts';
+  import { run_label } from '../scores/comparison.ts';
   import ComparedText from './ComparedText.svelte';
   interface Props { items: Schemas['CompareItem'][]; a: Schemas['CompareSide']; b: Schemas['CompareSide']; task: string; by_muster: boolean; is_filtered: boolean }
   let { items, a, b, task, by_muster, is_filtered }: Props = $props();
@@ -21,8 +22,8 @@
         <summary><span class="second">{item.number}</span> <bdi>{item.question || 'Text not shown'}</bdi> <span class="second small-text no-wrap">{outcome(item)}</span></summary>
         {#if item.target}<p class="small-text"><span class="second">Target:</span> <bdi>{item.target}</bdi></p>{/if}
         <div class="pair">
-          <ComparedText letter="A" answer={item.a} href={item_path(a.job, a.run, task, item.a.samples?.first ?? item.number)} {by_muster} />
-          <ComparedText letter="B" answer={item.b} href={item_path(b.job, b.run, task, item.b.samples?.first ?? item.number)} {by_muster} />
+          <ComparedText letter="A" name={run_label(a)} answer={item.a} href={item_path(a.job, a.run, task, item.a.samples?.first ?? item.number)} {by_muster} />
+          <ComparedText letter="B" name={run_label(b)} answer={item.b} href={item_path(b.job, b.run, task, item.b.samples?.first ?? item.number)} {by_muster} />
         </div>
       </details>
     </li>

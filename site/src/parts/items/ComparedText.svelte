@@ -5,7 +5,7 @@
   import Cell from './Cell.svelte';
   import { grade_sentence } from './grades.ts';
   import MarkedAnswer from './MarkedAnswer.svelte';
-  let { letter, answer, href, by_muster }: { letter: string; answer: Schemas['CompareAnswer']; href: string; by_muster: boolean } = $props();
+  let { letter, name, answer, href, by_muster }: { letter: string; name: string; answer: Schemas['CompareAnswer']; href: string; by_muster: boolean } = $props();
 
   const text = $derived(answer.text);
   const is_right = $derived(text?.right ?? answer.right);
@@ -21,6 +21,7 @@
 <div class="side stack tight" role="group" aria-label="Answer of {letter}">
   <p class="verdict small-text">
     <strong>{letter}</strong>
+    <span class="second cut name" dir="auto" title={name}>{name}</span>
     {#if answer.samples}<span>{answer.samples.right} of {counted(answer.samples.count, 'sample')} correct{text ? '. The first:' : ''}</span>{/if}
     {#if text !== undefined || !answer.samples}<span class="result strong"><Cell look={is_right ? 'right' : 'wrong'} />{is_right ? 'Correct' : 'Wrong'}</span>{/if}
     <a {href} data-row={letter === 'A' ? '' : undefined}>{text?.is_shortened ? 'Whole text' : 'Details'}<span class="visually-hidden">&nbsp;of {letter}</span></a>
@@ -44,6 +45,7 @@
   .side { min-width: 0 }
   .verdict { display: flex; flex-wrap: wrap; align-items: center; gap: 0 0.6rem }
   .verdict a { margin-left: auto; padding-block: 0.2rem }
+  .name { max-width: 45% }
   .result { display: inline-flex; align-items: center; gap: 0.4rem }
   summary { cursor: pointer; padding-block: 0.25rem }
   .thinking { color: var(--text-2) }

@@ -9,6 +9,7 @@
   import ItemTable from './ItemTable.svelte';
   import NewRows from '../controls/NewRows.svelte';
   import NotesButton from '../scores/NotesButton.svelte';
+  import OtherRuns from './OtherRuns.svelte';
   import Pager from '../controls/Pager.svelte';
   import ProblemBox from '../display/ProblemBox.svelte';
   import Search from '../controls/Search.svelte';
@@ -27,6 +28,8 @@
 
   const kPage = 100;
   const kMaxTaskLinks = 6;
+  const kMaxSearchSteps = 8;
+  const kGrowth_ms = 2_000;
   const kCalm_ms = 5_000;  // So long a list stays as it is, at least.
   const kOnly = ['right', 'wrong', 'disagreed', 'below', 'ties', 'failed', 'open'] as const;
   const job = $derived(detail.job), run = $derived(detail.run);
@@ -41,7 +44,17 @@
 
   // Both once more when the run is over: who cancels it hears that before the last marks, and a filter may let others through.
   const marks = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/marks', { params: { path: { job, run }, query: { task: name } }, signal })), { identity: () => `${job}.${run}.${name}` });
-  const items = resource((signal) => (void is_over, GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path: { job, run, task: name }, query: only || miss || q || cursor ? { only: only ?? miss, q, cursor, limit: kPage } : { from, limit: kPage } }, signal })), { identity: () => `${job}.${run}.${name}` });
+  // One request searches only a part of a very large task, so the search goes on until it finds something.
+  async function list_items(signal: AbortSignal) {
+    const path = { job, run, task: name };
+    const query = only || miss || q || cursor ? { only: only ?? miss, q, cursor, limit: kPage } : { from, limit: kPage };
+    let got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query }, signal });
+    for (let step = 1; step < kMaxSearchSteps && got.data?.items.length === 0 && got.data.next !== null; ++step) {
+      got = await GET('/jobs/{job}/runs/{run}/items/{task}', { params: { path, query: { ...query, cursor: got.data.next } }, signal });
+    }
+    return got;
+  }
+  const items = resource((signal) => (void is_over, list_items(signal)), { identity: () => `${job}.${run}.${name}` });
 
   listen(() => (is_over ? [] : [`job:${job}`]), {
     marks: (event) => marks.change((data) => with_marks_event(data, event)),
@@ -56,6 +69,16 @@
     return () => clearTimeout(timer);
   });
 
+  // An open job gains items while it runs, and its events only count them.
+  const size = $derived(Math.max(task.items, marks.data?.marks.length ?? 0));
+  const has_grown = $derived(detail.open === true && !is_over && marks.data !== null && ((detail.total ?? 0) > marks.data.marks.length || detail.settled > size - tally(marks.data.marks).open));
+  $effect(() => {
+    void marks.at_ms;
+    if (!has_grown) return;
+    const timer = setTimeout(() => (marks.again(), items.again()), kGrowth_ms);
+    return () => clearTimeout(timer);
+  });
+
   const is_judged = $derived(task.has_right_answers ?? true);
   const task_path = (other: string) => with_query({ task: other, only: null, q: null, from: null });
   const text_status = $derived(items.data?.text_status ?? 'shown');
@@ -66,7 +89,7 @@
     return { open: task.items - answered - failed, failed, right: answered, wrong: answered, disagreed: disagreed ?? 0, below: below ?? 0, ties: 0 };
   });
   const all_choices = $derived([
-    { value: '', text: 'All', count: task.items },
+    { value: '', text: 'All', count: size },
     ...(is_judged ? [{ value: 'right', text: 'Correct', count: counts?.right ?? task.counts.right }, { value: 'wrong', text: 'Wrong', count: counts?.wrong ?? task.counts.wrong }] : []),
     { value: 'disagreed', text: 'Disputed', count: counts?.disagreed ?? task.counts.disagreed },
     { value: 'below', text: 'Too few votes', count: counts?.below ?? task.counts.below },
@@ -83,16 +106,16 @@
   const has_scorer = $derived(task.misses?.scorer !== undefined);
   function what_is_missing(): string {
     if (items.data?.next) return 'Nothing matches in this part of the task. Press Next to search further.';
-    if (q && cursor) return `No further prompts contain “${q}”.`;
+    if (q && cursor) return `No further items contain “${q}”.`;
     if (miss && !q) return cursor ? 'No further texts have this cause.' : 'No texts have this cause.';
-    if (q) return only || miss ? `No prompts in this filter contain “${q}”.` : `No prompts contain “${q}”.`;
+    if (q) return only || miss ? `No items in this filter contain “${q}”.` : `No items contain “${q}”.`;
     return only ? { right: 'No items were answered correctly.', wrong: 'No items were answered incorrectly.', disagreed: 'No items were disputed.', below: 'Every item has the required number of votes.', ties: 'There are no ties.', failed: 'No items failed.', open: (counts ?? room).failed > 0 ? 'No items are pending.' : 'Every item is settled.' }[only] : 'There are no items.';
   }
   // Of the list that is there: another one, which is on its way, need not be empty.
   const nothing = $derived((void items.at_ms, untrack(what_is_missing)));
   const in_order = $derived(!only && !miss && !q && !cursor);
   // A page of very long items is shorter than was asked for.
-  const last = $derived(items.data?.next && items.data.items[0]?.number === from ? from + items.data.items.length : Math.min(task.items, from + kPage));
+  const last = $derived(items.data?.next && items.data.items[0]?.number === from ? from + items.data.items.length : Math.min(size, from + kPage));
 </script>
 
 <section class="card stack" aria-labelledby="items-title">
@@ -116,6 +139,7 @@
       {#if has_scorer && is_judged}<p class="caption">The map follows the task’s main metric, not muster_acc.</p>{/if}
     </div>
   {/if}
+  {#if detail.state === 'done' && is_judged}<OtherRuns {detail} task={name} />{/if}
   {#if marks.problem}<ProblemBox problem={marks.problem} what="The item map" again={() => void marks.load()} />{/if}
 </section>
 
@@ -125,7 +149,7 @@
   <h2 id="list-title" class="visually-hidden">List of items</h2>
   <div class="row apart">
     <div class="row">{#if has_scorer && is_judged}<span class="second small-text">By the main metric:</span>{/if}<Filters name="only" {choices} label="Filter items" /></div>
-    {#if is_readable && text_status === 'shown'}<Search label="Search prompts" />{/if}
+    {#if is_readable && text_status !== 'private'}<Search label="Search prompts and answers" />{/if}
   </div>
   {#if task.misses && causes.length > 0}<div class="row"><span class="second small-text">Misses by {grading_metric(task.misses)}:</span><Filters name="only" choices={causes} label="Filter by cause" /></div>{/if}
   {#if text_status !== 'shown'}<p class="second small-text">{kNoText[text_status]}</p>{/if}
@@ -136,11 +160,11 @@
       {:else}<ItemTable items={data.items} {job} {run} task={name} />{/if}
     {/snippet}
   </Shown>
-  {#if in_order && (from > 0 || last < task.items)}
+  {#if in_order && (from > 0 || last < size)}
     <nav class="row no-print" aria-label="Pagination">
-      <span class="second small-text">Items {count(from)} to {count(last - 1)} of {count(task.items)}</span>
+      <span class="second small-text">Items {count(from)} to {count(last - 1)} of {count(size)}</span>
       {#if from > 0}<a class="button small" href={with_query({ from: from > kPage ? String(from - kPage) : null })}>Previous</a>{/if}
-      {#if last < task.items}<a class="button small" href={with_query({ from: String(last) })}>Next</a>{/if}
+      {#if last < size}<a class="button small" href={with_query({ from: String(last) })}>Next</a>{/if}
     </nav>
   {:else if !in_order && items.data}<Pager next={items.data.next} says={items.data.matching === null ? '' : `${count(items.data.matching)} in total`} />{/if}
 </section>

@@ -24,6 +24,8 @@
     ...(item.sample ? [`document ${item.sample.document}, sample ${item.sample.index + 1}`] : []),
     ...(item.ending === 'limit' || item.finished_thinking === false ? [ending(item)] : []),
     ...(item.grade?.cause === 'does_not_compile' ? [kCauseWords.does_not_compile.toLowerCase()] : []),
+    ...(item.parent === undefined ? [] : [`continues item ${item.parent}`]),
+    ...(item.tool_result === undefined ? [] : [`tool result: ${item.tool_result}`]),
     ...(item.failure ? [item.failure] : []),
   ].join(' · ');
   function in_short(item: Schemas['ItemRow']): string {
@@ -32,7 +34,7 @@
   }
 </script>
 
-<table class={['table', kind !== 'multiple_choice' && 'texts', has_scorer && 'scored']}>
+<table class={['table', kind !== 'multiple_choice' && 'texts', has_scorer && 'scored', kind === 'generate' && !has_target && !has_scorer && 'replies']}>
   <thead>
     <tr>
       <th>Item</th><th>{kind === 'rolling' ? 'Text' : 'Question'}</th>
@@ -49,7 +51,8 @@
         <td class="number"><a href={item_path(job, run, task, item.number)} data-row>{item.number}</a></td>
         <td class="question">
           <span class={['text', 'cut', !item.question && 'second']} dir="auto" title={item.question}>{item.question || 'Text not shown'}</span>
-          {#if item.grade?.marked}<span class="excerpt second" dir="auto"><MarkedAnswer text={item.grade.marked} /></span>{/if}
+          {#if item.match}<span class="excerpt second">In the {item.match.in}: <bdi><MarkedAnswer text={item.match.marked} /></bdi></span>
+          {:else if item.grade?.marked}<span class="excerpt second" dir="auto"><MarkedAnswer text={item.grade.marked} /></span>{/if}
           {#if remarks(item) !== ''}<span class="caption">{remarks(item)}</span>{/if}
           <span class="phone second">
             {#if item.settled}<Cell look={look_by(item.right)} /> <span class="short">{in_short(item)}</span> <Pips votes={item.votes} bare={!item.votes.reused} />{:else if item.failure !== undefined}<Cell look="failed" /> failed{:else}not settled yet{/if}
@@ -71,6 +74,7 @@
   th:first-child { width: 4rem }
   .answer { width: 5.5rem }
   .texts .answer { width: 18% }
+  .replies .answer { width: 40% }
   .scored .answer { width: 13% }
   .votes { width: 11rem }
   .excerpt { display: block; font-family: var(--mono); font-size: var(--size-12); unicode-bidi: plaintext; text-align: left }

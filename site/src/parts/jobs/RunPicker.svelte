@@ -7,7 +7,7 @@
   import { task_names } from '../../lib/task_tree.ts';
   import { local } from '../../lib/time.ts';
   import { run_word } from '../../lib/words.ts';
-  import { go, with_query } from '../../lib/router.svelte.ts';
+  import { go, place, with_query } from '../../lib/router.svelte.ts';
   let { side, chosen, name, other }: { side: 'a' | 'b'; chosen: string | null; name: string | null; other: string | null } = $props();
 
   let q = $state('');
@@ -35,13 +35,13 @@
   }
   // One model may have many runs: of other weights, in other numbers, of fewer items.
   const label = ({ model, limit, accepted_at_ms, ...job }: Schemas['Job']) =>
-    `${model.label ?? model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
+    `${job.name === undefined ? '' : `${job.name} · `}${model.label ?? model.name} @${model.commit.slice(0, 4)} ${with_options(model.dtype, model)} · ${task_names(job)}${limit === null ? '' : `, limit ${limit}`} · ${local(accepted_at_ms)}${job.settings_label ? ` · ${job.settings_label}` : ''}`;
 </script>
 
 <div class="picker">
   <label for="run-{side}">Run {letter}</label>
   <input type="search" aria-label="Search runs for {letter}" placeholder="Search by model" bind:value={q} oninput={typed} maxlength="200" />
-  <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: null }))}>
+  <select id="run-{side}" value={chosen ?? ''} onchange={(event) => go(with_query({ [side]: event.currentTarget.value, task: null, only: place.query.get('only') === 'changed' ? 'changed' : null }))}>
     <option value="">Select a run</option>
     {#if chosen && !offered.some((job) => run_word(job.job, job.run) === chosen)}<option value={chosen}>{name ?? chosen}</option>{/if}
     {#each offered as job (job.job + job.run)}<option value={run_word(job.job, job.run)}>{label(job)}</option>{/each}

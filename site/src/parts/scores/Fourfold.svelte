@@ -17,8 +17,8 @@
       {#if part.n > 0}<svg x="{(from(i) / all) * 100}%" width="{(part.n / all) * 100}%" height="26"><rect class={part.key} width="100%" height="26" /></svg>{/if}
     {/each}
   </svg></div>
-  <Filters name="only" label="Filter items" choices={[{ value: '', text: 'All', count: all }, ...parts.map(({ key, text, n }) => ({ value: key, text, count: n }))]}>
-    {#snippet mark(key)}<svg class="mark" width="12" height="12" aria-hidden="true"><rect class={key} x="1" y="1" width="10" height="10" /></svg>{/snippet}
+  <Filters name="only" label="Filter items" choices={[{ value: '', text: 'All', count: all }, { value: 'changed', text: 'Changed', count: counts.only_a + counts.only_b }, ...parts.map(({ key, text, n }) => ({ value: key, text, count: n }))]}>
+    {#snippet mark(key)}{#if key !== 'changed'}<svg class="mark" width="12" height="12" aria-hidden="true"><rect class={key} x="1" y="1" width="10" height="10" /></svg>{/if}{/snippet}
   </Filters>
 </div>
 

@@ -9,6 +9,7 @@
   import { is_of_scorer, metric_and_shots } from '../../lib/words.ts';
   import { go, place, with_query } from '../../lib/router.svelte.ts';
   import ScorerNote from './ScorerNote.svelte';
+  import SweepChanges from './SweepChanges.svelte';
   import SweepPlot from './SweepPlot.svelte';
   import SweepTable from './SweepTable.svelte';
   let { model }: { model: Schemas['ModelRef'] } = $props();
@@ -48,6 +49,7 @@
     </p>
     {#if all.some((one) => one.task === series.task && is_of_scorer(one))}<ScorerNote />{/if}
     <SweepPlot {series} {marked} />
+    {#if series.higher_is_better}<SweepChanges {series} {marked} />{/if}
     <details>
       <summary class="small-text">Show as a table</summary>
       <SweepTable {series} {marked} />

@@ -4,10 +4,9 @@
   import { type CatalogRow, aggregated_names } from '../../lib/task_tree.ts';
   import { matches, nearest_name } from './task_search.ts';
   // `searched` are listed only if a search finds them, or if they are chosen. `advice` follows a search that finds nothing.
-  let { rows, searched = [], advice = '', chosen, entry }: { rows: CatalogRow[]; searched?: CatalogRow[]; advice?: string; chosen: string[]; entry: Snippet<[CatalogRow]> } = $props();
+  let { rows, searched = [], advice = '', search = $bindable(''), is_searching = false, chosen, entry }: { rows: CatalogRow[]; searched?: CatalogRow[]; advice?: string; search?: string; is_searching?: boolean; chosen: string[]; entry: Snippet<[CatalogRow]> } = $props();
 
   const aggregated = $derived(aggregated_names(rows));
-  let search = $state('');
   let opened = $state<string[]>([]);
   const words = $derived(search.trim().toLowerCase());
   function is_listed(row: CatalogRow): boolean {
@@ -30,7 +29,7 @@
     </li>
   {/each}
 </ul>
-{#if listed.length === 0 && words !== ''}<p class="second small-text" role="status">No task in this list matches. {#if nearest}<button type="button" class="small" onclick={() => (search = nearest)}>Search for {nearest}</button>{/if} {advice}</p>{/if}
+{#if listed.length === 0 && words !== '' && !is_searching}<p class="second small-text" role="status">No task in this list matches. {#if nearest}<button type="button" class="small" onclick={() => (search = nearest)}>Search for {nearest}</button>{/if} {advice}</p>{/if}
 
 <style>
   ul { margin-block: 0.35rem }

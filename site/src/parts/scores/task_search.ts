@@ -2,7 +2,7 @@
 import type { Schemas } from '../../lib/api.ts';
 import { type CatalogRow, other_rows } from '../../lib/task_tree.ts';
 
-// A pool does not list lm-eval's tasks, so the form offers these besides those on the leaderboard.
+// The server searches all of lm-eval's names. These are also known when the name is misspelled.
 const kCommonLmEvalTasks = [
   'aime24', 'aime25', 'arc_challenge_chat', 'bbh', 'gpqa_diamond_cot_zeroshot', 'gpqa_diamond_zeroshot', 'gsm8k_cot', 'hendrycks_math500', 'ifeval',
   'minerva_math500', 'mmlu_pro', 'triviaqa',
@@ -14,11 +14,15 @@ export function lm_eval_rows(list: Schemas['TaskList']): CatalogRow[] {
   const ran = other_rows(list);
   const known = new Set([...ran.map((row) => row.name), ...list.items.map((task) => task.task), ...(list.groups ?? []).map((group) => group.group)]);
   const common = kCommonLmEvalTasks.filter((name) => !known.has(name));
-  return [...ran, ...common.map((name) => ({ name, ancestors: [], children: [], title: 'From lm-eval', documents: 0, shots: null, has_score: true, results: 0 }))];
+  return [...ran, ...common.map((name) => lm_eval_row({ name, kind: 'task' }))];
+}
+
+export function lm_eval_row({ name, kind }: Schemas['LmEvalNames']['items'][number]): CatalogRow {
+  return { name, ancestors: [], children: [], title: kind === 'task' ? 'From lm-eval' : `A ${kind} of lm-eval`, documents: 0, shots: null, has_score: true, results: 0 };
 }
 
 // "MMLU-Pro" and "mmlu_pro" have the same key.
-const key_of = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
+const key_of = (text: string): string => text.toLowerCase().replace(/[\s_*-]/g, '');
 
 export function matches(row: Pick<CatalogRow, 'name' | 'title'>, search: string): boolean {
   return key_of(row.name).includes(key_of(search)) || row.title.toLowerCase().includes(search.trim().toLowerCase());

@@ -1,0 +1,13 @@
+<script lang="ts">
+  // A link to the task's next item that the main metric counts as wrong.
+  import { GET } from '../../lib/api.ts';
+  import { next_wrong } from '../../lib/marks.ts';
+  import { resource } from '../../lib/resource.svelte.ts';
+  import { item_path } from '../../lib/words.ts';
+  let { job, run, task, number }: { job: string; run: number; task: string; number: number } = $props();
+
+  const marks = resource((signal) => GET('/jobs/{job}/runs/{run}/marks', { params: { path: { job, run }, query: { task } }, signal }));
+  const next = $derived(next_wrong(marks.data?.marks ?? '', number));
+</script>
+
+{#if next !== null}<a class="button small" href={item_path(job, run, task, next)}>Next wrong answer</a>{/if}
