@@ -8,6 +8,7 @@
 #include "io/database/connection/databases_for_test.h"
 #include "io/database/connection/dialect.h"
 #include "io/database/jobs/archive.h"
+#include "io/database/jobs/revise_job.h"
 #include "io/database/pool_authority.h"
 #include "io/database/server_database.h"
 
@@ -114,6 +115,27 @@ class BackupTest : public DatabaseTest {
 
 INSTANTIATE_TEST_SUITE_P(From, BackupTest, ::testing::Values(Kind::kSqlite, Kind::kPostgres),
                          name_of_kind);
+
+TEST_P(BackupTest, NamesAndRemovalsAreRestored) {
+  const auto server = make_pool();
+  pb::JobRow removed;
+  removed.set_job("cd");
+  removed.set_run(3);
+  pb::Submitter ada;
+  ada.set_researcher("ada");
+  ada.set_name("first");
+  server->commit(pb::ROLE_SERVER,
+                 {2,
+                  {roles::SaveJob{removed}, roles::ReviseJob{.job = "cd", .removed = {3}},
+                   roles::ReviseJob{.job = "ab", .owners = {{2, "ada", {ada}}}}}});
+  ASSERT_EQ(answers.wait<roles::Stored>().outcome, roles::Outcome::kDone);
+  ASSERT_TRUE(back_up());
+  ASSERT_TRUE(restore());
+  Archive archive(other());
+  EXPECT_EQ(archive.runs({.text = "first", .viewer = {.name = "ada"}}, {}, 2)->size(), 1U);
+  EXPECT_EQ(archive.recount_revision().value(), 2);
+  EXPECT_EQ(read_history(open_connection(other())->session(), "cd").last_run, 3U);
+}
 
 TEST_P(BackupTest, WhatIsRestoredIsWhatThereWas) {
   auto server = make_pool();

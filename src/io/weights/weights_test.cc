@@ -67,6 +67,17 @@ class WeightStoreTest : public FolderTest {
   const std::string a_ = std::string(40, 'a'), b_ = std::string(40, 'b'), c_ = std::string(40, 'c');
 };
 
+TEST_F(WeightStoreTest, DiscardsFilesUnlessASubmissionHoldsThem) {
+  upload_and_submit(a_);
+  upload_and_submit(b_);
+  ASSERT_TRUE(store_->hold("ada", list_of(b_), now_));
+  store_->discard({key_of(a_), key_of(b_), key_of(c_)}, now_ + 1s);
+  EXPECT_FALSE(fs::exists(folder_ / key_of(a_)));
+  EXPECT_TRUE(has(b_));
+  upload_and_submit(a_);
+  EXPECT_TRUE(has(a_));
+}
+
 TEST_F(WeightStoreTest, ResumesAnUploadAfterARestart) {
   EXPECT_EQ(reserve("abcdef"), (Progress{0, false}));
   EXPECT_EQ(write("abcdef", 0, "abc"), (Progress{3, false}));

@@ -160,6 +160,27 @@ TEST_F(CallsTest, WhoOrdersAJobThatJustBeginsHearsOfItWhenItsRowIsKnown) {
   EXPECT_EQ(calls_.size(), 0u);
 }
 
+TEST_F(CallsTest, ASubmissionWaitsForARemovalWithAnUnknownOutcome) {
+  const pb::ModelPin pin = pin_of("EleutherAI/pythia-14m");
+  const std::string id = std::get<FindJobs>(find(submit(request()), pin).run.at(0)).named;
+  Effects effects;
+  revisions_.write({.change = {.job = id, .removed = {1}}}, effects);
+  EXPECT_TRUE(find(submit(request()), pin).run.empty());
+  EXPECT_EQ(
+      revisions_.settle(kStart, {effects.commits.at(0).id, Outcome::kUnknown, ""}, effects)->job,
+      "");
+  EXPECT_TRUE(effects.send.empty());
+  revisions_.keep(kStart + kRepeatEvery, effects);
+  EXPECT_EQ(revisions_.settle(kStart, {effects.commits.at(1).id, Outcome::kDone, ""}, effects)->job,
+            id);
+  calls_.on_row_known(kStart, id, effects);
+
+  FoundJobs found;
+  found.history = {.job = id, .last_run = 1};
+  calls_.on_found(kStart, {std::get<FindJobs>(effects.run.at(0)).call, found}, effects);
+  EXPECT_EQ(std::get<SaveJob>(effects.commits.at(2).changes.at(0)).row.run(), 2U);
+}
+
 TEST_F(CallsTest, WhoMeansARunThatIsOverCancelsNoLaterOne) {
   pool_.commit("j", [](pb::JobRow& row) { row.set_run(2); });
   const Effects refused = cancel("j", 1);

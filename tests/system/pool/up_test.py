@@ -85,6 +85,10 @@ class Up(UpTest):
         self.assertRegex(run_logged("join line"), f"MUSTER_TOKEN={TOKEN} muster worker")
         run_logged("first account", "--password_stdin", typed="a long enough password\n")
 
+        alone = self.muster("run", *JOB, "--name", "alone")
+        self.assertEqual(alone.returncode, 0, alone.stderr)
+        self.assertNotIn("too few machines", self.muster("why", "alone").stdout)
+
         waiting = self.begin_run(*JOB, "--quorum_wait", "600")
         waiting.wait_for("waiting up to 600 s for another machine to cross-check; --redundancy 1")
         waiting.kill()

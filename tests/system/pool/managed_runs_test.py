@@ -1,0 +1,134 @@
+"""Two researchers name, share, hide and remove runs on one pool."""
+
+import json
+import sqlite3
+import unittest
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+from tests.support.programs import NEOX
+from tests.support.test_cases import HubPoolTest
+from tests.support.waiting import eventually
+
+Env = dict[str, str]
+JOB = ("--tasks", "tinyHellaswag", "--limit", "2", "--redundancy", "1")
+MODEL = ("--llm_name", "lab/tiny")
+
+
+class ManagedRuns(HubPoolTest):
+    reuse = True
+
+    def serve(self, *flags: str) -> None:
+        self.server = self.start("server", "--storage_nodes", "1", *flags, state=self.path("server"))
+        self.server.wait_for("serving on")
+        self.worker = self.start("worker", "--threads", "1", "--engine", "native", env=self.env)
+        self.start("coordinator", env=self.env)
+        self.server.wait_for(" joined", 2)
+        self.ada, self.bob = self.researcher("Ada"), self.researcher("Bob")
+
+    def researcher(self, name: str) -> Env:
+        made = self.muster("token", "create", "--role", "researcher", "--owner", name, "--uses", "1000", "--json")
+        return {"MUSTER_TOKEN": json.loads(made.stdout)["word"]}
+
+    def succeed(self, env: Env, *words: str) -> str:
+        done = self.muster(*words, env=env)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return str(done.stdout)
+
+    def accepted(self, env: Env, *words: str) -> Any:
+        """The first line of `muster run --json`."""
+        return json.loads(self.succeed(env, "run", "--json", *words).splitlines()[0])
+
+    def jobs(self, env: Env) -> dict[str, Any]:
+        rows = map(json.loads, self.succeed(env, "jobs", "--json").splitlines())
+        return {row["job"]: row for row in rows}
+
+    def stored_records(self, job: str) -> int:
+        with closing(sqlite3.connect(Path(self.worker.state, "records.db"))) as store:
+            return int(store.execute("SELECT COUNT(*) FROM record WHERE job = ?", (job,)).fetchone()[0])
+
+    def test_a_shared_run_is_named_removed_and_hidden(self) -> None:
+        self.serve()
+        ada, bob = self.ada, self.bob
+        job = self.accepted(ada, *MODEL, *JOB, "--name", "first")["job"]
+        self.assertRegex(self.succeed(ada, "jobs"), rf"{job}\|first\s*\|done.*acc_norm \(raw\) \d")
+        self.assertEqual(self.jobs(ada)[job]["scores"][0]["task"], "tinyHellaswag")
+        self.assertEqual(self.succeed(ada, "results", "first"), self.succeed(ada, "results", job))
+        self.assertIn(job, self.succeed(ada, "why", "first"))
+        self.assert_fails(self.muster("rm", job, env=bob), 77, "another user's")
+        self.assert_fails(self.muster("rm", "first", env=bob), 78, "no run named 'first'")
+
+        self.assertEqual(self.accepted(bob, *MODEL, *JOB, "--name", "his")["job"], job)
+        self.accepted(ada, *MODEL, *JOB, "--name", "second")
+        self.assertEqual([self.jobs(env)[job]["name"] for env in (ada, bob)], ["second", "his"])
+        self.assert_fails(self.muster("private", "second", env=ada), 1, "stays public")
+        self.assertIn("stays in the pool", self.succeed(ada, "rm", "second"))
+        self.assertEqual(self.jobs(ada)[job]["researcher"], "")
+
+        self.succeed(bob, "private", "his")
+        self.assertEqual(self.jobs(ada), {})
+        self.assertEqual(self.accepted(bob, *MODEL, *JOB)["job"], job)
+        self.assertEqual(self.accepted(bob, *MODEL, *JOB, "--force")["run"], 2)
+        self.assertTrue(self.jobs(bob)[job]["private"])
+        public = self.accepted(ada, *MODEL, *JOB)
+        self.assertEqual((public["run"], list(self.jobs(ada))), (1, [public["job"]]))
+        self.assertNotEqual(public["job"], job)
+
+        self.assertGreater(self.stored_records(job), 0)
+        self.assertEqual(json.loads(self.succeed(bob, "rm", "his", "--json"))["removed_runs"], 2)
+        eventually(lambda: self.stored_records(job) == 0, "the storage node keeps the records")
+        self.assertEqual(self.accepted(ada, *MODEL, *JOB)["job"], public["job"])
+        self.succeed(ada, "rm", public["job"][:8])
+        again = self.accepted(ada, *MODEL, *JOB)
+        self.assertEqual((again["job"], again["run"]), (public["job"], 2))
+
+    def test_a_sweep_is_renamed_and_erased_but_still_counts(self) -> None:
+        self.serve("--items_per_day", "3")
+        ada = self.ada
+        for step in (10, 20):
+            checkpoint = Path(self.path("run", f"checkpoint-{step}"))
+            checkpoint.mkdir(parents=True)
+            for file in Path(NEOX).iterdir():
+                (checkpoint / file.name).write_bytes(file.read_bytes())
+        questions = Path(self.path("confidential.jsonl"))
+        questions.write_text(json.dumps({"question": "Which?", "choices": ["a", "b"], "answer": 0}) + "\n")
+        sweep = ("--llm_name", self.path("run", "checkpoint-*"), "--share_weights", "--redundancy", "1")
+        self.succeed(ada, "run", *sweep, "--tasks", str(questions), "--name", "lr3")
+        self.succeed(ada, "rename", "lr3", "best")
+        ids = {row["name"]: job for job, row in self.jobs(ada).items()}
+        self.assertEqual(set(ids), {"best/checkpoint-10", "best/checkpoint-20"})
+        self.assertIn("checkpoint-20", self.succeed(ada, "results", "best"))
+        self.succeed(ada, "compare", "best/checkpoint-10", "best/checkpoint-20")
+        self.assert_fails(self.muster("compare", "best", "best", env=ada), 2, *ids.values())
+
+        self.succeed(ada, "rename", "best/checkpoint-20", "best/checkpoint-10")
+        self.assert_fails(self.muster("rm", "best", env=ada), 2, *ids.values())
+        self.assert_fails(self.muster("rename", "best", "3fa9", env=ada), 2, "looks like a job id")
+        state = Path(self.server.state)
+        self.succeed(ada, "rm", ids["best/checkpoint-20"])
+        self.assertTrue(any((state / "shared-weights").iterdir()))
+        self.succeed(ada, "rm", "best")
+        self.assertEqual(list((state / "shared-weights").iterdir()), [])
+        for file in state.glob("server.db*"):
+            self.assertNotIn(b"confidential", file.read_bytes(), file)
+
+        self.server.stop()
+        self.server = self.start("server", "--items_per_day", "3", "--storage_nodes", "1", state=self.path("server"))
+        self.server.wait_for("coordinator .* joined")
+        self.assert_fails(self.muster("run", *MODEL, *JOB, env=ada), 1, "already used 2 of the 3")
+
+    def test_a_running_job_is_renamed_and_cancelled_but_not_removed(self) -> None:
+        self.serve()
+        waiting = (*MODEL, "--tasks", "tinyHellaswag", "--limit", "1", "--quorum_wait", "600", "--detach")
+        job = self.accepted(self.ada, *waiting)["job"]
+        self.accepted(self.bob, *waiting, "--name", "his")
+        self.succeed(self.ada, "rename", job, "slow")
+        self.assert_fails(self.muster("rm", "slow", env=self.ada), 1, f"muster cancel {job}")
+        self.succeed(self.ada, "cancel", "slow")
+        self.assertIn("stays in the pool", self.succeed(self.ada, "rm", "slow"))
+        self.assertIn("is removed", self.succeed(self.bob, "rm", "his"))
+
+
+if __name__ == "__main__":
+    unittest.main()
