@@ -50,6 +50,8 @@ Status add_changes(client::PoolClient& pool, const std::string& text, const pb::
                                      "cancel " +
                                      row.job() + "'");
     }
+    if (named.run > row.run())
+      return fail(Code::kNotFound, job_with_name(row) + " has no run " + std::to_string(named.run));
     pb::ChangeJob& one = jobs.emplace_back(ChangedJob{row, change}).change;
     one.set_job(row.job());
     one.set_run(named.run);
