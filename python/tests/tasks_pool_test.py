@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 
+import peft
 import pytest
 import stock_tasks
 import tiny
@@ -52,21 +53,35 @@ def run(hub, task_data):
     }
     try:
         pool.start_pool([["--role", "storage"]] * 2 + [["--role", "compute"]] * 2, env=env)
-        yield lambda *flags: pool.muster("run", "--llm_name", NAME, *flags, env=env, seconds=600)
+
+        def run(*flags, model=NAME):
+            return pool.muster("run", "--llm_name", model, *flags, env=env, seconds=600)
+
+        run.pool = pool
+        yield run
     finally:
         pool.close()
 
 
-@pytest.mark.parametrize("settings", [{}, CHAT], ids=["plain", "chat"])
-@pytest.mark.parametrize("scorer", ["coordinator", "researcher"])
-def test_equals_the_hf_backend(scorer, settings, run, model, task_data, tmp_path):
+@pytest.mark.parametrize(
+    ("scorer", "settings", "is_directory"),
+    [
+        pytest.param("coordinator", {}, False, id="coordinator-plain"),
+        pytest.param("coordinator", CHAT, False, id="coordinator-chat"),
+        pytest.param("coordinator", CHAT, True, id="coordinator-directory"),
+        pytest.param("researcher", {}, False, id="researcher-plain"),
+        pytest.param("researcher", CHAT, False, id="researcher-chat"),
+    ],
+)
+def test_equals_the_hf_backend(scorer, settings, is_directory, run, model, task_data, tmp_path):
     settings = settings | {"limit": 2, "gen_kwargs": "max_gen_toks=12"}
     flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in settings.items()]
     names = stock_tasks.SAFE
     if scorer == "researcher":
         names = [*stock_tasks.UNSAFE, "capitals"]
         flags += ["--confirm_run_unsafe_code", f"--include_path={stock_tasks.OWN_FOLDER}"]
-    done = run("--tasks", ",".join(names), *flags, "--output_path", str(tmp_path / "out"), "--log_samples")
+    flags += ["--output_path", str(tmp_path / "out"), "--log_samples"]
+    done = run("--tasks", ",".join(names), *flags, model=str(model) if is_directory else NAME)
     assert done.returncode == 0, done.stderr
     expected = stock_tasks.reference(HFLM(str(model), device="cpu"), names, task_data, tmp_path / "cache", **settings)
 
@@ -83,6 +98,37 @@ def test_equals_the_hf_backend(scorer, settings, run, model, task_data, tmp_path
         assert len(samples) == len(records), name
         for record in records:
             check_document(samples[record["doc_id"], record["filter"]], record)
+
+
+def test_a_directorys_template_gives_the_same_run_on_the_coordinator_and_here(run, model, tmp_path):
+    """The end of a turn is an added token at which the model does not stop, and the adapter has a template too."""
+    own, adapter = shutil.copytree(model, tmp_path / "own"), tmp_path / "adapter"
+    template = "{# unpublished #}" + stock_tasks.TEMPLATE.replace("{{ eos_token }}", "<|eot|>")
+    (own / "chat_template.jinja").write_text(template)
+    settings = json.loads((own / "tokenizer.json").read_text())
+    token = next(text for text, number in settings["model"]["vocab"].items() if number == 200)
+    settings["model"]["vocab"]["<|eot|>"] = settings["model"]["vocab"].pop(token)
+    settings["added_tokens"].append(settings["added_tokens"][0] | {"id": 200, "content": "<|eot|>"})
+    (own / "tokenizer.json").write_text(json.dumps(settings))
+    peft.get_peft_model(tiny.model("llama"), peft.LoraConfig(r=1, target_modules=["q_proj"])).save_pretrained(adapter)
+    (adapter / "chat_template.jinja").write_text("Another.")
+    flags = ["--tasks=gsm8k_cot_zeroshot", "--apply_chat_template", "--limit=2", "--gen_kwargs=max_gen_toks=8"]
+    flags += [f"--model_args=peft={adapter}", "--log_samples", "--output_path"]
+    seen = []
+    for more in ([], ["--score_locally"]):
+        out = tmp_path / f"out{len(more)}"
+        done = run(*flags, str(out), *more, model=str(own))
+        assert done.returncode == 0, done.stderr
+        (results,) = (json.loads(path.read_text()) for path in out.glob("**/results_*.json"))
+        assert results["muster"]["uploaded"] == bool(more) and results["chat_template"] == template
+        samples = [path.read_text() for path in out.glob("**/samples_*")]
+        seen.append([results["results"], results["chat_template_sha"], results["muster"]["task_notes"], samples])
+    assert seen[0] == seen[1]
+    assert all(words in str(seen[0][2]) for words in ("texts stop at <|eot|>", "the adapter has its own chat template"))
+    shutil.rmtree(own)  # As for any other user.
+    (results,) = (json.loads(path.read_text()) for path in tmp_path.glob("out0/**/results_*.json"))
+    later = run.pool.muster("results", results["muster"]["job"], "--json").stdout
+    assert "unpublished" not in later and results["chat_template_sha"] in later
 
 
 def test_a_sweep_of_models_with_different_templates_has_one_column_per_task(run, model, tmp_path):

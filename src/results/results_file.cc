@@ -7,6 +7,7 @@
 #include "results/run_settings.h"
 #include "results/score_sections.h"
 #include "wire/job_options.h"
+#include "wire/model/model_label.h"
 #include "wire/model/option_values.h"
 #include "wire/pages/item_requests.h"
 #include "wire/results/grades.h"
@@ -64,10 +65,10 @@ void add_chat_settings(const pb::JobRequest& request, const Json& configs, Json&
     out[key] = text.empty() ? Json() : Json(text);
     out[key + "_sha"] = text.empty() ? Json() : Json(sha256(text).hex());
   };
-  std::string chat_template;
+  std::string chat_template, template_hash;
   for (const Json& config : configs) {
-    const Json& text = get_or_null(config, "chat_template");
-    if (text.is_string()) chat_template = text.get<std::string>();
+    chat_template = get_string(config, "chat_template").value_or(chat_template);
+    template_hash = get_string(config, "chat_template_sha").value_or(template_hash);
   }
   for (const wire::JobOption& option : wire::kJobOptions) {
     if (!option.is_prompt_argument) continue;
@@ -78,6 +79,8 @@ void add_chat_settings(const pb::JobRequest& request, const Json& configs, Json&
       out[option.key] = request.lm_eval().apply_chat_template() ? Json(value == true) : Json();
   }
   add_with_hash("chat_template", chat_template);
+  // The pool keeps only the hash of a directory's template.
+  if (!template_hash.empty()) out["chat_template_sha"] = template_hash;
 }
 
 template <typename Value>
@@ -129,7 +132,7 @@ Json about_muster(const pb::JobRow& row) {
       {"redundancy", row.request().adaptive() ? Json("auto") : Json(row.request().redundancy())},
       {"reference_classes", std::move(references)},
       {"classes", std::move(classes)},
-      {"note", wire::scores_of(row).note()},
+      {"note", wire::whole_note(wire::scores_of(row))},
       {"tolerance", std::move(tolerance)},
       {"ties", std::move(ties)},
       {"task_notes", std::move(task_notes)},
@@ -144,8 +147,8 @@ Json about_muster(const pb::JobRow& row) {
       {"uploaded", wire::route_of(row).is_upload()}};
 }
 
-const std::string& source_of(const pb::ModelPart& part) {
-  return part.path().empty() ? part.name() : part.path();
+std::string source_of(const pb::ModelPart& part) {
+  return part.path().empty() ? part.name() : wire::checkpoint_path(part.path());
 }
 
 std::string option_args(const pb::ModelOptions& options) {
@@ -160,7 +163,8 @@ std::string option_args(const pb::ModelOptions& options) {
 
 std::string model_args(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
-  std::string args = "pretrained=" + (model.path().empty() ? model.name() : model.path());
+  std::string args =
+      "pretrained=" + (model.path().empty() ? model.name() : wire::checkpoint_path(model.path()));
   if (model.path().empty()) args += ",revision=" + model.commit();
   return args + ",dtype=" + model.dtype() + option_args(model.options());
 }
@@ -169,7 +173,7 @@ TypedNames typed_names(const pb::JobRow& row) {
   const pb::ModelPin& model = row.model();
   TypedNames names{model.name(), "main", model.options().adapter().name()};
   if (!model.path().empty()) {
-    if (!model.typed_name().empty()) names.model = model.typed_name();
+    if (!model.typed_name().empty()) names.model = wire::checkpoint_path(model.typed_name());
     if (!model.revision().empty()) names.revision = model.revision();  // Shared from the Hub.
   } else if (!model.revision().empty()) {
     names.revision = model.revision();

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/results/notes.h"
+
 namespace muster::results {
 namespace {
 
@@ -15,6 +17,16 @@ TEST(ResultsFile, RecordsTheGenerationSettingsOfEachTaskThatHasThem) {
   task.mutable_generation()->set_top_k(1);
   EXPECT_EQ(results_json(row).at("muster").at("generation").dump(),
             R"({"texts":{"max_gen_toks":8,"do_sample":true,"top_k":1}})");
+}
+
+TEST(ResultsFile, HasTheWholeNoteAlthoughAMessageCutsItAfterAWord) {
+  std::string sentence = "begin";
+  while (sentence.size() < 300) sentence += " lengthy";
+  pb::JobRow row;
+  const pb::Note note = wire::make_note(pb::Note::OTHER, sentence);
+  wire::set_notes({note, note}, *row.mutable_result());
+  EXPECT_TRUE(row.result().note().ends_with(" lengthy \u2026"));
+  EXPECT_EQ(results_json(row).at("muster").at("note"), sentence + "; " + sentence);
 }
 
 }  // namespace

@@ -77,7 +77,9 @@ Json catalog_config(const pb::JobRow& row, const pb::TaskResult& task) {
 // The given configuration, completed by what the result itself shows.
 Json completed_config(Json config, const pb::TaskResult& task) {
   if (!config.is_object()) config = Json::object();
-  config.erase("chat_template");  // The results file has it once, at its top level.
+  // The results file has these once, at its top level.
+  config.erase("chat_template");
+  config.erase("chat_template_sha");
   config["task"] = task.task();
   config["num_fewshot"] = task.num_fewshot();
   Json metrics = Json::array();

@@ -21,12 +21,12 @@ std::string source_file(const std::string& path) {
 TEST(JobOptions, EveryFieldHasARowOrIsNoOption) {
   std::multiset<std::string> expected = {
       // The model.
-      "model", "directory_pin", "options", "typed_name",
+      "model", "directory_pin", "options", "typed_name", "template_files",
       // The tasks, and what follows from them.
       "tasks", "groups", "selection", "manifest", "lm_eval", "kinds", "features",
-      "keeps_token_limit", "default_fewshot",
+      "keeps_token_limit", "default_fewshot", "is_open",
       // How the pool runs the job, which changes no score.
-      "redundancy", "adaptive", "quorum_wait_ms", "username", "force", "is_private"};
+      "redundancy", "adaptive", "quorum_wait_ms", "username", "force", "setup", "is_private"};
   for (const JobOption& option : kJobOptions) expected.insert(option.field);
   for (const auto* type : {pb::JobRequest::descriptor(), pb::LmEvalOptions::descriptor()}) {
     for (int i = 0; i < type->field_count(); ++i) {

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "client/job_pages.h"
+#include "client/template_files.h"
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/results/notes.h"
@@ -79,7 +80,9 @@ Json joined_results(client::PoolClient& pool, const std::vector<pb::JobRow>& run
   Json configs = Json::object(), jobs = Json::array();
   bool has_upload = false;
   for (const pb::JobRow& run : runs) {
-    configs.update(client::read_task_configs(pool, run));
+    Json own = client::read_task_configs(pool, run);
+    client::add_own_chat_template(run, own);
+    configs.update(own);
     const auto& tasks = run.request().tasks();
     has_upload |= wire::route_of(run).is_upload();
     jobs.push_back({{"job", run.job()},

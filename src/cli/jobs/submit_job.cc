@@ -10,6 +10,7 @@
 #include "cli/local/local_run.h"
 #include "cli/output/progress.h"
 #include "client/job_pages.h"
+#include "client/template_files.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 #include "wire/route.h"
@@ -22,10 +23,27 @@ std::string reason_to_build_here(const RunPlan& plan) {
   if (!plan.run.lm_eval) return "";
   if (plan.chat.score_locally) return "--score_locally is given";
   if (!plan.chat.local.include_path.empty()) return "a coordinator does not read --include_path";
-  if (!plan.run.options.lm_eval().metadata().empty())
-    return "a coordinator does not read --metadata";
-  const bool shares_template = plan.share && plan.run.options.lm_eval().apply_chat_template();
-  return shares_template ? "a coordinator does not read a shared model's chat template" : "";
+  const bool has_metadata = !plan.run.options.lm_eval().metadata().empty();
+  return has_metadata ? "a coordinator does not read --metadata" : "";
+}
+
+// Adds the chat template to the request if it is a directory's.
+Status attach_template(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest& request) {
+  if (!request.lm_eval().apply_chat_template()) return {};
+  pb::ModelPin model = request.directory_pin();
+  *model.mutable_options() = request.options();
+  if (!client::has_template_in_directory(model)) {
+    if (!plan.share) return {};
+    return fail(Code::kUnsupported, "--share_weights does not send a Hub model's chat template",
+                Cause::kNeedsClient);
+  }
+  // An older server would pass the template on to everyone who lists the job.
+  Status able = pool.require_feature(pb::FEATURE_TEMPLATE_FILES, "take a directory's template");
+  if (!able && able.error().code == Code::kUnsupported) able.error().cause = Cause::kNeedsClient;
+  MUSTER_TRY_STATUS(able);
+  MUSTER_TRY(const Json files, client::read_template_files(model, request));
+  request.mutable_lm_eval()->set_template_files(files.dump());
+  return {};
 }
 
 // Without lm-eval, an unknown name may also be a typing error.
@@ -50,8 +68,9 @@ Status submit_built_here(client::PoolClient& pool, const RunPlan& plan, pb::JobR
   return client::upload_job_data(pool, request, tasks, plan.share).and_then(submit);
 }
 
-Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan,
-                            const pb::JobRequest& pinned, const SubmitRequest& submit) {
+Status submit_built_by_pool(client::PoolClient& pool, const RunPlan& plan, pb::JobRequest pinned,
+                            const SubmitRequest& submit) {
+  MUSTER_TRY_STATUS(attach_template(pool, plan, pinned));
   MUSTER_TRY(const auto request, client::upload_job_data(pool, pinned, {}, plan.share));
   Status done = submit(request);
   const auto fallback =
@@ -80,7 +99,7 @@ bool matches_listed_name(const std::string& word, const Json& names) {
   for (const char* kind : {"tasks", "groups", "tags"}) {
     for (const Json& name : get_or_null(names, kind)) {
       if (name.is_string() &&
-          fnmatch(word.c_str(), name.get<std::string>().c_str(), FNM_NOESCAPE) == 0)
+          fnmatch(word.c_str(), name.get<std::string>().c_str(), FNM_NOESCAPE | FNM_CASEFOLD) == 0)
         return true;
     }
   }

@@ -5,6 +5,7 @@
 #include "eval/bundle.h"
 #include "eval/generation_kwargs.h"
 #include "eval/tasks/published_sizes.h"
+#include "wire/job_limits.h"
 #include "wire/job_options.h"
 #include "wire/model/shared_weights.h"
 
@@ -20,19 +21,24 @@ std::string directory_or_repository(const std::string& path) {
   return is_shared ? path.substr(wire::kSharedHubFolder.size()) : path;
 }
 
-// Null for a directory that must not be read.
+// Where the child reads a part of the model. A coordinator gets a directory's files from the job,
+// as `sent`, and never its path. Null if the job has none.
 template <typename Source>
-Json tokenizer_source(const Source& source, bool stock_only) {
-  if (!source.path().empty())
-    return stock_only ? Json() : Json{{"name", directory_or_repository(source.path())}};
-  return {{"name", source.name()},
-          {"revision", source.commit().empty() ? source.revision() : source.commit()}};
+Json tokenizer_source(const Source& source, const Json& sent, bool stock_only) {
+  if (source.path().empty()) {
+    return {{"name", source.name()},
+            {"revision", source.commit().empty() ? source.revision() : source.commit()}};
+  }
+  if (!stock_only) return {{"name", directory_or_repository(source.path())}};
+  if (!sent.is_object() || sent.empty()) return nullptr;
+  return {{"name", "./" + source.name()}, {"files", sent}};
 }
 
-Json tokenizer_of_job(const pb::ModelPin& model, bool stock_only) {
+Json tokenizer_of_job(const pb::ModelPin& model, const Json& sent, bool stock_only) {
   const pb::ModelOptions& options = model.options();
-  Json json = options.has_tokenizer() ? tokenizer_source(options.tokenizer(), stock_only)
-                                      : tokenizer_source(model, stock_only);
+  const Json& files = get_or_null(sent, "tokenizer");
+  Json json = options.has_tokenizer() ? tokenizer_source(options.tokenizer(), files, stock_only)
+                                      : tokenizer_source(model, files, stock_only);
   if (json.is_null()) return json;
   if (!options.subfolder().empty()) json["subfolder"] = options.subfolder();
   if (!options.gguf_file().empty() && !options.has_tokenizer())
@@ -41,16 +47,27 @@ Json tokenizer_of_job(const pb::ModelPin& model, bool stock_only) {
 }
 
 // Where the child finds the model's own end tokens, and an adapter's chat template.
-void add_model_sources(const pb::ModelPin& model, bool stock_only, Json& request) {
+void add_model_sources(const pb::ModelPin& model, const Json& sent, bool stock_only,
+                       Json& request) {
   const pb::ModelOptions& options = model.options();
   if (options.has_adapter()) {
     request["has_adapter"] = true;
-    request["adapter"] = tokenizer_source(options.adapter(), stock_only);
+    request["adapter"] =
+        tokenizer_source(options.adapter(), get_or_null(sent, "adapter"), stock_only);
   }
-  Json source = tokenizer_source(model, stock_only);
+  Json source = tokenizer_source(model, get_or_null(sent, "model"), stock_only);
   if (source.is_null() || !options.gguf_file().empty()) return;
   if (!options.subfolder().empty()) source["subfolder"] = options.subfolder();
   request["model"] = std::move(source);
+}
+
+// Null if the job has none.
+Result<Json> sent_template_files(const pb::LmEvalOptions& chat) {
+  if (chat.template_files().empty()) return Json();
+  auto files = parse_json(chat.template_files(), wire::kMaxTemplateFilesBytes);
+  if (files) return files;
+  return fail(Code::kInvalidArgument,
+              "the job's chat template is malformed: " + files.error().message);
 }
 
 // The keys have lm-eval's name of a configuration, and none for the default one.
@@ -98,13 +115,15 @@ Result<Json> step_request(const LmEvalSettings& settings, const pb::JobRow& job)
     if (option.fallback) json[option.field] = *option.fallback;
     if (Json value = option.get(request); !value.is_null()) json[option.field] = std::move(value);
   }
-  if (Json tokenizer = tokenizer_of_job(job.model(), settings.stock_only); !tokenizer.is_null()) {
+  MUSTER_TRY(const Json sent, sent_template_files(chat));
+  Json tokenizer = tokenizer_of_job(job.model(), sent, settings.stock_only);
+  if (!tokenizer.is_null()) {
     json["tokenizer"] = std::move(tokenizer);
   } else if (chat.apply_chat_template()) {
     return fail(Code::kUnsupported, "a coordinator does not read a directory's chat template",
                 Cause::kNeedsClient);
   }
-  if (chat.apply_chat_template()) add_model_sources(job.model(), settings.stock_only, json);
+  if (chat.apply_chat_template()) add_model_sources(job.model(), sent, settings.stock_only, json);
   return json;
 }
 

@@ -4,6 +4,7 @@
 #include "base/guarded.h"
 #include "host/lm_eval/lm_eval.h"
 #include "host/tasks/frozen_tasks.h"
+#include "io/tasks/frozen_run.h"
 #include "wire/failure.h"
 #include "wire/route.h"
 #include "wire/task_options.h"
@@ -61,9 +62,24 @@ Result<pb::ModelPin> ModelLookup::look_up(const Work& work,
     pb::JobRow job;
     *job.mutable_request() = work.pin.request;
     *job.mutable_model() = pin;
-    MUSTER_TRY(tasks, host::resolve_lm_eval_tasks(lm_eval_, job));
+    MUSTER_TRY(tasks, select_tasks(job));
     return pin;
   }));
+}
+
+// A repeated command asks lm-eval again, so that it sees a change of the installation at once.
+Result<pb::ResolvedTasks> ModelLookup::select_tasks(const pb::JobRow& job) {
+  const std::string key = sharing_key(job, lm_eval_), model = job.model().SerializeAsString();
+  {
+    const std::scoped_lock lock(recent_mutex_);
+    if (recent_.key == key && recent_.model != model &&
+        std::chrono::steady_clock::now() < recent_.expires)
+      return recent_.tasks;
+  }
+  MUSTER_TRY(pb::ResolvedTasks tasks, host::resolve_lm_eval_tasks(lm_eval_, job));
+  const std::scoped_lock lock(recent_mutex_);
+  recent_ = {key, model, std::chrono::steady_clock::now() + kSelectionLifetime, tasks};
+  return tasks;
 }
 
 }  // namespace muster::io

@@ -2,6 +2,9 @@
 
 #include <atomic>
 #include <chrono>
+#include <mutex>
+#include <optional>
+#include <string>
 
 #include "host/lm_eval/task_process.h"
 #include "host/ports.h"
@@ -20,6 +23,8 @@ class ModelLookup final : public host::Hub {
   static constexpr int kThreads = 4;
   static constexpr size_t kMostWaiting = 100;
   static constexpr std::chrono::seconds kLongestWait{30};
+  // For so long, lm-eval's selection of tasks also serves the next models of a sweep.
+  static constexpr std::chrono::seconds kSelectionLifetime{60};
 
   // `inbox` and `data` outlive the object. A job is pinned only if `data` can find its splits.
   ModelLookup(host::Inbox& inbox, const HubSettings& settings, const DataSets& data,
@@ -33,13 +38,21 @@ class ModelLookup final : public host::Hub {
     roles::PinModel pin;
     std::chrono::steady_clock::time_point asked;
   };
+  struct RecentSelection {
+    std::string key, model;
+    std::chrono::steady_clock::time_point expires;
+    pb::ResolvedTasks tasks;
+  };
   Result<pb::ModelPin> look_up(const Work& work, std::optional<pb::ResolvedTasks>& tasks);
+  Result<pb::ResolvedTasks> select_tasks(const pb::JobRow& job);
 
   host::Inbox& inbox_;
   const DataSets& data_;
   const host::LmEvalSettings lm_eval_;
   io::Hub hub_;
   std::atomic<bool> stopped_ = false;
+  std::mutex recent_mutex_;
+  RecentSelection recent_;
   // Last, because they use all of the above. A slow lm-eval must not hold up other jobs.
   WorkPool plain_{kThreads, kMostWaiting}, with_lm_eval_{kThreads, kMostWaiting};
 };

@@ -27,6 +27,7 @@ void require_options(const pb::ModelOptions& options, const std::string& dtype, 
 
 void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_WIDE_JOBS, is_wide(request), needs);
+  require(pb::FEATURE_OPEN_JOBS, request.is_open(), needs);
   require(pb::FEATURE_PAGES, needs_pages(request), needs);
   for (const int feature : request.features()) {
     require(pb::FEATURE_MANIFEST_SECTIONS, feature == pb::FEATURE_MANIFEST_SECTIONS, needs);
@@ -34,6 +35,7 @@ void require_for_tasks(const pb::JobRequest& request, Needs& needs) {
   require(pb::FEATURE_DOCUMENT_SCORES, route_of(request).uses_lm_eval || request.repeats() > 1,
           needs);
   require(pb::FEATURE_LM_EVAL, route_of(request).needs_lm_eval(), needs);
+  require(pb::FEATURE_TEMPLATE_FILES, !request.lm_eval().template_files().empty(), needs);
   require(pb::FEATURE_SCORERS, !request.scorer().empty(), needs);
   require(pb::FEATURE_TASK_OPTIONS,
           !request.task_fewshot().empty() || !request.lm_eval().metadata().empty(), needs);

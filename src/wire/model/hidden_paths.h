@@ -13,6 +13,10 @@ bool may_see_paths(const JobViewer& viewer, const pb::JobRow& job);
 // Replaces the model's directories in a message, such as a worker's error, with "./NAME".
 std::string without_paths(std::string text, const pb::ModelPin& model);
 
+// Removes a directory's chat template, which only the coordinator of a running job needs. The two
+// functions below do so for every viewer.
+void drop_template_files(pb::JobRow& job);
+
 // Replaces every directory in the row with "./NAME". This is the website's view.
 void hide_paths(pb::JobRow& job);
 

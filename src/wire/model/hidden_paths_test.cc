@@ -30,5 +30,25 @@ TEST(HiddenPaths, NoFieldOfAnotherUsersRowHasAPath) {
   EXPECT_EQ(row_for(JobViewer::all_seeing(), row).DebugString(), row.DebugString());
 }
 
+TEST(HiddenPaths, NoViewerGetsADirectorysTemplate) {
+  pb::JobRow row;
+  row.set_researcher("owner");
+  row.mutable_request()->mutable_lm_eval()->set_template_files("secret");
+  for (const JobViewer& viewer : {JobViewer{}, {.name = "owner"}, JobViewer::all_seeing()})
+    EXPECT_EQ(row_for(viewer, row).request().lm_eval().template_files(), "");
+  hide_paths(row);
+  EXPECT_EQ(row.request().lm_eval().template_files(), "");
+}
+
+TEST(HiddenPaths, ATrainersSnapshotHasTheDigestOfItsCheckpoint) {
+  const auto digest = [](const char* path) {
+    pb::JobRow row;
+    row.mutable_model()->set_path(path);
+    return row_for({}, row).model().path_digest();
+  };
+  EXPECT_EQ(digest("/x/a/_muster/a/c-5"), digest("/x/a/c-5"));
+  EXPECT_NE(digest("/x/a/_muster/b/c-5"), digest("/x/a/c-5"));
+}
+
 }  // namespace
 }  // namespace muster::wire

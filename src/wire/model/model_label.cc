@@ -1,6 +1,7 @@
 #include "wire/model/model_label.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
 #include <vector>
 
@@ -71,6 +72,13 @@ std::string folder_label(const std::string& name, const std::string& digest) {
 std::string shared_hub_name(const pb::ModelPin& model, const std::string& path) {
   constexpr std::string_view kPrefix = "/hub/";
   return model.has_shared() && path.starts_with(kPrefix) ? path.substr(kPrefix.size()) : "";
+}
+
+std::string checkpoint_path(const std::string& path) {
+  const std::filesystem::path snapshot = path, snapshots = snapshot.parent_path();
+  const std::filesystem::path run = snapshots.parent_path().parent_path();
+  const bool is_snapshot = !run.empty() && snapshots == run / "_muster" / run.filename();
+  return is_snapshot ? (run / snapshot.filename()).string() : path;
 }
 
 std::string model_label(const pb::ModelPin& model) {

@@ -29,4 +29,9 @@ std::string folder_label(const std::string& name, const std::string& digest);
 // its tokenizer or its adapter. Empty for any other path.
 std::string shared_hub_name(const pb::ModelPin& model, const std::string& path);
 
+// The directory that results and comparisons name for `path`. The Trainer callback may evaluate
+// RUN/checkpoint-N from hard links in RUN/_muster/NAME/checkpoint-N, where NAME is RUN's last
+// component (python/muster/trainer/snapshots.py). Any other path is unchanged.
+std::string checkpoint_path(const std::string& path);
+
 }  // namespace muster::wire

@@ -11,6 +11,7 @@
 #include "eval/tasks/task.h"
 #include "roles/server/state/partial_scores.h"
 #include "wire/job_options.h"
+#include "wire/model/hidden_paths.h"
 #include "wire/model/model_needs.h"
 #include "wire/pages/item_requests.h"
 #include "wire/route.h"
@@ -55,7 +56,8 @@ Status hash_task(const std::string& name, const eval::TaskOptions& options, Hash
   return {};
 }
 
-// A Hub model's commit covers its template, and an upload's manifest covers the rendered prompts.
+// A Hub model's commit covers its template, the options have a directory's, and an upload's
+// manifest covers the rendered prompts.
 void hash_chat_options(const pb::JobRequest& request, Hasher& hasher) {
   const bool generates = wire::has_kind(request, pb::REQUEST_KIND_GENERATE);
   // Released ids have the rows in reverse order.
@@ -173,6 +175,7 @@ pb::JobRow assigned(pb::JobRow row, const std::string& coordinator, uint64_t epo
 }
 
 pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
+  wire::drop_template_files(row);
   row.set_ended_at_ms(now_ms);
   row.clear_activity();
   row.clear_cause();
@@ -193,6 +196,7 @@ pb::JobRow finished(pb::JobRow row, const pb::Finish& finish, int64_t now_ms) {
 }
 
 pb::JobRow ended(pb::JobRow row, pb::JobState state, const std::string& reason, int64_t now_ms) {
+  wire::drop_template_files(row);
   row.set_ended_at_ms(now_ms);
   row.clear_activity();
   row.clear_cause();

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "base/json.h"
+#include "base/result.h"
+#include "wire/pb.h"
+
+// A coordinator never reads a researcher's directory. If the chat template is in one, the job
+// carries excerpts of its files (pb::LmEvalOptions::template_files), and the coordinator's lm-eval
+// reads those as it would read the Hub's. docs/internals/task-protocol.md describes them.
+namespace muster::client {
+
+// Whether the template that a job applies belongs to a directory: that of tokenizer=, or else the
+// model's. `model` is a pin with its options.
+bool has_template_in_directory(const pb::ModelPin& model);
+
+// The excerpts by file name, under "tokenizer", "model" and "adapter" for each of these that is a
+// directory. They have no path, and are equal for the checkpoints of one training. `request`
+// selects the named template and the tokens.
+//
+// Fails with Cause::kNeedsClient if a file is damaged or too large, or if the template is inside a
+// GGUF file. lm-eval on this machine then reads it, or says what is wrong.
+Result<Json> read_template_files(const pb::ModelPin& model, const pb::JobRequest& request);
+
+// The stored configuration of a task names a directory's template only by its hash, because other
+// users can read it. This adds the text to `configs` if the run's directory still has it.
+void add_own_chat_template(const pb::JobRow& run, Json& configs);
+
+}  // namespace muster::client
