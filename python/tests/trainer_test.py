@@ -91,6 +91,8 @@ def test_deleted_checkpoints_are_logged_at_their_steps_once_the_pool_is_up(loopb
     assert "train_loss" in history[-1]
     assert os.listdir(tmp_path / "run") == ["checkpoint-6"]
     assert "/run/checkpoint-4" in loopback.muster("jobs").stdout
+    assert f"pretrained={tmp_path}/run/checkpoint-2," in str(callback.results[2])
+    assert "/_muster/" not in loopback.muster("jobs", "--json").stdout + repr(vars(callback.results[2]))
 
 
 def test_pool_that_is_down_costs_bounded_disk_and_resuming_catches_up(loopback, tmp_path):

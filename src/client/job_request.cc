@@ -10,6 +10,7 @@
 #include "eval/tasks/task_group.h"
 #include "wire/bounds.h"
 #include "wire/model/capabilities.h"
+#include "wire/model/model_label.h"
 #include "wire/model/model_needs.h"
 #include "wire/task_options.h"
 
@@ -22,7 +23,9 @@ Result<eval::ModelName> hub_name(const std::string& typed, const std::string& re
   const std::string text = has_own ? typed : typed + "@" + revision;
   if (auto name = eval::parse_model_name(text)) return name;
   if (const std::string name = model_in_hub_url(typed); !name.empty()) {
-    return fail(Code::kUnsupported, "'" + typed + "' is a URL; write " + name);
+    return fail(Code::kUnsupported,
+                "'" + typed + "' is the URL of a folder or file; write " + name +
+                    ", with subfolder= or gguf_file= in --model_args if the model is there");
   }
   return fail(Code::kUnsupported,
               "'" + text + "' is neither a directory nor a name like EleutherAI/pythia-14m");
@@ -40,7 +43,7 @@ std::string tidy_relative_path(std::string path) {
 Result<PinnedPart> resolve_part(const std::string& typed, const std::string& revision,
                                 const pb::ModelOptions& options, host::FileSet set) {
   if (looks_like_path(typed)) return pin_part_directory(typed, options, set);
-  MUSTER_TRY(const eval::ModelName name, hub_name(typed, revision));
+  MUSTER_TRY(const eval::ModelName name, hub_name(without_hub_url(typed), revision));
   PinnedPart named;
   named.part.set_name(name.name);
   named.part.set_revision(name.revision);
@@ -85,7 +88,7 @@ Status set_directory_model(const RunOptions& run, pb::ModelOptions& options,
     pin.mutable_options()->clear_dtype();
   }
   request.set_model(pin.name());  // Its path, which may be long, is in the pin.
-  request.set_typed_name(run.model);
+  request.set_typed_name(wire::checkpoint_path(run.model));
   return {};
 }
 

@@ -68,16 +68,20 @@ Status expand_adapter(const Path& folder, RunOptions& run) {
   return {};
 }
 
-}  // namespace
+struct HubUrl {
+  std::string model;  // Empty: the text is no such URL.
+  bool has_path = false;
+};
 
-std::string model_in_hub_url(std::string_view url) {
+HubUrl parse_hub_url(std::string_view url) {
   const auto skip = [&](std::string_view prefix) {
     const bool has_prefix = url.starts_with(prefix);
     if (has_prefix) url.remove_prefix(prefix.size());
     return has_prefix;
   };
   for (const char* prefix : {"https://", "http://", "www."}) skip(prefix);
-  if (!skip("huggingface.co/") && !skip("hf.co/") && !skip("hf://")) return "";
+  if (!skip("huggingface.co/") && !skip("hf.co/") && !skip("hf://")) return {};
+  bool has_path = false;
   std::string name(url.substr(0, url.find_first_of("?#")));
   while (name.ends_with('/')) name.pop_back();
   for (const std::string_view view : {"/tree/", "/blob/", "/resolve/", "/commit/"}) {
@@ -85,10 +89,20 @@ std::string model_in_hub_url(std::string_view url) {
     if (at == std::string::npos) continue;
     const size_t begin = at + view.size();
     const std::string revision = name.substr(begin, name.find('/', begin) - begin);
+    has_path = begin + revision.size() < name.size();
     name.resize(at);
     if (revision != "main") name.append("@").append(revision);
   }
-  return eval::parse_model_name(name) ? name : "";
+  return eval::parse_model_name(name) ? HubUrl{name, has_path} : HubUrl{};
+}
+
+}  // namespace
+
+std::string model_in_hub_url(std::string_view url) { return parse_hub_url(url).model; }
+
+std::string without_hub_url(const std::string& typed) {
+  const HubUrl url = parse_hub_url(typed);
+  return url.model.empty() || url.has_path || looks_like_path(typed) ? typed : url.model;
 }
 
 bool is_gguf_file(const std::string& typed) {
@@ -96,6 +110,7 @@ bool is_gguf_file(const std::string& typed) {
 }
 
 Result<RunOptions> expand_model_shorthand(RunOptions run) {
+  run.model = without_hub_url(run.model);
   const Path folder = expanded(run.model);
   if (is_gguf_file(run.model)) {
     MUSTER_TRY_STATUS(expand_gguf_file(run));

@@ -11,12 +11,17 @@ namespace muster::client {
 // Whether the text names an existing file that ends in ".gguf".
 bool is_gguf_file(const std::string& typed);
 
-// Rewrites a model that is a GGUF file as its directory with gguf_file=, and the directory of an
-// adapter as its base model with peft=. Other models stay as they are.
-// kInvalidArgument: the options contradict it. kNotFound: the adapter's base model is missing.
+// Rewrites a model that is a GGUF file as its directory with gguf_file=, the directory of an
+// adapter as its base model with peft=, and a URL as without_hub_url() does. Other models stay as
+// they are. kInvalidArgument: the options contradict it. kNotFound: the adapter's base model is
+// missing.
 Result<RunOptions> expand_model_shorthand(RunOptions run);
 
 // "ORG/NAME[@REVISION]" for the address of a model's page on the Hub. Empty for any other text.
 std::string model_in_hub_url(std::string_view url);
+
+// The same if the address is that of the whole repository or of a revision. Any other text is
+// unchanged, because a folder or a file in a repository may be another model.
+std::string without_hub_url(const std::string& typed);
 
 }  // namespace muster::client

@@ -4,6 +4,7 @@
 
 #include "base/digest.h"
 #include "eval/tasks/task_group.h"
+#include "wire/model/model_label.h"
 #include "wire/route.h"
 
 namespace muster::results {
@@ -12,7 +13,7 @@ namespace {
 std::string series_id(const pb::JobRow& run, const CheckpointStep& step, const MainScore& score) {
   constexpr size_t kSeriesIdDigits = 16;
   const pb::ModelPin& model = run.model();
-  const std::string& path = model.path();
+  const std::string path = wire::checkpoint_path(model.path());
   Hasher hasher;
   hasher.add_field(path.empty() ? model.name() : "");
   hasher.add_field(path.empty() && !wire::route_of(run).is_upload() ? "" : run.researcher());

@@ -76,7 +76,7 @@ TEST(Usage, AnErrorSaysWhatIsWrongAndWhatToTry) {
       {"muster frobnicate", "unknown command 'frobnicate'; see 'muster --help'"},
       {"muster run --limt=3", "unknown flag '--limt'; did you mean --limit?"},
       {"muster run --nonsense 3", "unknown flag '--nonsense'; see 'muster run --help'"},
-      {"muster run lab/m", "unexpected argument 'lab/m'; did you mean --llm_name lab/m?"},
+      {"muster run --force lab/m", "unexpected argument 'lab/m'; did you mean --llm_name lab/m?"},
       {"muster run piqa --model gpt2", "did you mean --tasks piqa?"},
       {"muster run ifeval --llm_name gpt2", "did you mean --tasks ifeval?"},
       {"muster machine ls x", "unexpected argument 'x'; see 'muster machine ls --help'"},

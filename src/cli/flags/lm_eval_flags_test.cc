@@ -255,21 +255,51 @@ TEST(LmEvalFlags, AnotherBackendGetsTheRightSpelling) {
   }
 }
 
-TEST(LmEvalFlags, AHubUrlGetsTheNameThatItStandsFor) {
+TEST(LmEvalFlags, ModelsMayFollowTheCommand) {
   const std::pair<const char*, const char*> cases[] = {
-      {"https://huggingface.co/lab/m", "; write lab/m"},
-      {"https://huggingface.co/gpt2/tree/main", "; write gpt2"},
-      {"hf.co/lab/m/?library=transformers", "; write lab/m"},
-      {"hf://lab/m@step1", "; write lab/m@step1"},
-      {"https://huggingface.co/lab/m/blob/step1/config.json", "; write lab/m@step1"},
+      {"run gpt2 -t piqa", "run --llm_name gpt2 -t piqa"},
+      {"run --local a/1 a/2 -a dtype=half", "run --local --llm_name a/1 a/2 -a dtype=half"},
+      {"run piqa", nullptr},
+      {"run gpt2 ifeval", nullptr},
+      {"run ifeval --llm_name=gpt2", nullptr},
+      {"run ifeval -a pretrained=gpt2", nullptr},
+      {"run --local", nullptr},
+      {"run", nullptr}};
+  for (const auto& [line, meant] : cases) {
+    EXPECT_EQ(canonical_arguments(CLI::detail::split(line, ' ')),
+              CLI::detail::split(meant == nullptr ? line : meant, ' '));
+  }
+}
+
+TEST(LmEvalFlags, AHubUrlIsTheNameThatItStandsFor) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"https://huggingface.co/lab/m", "lab/m"},
+      {"https://huggingface.co/gpt2/tree/main/", "gpt2"},
+      {"https://huggingface.co/lab/m/tree/step1", "lab/m@step1"},
+      {"hf.co/lab/m/?library=transformers", "lab/m"},
+      {"hf://lab/m@step1", "lab/m@step1"}};
+  for (const auto& [url, name] : cases) {
+    EXPECT_THAT(list_models({url}, {}).value().models, ElementsAre(name));
+    client::RunOptions run{.model = url};
+    run.model_options.mutable_tokenizer()->set_name("https://huggingface.co/lab/t");
+    const pb::JobRequest request = client::make_request(run).value();
+    EXPECT_EQ(request.model(), name);
+    EXPECT_EQ(request.options().tokenizer().name(), "lab/t");
+  }
+}
+
+TEST(LmEvalFlags, AnotherUrlIsRefused) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"https://huggingface.co/lab/m/tree/main/checkpoint-5", "write lab/m, with subfolder="},
+      {"https://huggingface.co/lab/m/blob/step1/q4.gguf", "write lab/m@step1, with"},
       {"https://huggingface.co/datasets/lab/d", "like EleutherAI/pythia-14m"},
       {"https://example.org/lab/m", "like EleutherAI/pythia-14m"}};
-  for (const auto& [url, ending] : cases) {
+  for (const auto& [url, advice] : cases) {
     const auto list = list_models({url}, {});
     ASSERT_TRUE(list) << url;
     const auto request = client::make_request({.model = list->models.front()});
     ASSERT_FALSE(request) << url;
-    EXPECT_THAT(request.error().message, testing::EndsWith(ending));
+    EXPECT_THAT(request.error().message, HasSubstr(advice));
   }
 }
 

@@ -37,7 +37,8 @@ ModelNames split_model_list(const std::string& word) {
   ModelNames parts = CLI::detail::split(word, ',');
   std::erase(parts, "");
   const auto is_model = [](const std::string& part) {
-    return client::looks_like_path(part) || is_model_pattern(part) || eval::parse_model_name(part);
+    return client::looks_like_path(part) || is_model_pattern(part) ||
+           eval::parse_model_name(client::without_hub_url(part));
   };
   return !parts.empty() && std::ranges::all_of(parts, is_model) ? parts : ModelNames{word};
 }
@@ -65,8 +66,9 @@ Result<ModelNames> expand_model_words(const ModelNames& words) {
   ModelNames models;
   for (const std::string& word : words) {
     for (const std::string& part : split_model_list(word)) {
-      MUSTER_TRY(const ModelNames more,
-                 is_model_pattern(part) ? expand_model_pattern(part) : ModelNames{part});
+      MUSTER_TRY(const ModelNames more, is_model_pattern(part)
+                                            ? expand_model_pattern(part)
+                                            : ModelNames{client::without_hub_url(part)});
       models.insert(models.end(), more.begin(), more.end());
     }
   }

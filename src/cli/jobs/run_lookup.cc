@@ -22,6 +22,7 @@
 namespace muster::cli {
 namespace {
 
+using wire::checkpoint_path;
 using JobRows = std::vector<pb::JobRow>;
 
 bool is_hub_model(const pb::JobRow& row, const std::string& text) {
@@ -35,14 +36,6 @@ bool is_hub_model(const pb::JobRow& row, const std::string& text) {
   return results::typed_names(row).revision == asked->revision ||
          (asked->revision.size() >= kMinCommitDigits &&
           model.commit().starts_with(asked->revision));
-}
-
-// The Trainer callback may evaluate RUN/checkpoint-N from hard links in
-// RUN/_muster/NAME/checkpoint-N, where NAME is RUN's last component
-// (python/muster/trainer/snapshots.py). Both are the same model.
-std::string checkpoint_path(const Path& path) {
-  const Path snapshots = path.parent_path(), run = snapshots.parent_path().parent_path();
-  return (snapshots == run / "_muster" / run.filename() ? run / path.filename() : path).string();
 }
 
 // Also accepts the forms that `muster jobs` prints: "./a/b" and ".../a/b".
@@ -69,9 +62,9 @@ JobRows rows_named(const pb::JobList& jobs, const std::string& text) {
   const bool is_here = !error && std::filesystem::is_directory(directory, error);
   JobRows rows;
   for (const pb::JobRow& row : jobs.rows()) {
-    const bool fits = is_here
-                          ? path_digest_of(row.model()) == sha256(checkpoint_path(directory)).view()
-                          : is_hub_model(row, text) || has_path_ending(row, text);
+    const bool fits =
+        is_here ? path_digest_of(row.model()) == sha256(checkpoint_path(directory.string())).view()
+                : is_hub_model(row, text) || has_path_ending(row, text);
     if (fits) rows.push_back(row);
   }
   return rows;

@@ -10,12 +10,14 @@
 #include "cli/flags/model_list.h"
 #include "cli/flags/task_flags.h"
 #include "cli/jobs/plugin_command.h"
+#include "cli/jobs/task_names.h"
 #include "cli/local/local_run.h"
 #include "client/benchmark_file.h"
 #include "client/option_check.h"
 #include "eval/model_name.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
+#include "wire/model/model_label.h"
 #include "wire/task_options.h"
 
 namespace muster::cli {
@@ -72,7 +74,8 @@ Status check_built_in_tasks(const RunFlags& options) {
 }
 
 results::TypedNames names_as_typed(const client::RunOptions& run, const pb::JobRequest& request) {
-  results::TypedNames names{run.model, "main", run.model_options.adapter().name()};
+  results::TypedNames names{wire::checkpoint_path(run.model), "main",
+                            run.model_options.adapter().name()};
   std::error_code error;
   const bool is_directory =
       request.has_directory_pin() && std::filesystem::is_directory(expanded(run.model), error);
@@ -175,7 +178,11 @@ void print_run_note(const std::string& note) {
   std::fprintf(stderr, "muster: %s\n", printable(note, 1000).c_str());
 }
 
-Result<std::vector<RunPlan>> plan_run(const RunFlags& flags) {
+Result<std::vector<RunPlan>> plan_run(RunFlags flags) {
+  // A task under --include_path may have the name as it was typed.
+  if (flags.lm_eval.chat.local.include_path.empty()) {
+    for (std::string& word : flags.run.tasks) word = in_known_case(word);
+  }
   RunPlan plan;
   MUSTER_TRY(plan.run, resolve_run_options(flags));
   MUSTER_TRY(plan.models, resolve_models(flags, plan.run));

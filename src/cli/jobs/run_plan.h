@@ -47,7 +47,7 @@ struct RunPlan {
 //
 // Built-in tasks, lm-eval's tasks and files get a plan each, in that order, because a job is ranked
 // only if the pool built all its tasks. Their jobs are those of separate commands.
-Result<std::vector<RunPlan>> plan_run(const RunFlags& flags);
+Result<std::vector<RunPlan>> plan_run(RunFlags flags);
 
 struct PinnedJob {
   pb::JobRequest request;

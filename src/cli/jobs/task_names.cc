@@ -1,19 +1,18 @@
 #include "cli/jobs/task_names.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <set>
 #include <vector>
 
+#include "eval/tasks/lm_eval_names.h"
 #include "eval/tasks/task.h"
 #include "eval/tasks/task_group.h"
 
 namespace muster::cli {
 namespace {
 
-std::string loose_spelling(std::string_view text) {
-  std::string loose = CLI::detail::to_lower(std::string(text));
-  std::erase_if(loose, [](char c) { return c == '-' || c == '_' || c == '*'; });
-  return loose;
-}
+using eval::loose_spelling;
 
 std::vector<std::string> known_task_names(const Json& listed) {
   std::vector<std::string> names;
@@ -33,6 +32,19 @@ bool contains_loosely(std::string_view text, std::string_view word) {
   return loose_spelling(text).find(loose_spelling(word)) != std::string::npos;
 }
 
+std::string in_known_case(const std::string& word) {
+  const std::string lower = CLI::detail::to_lower(word);
+  std::vector<std::string> names = known_task_names(Json());
+  if (std::ranges::count(names, word) > 0) return word;
+  for (const eval::LmEvalName& known : eval::search_lm_eval_names(word))
+    names.emplace_back(known.name);
+  std::set<std::string> similar;
+  for (const std::string& name : names) {
+    if (CLI::detail::to_lower(name) == lower) similar.insert(name);
+  }
+  return similar.size() == 1 ? *similar.begin() : word;
+}
+
 std::string unknown_task_message(const std::string& word, const Json& listed) {
   const std::string what = "unknown task '" + word + "'";
   const auto built_in = eval::select_tasks({word});
@@ -42,9 +54,7 @@ std::string unknown_task_message(const std::string& word, const Json& listed) {
     if (name != word && loose_spelling(name) == loose_spelling(word))
       return message.append("; did you mean ").append(name).append("?");
   }
-  const std::string lower = CLI::detail::to_lower(word);
-  if (lower == word || !listed.is_null()) return message;
-  return message + "; names are case-sensitive, so it may be " + lower;
+  return message;
 }
 
 }  // namespace muster::cli

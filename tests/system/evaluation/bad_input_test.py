@@ -32,7 +32,7 @@ class BadInput(PoolTest):
         return folder
 
     def test_without_a_server_a_misspelled_task_is_the_error(self):
-        for flags in (["tinyMLU"], ["piqa,tinymmlu"], ["tinyMLU", "--detach"], ["tinyMLU", "--apply_chat_template"]):
+        for flags in (["tinyMLU"], ["piqa,tinymlu"], ["tinyMLU", "--detach"], ["tinyMLU", "--apply_chat_template"]):
             self.assert_fails(self.run_with("--llm_name", NEOX, "--tasks", *flags), 78, "closest built-in task is tinyMMLU")
         self.assert_fails(self.run_with("--llm_name", "a/b", "a/c", "--tasks", "helalswag"), 78, "is hellaswag")
         of_lm_eval = "ifeval,pisa,arc_es,cmmlu_anatomy,mmmlu,mmlu_pro_history,gsm8k_cot,hellaswag_*"
@@ -45,9 +45,8 @@ class BadInput(PoolTest):
 
     def test_a_task_in_another_spelling_gets_its_name(self):
         env = {"MUSTER_LM_EVAL": stand_in_lm_eval.PROGRAM}
-        for task, name in (("QUIZ", "quiz"), ("MMLU", "mmlu")):
-            self.assert_fails(self.muster("run", "--llm_name", NEOX, "--tasks", task, env=env), 78, f"mean {name}?")
-        self.assert_fails(self.run_with("--local", "--llm_name", NEOX, "--tasks", "IFEval"), 78, "may be ifeval")
+        for task, code, text in (("Qu_iz", 78, "mean quiz?"), ("QUIZ,MMLU", 69, "no muster server")):
+            self.assert_fails(self.muster("run", "--llm_name", NEOX, "--tasks", task, env=env), code, text)
 
     def test_ls_searches_the_built_in_tasks_and_those_of_lm_eval(self):
         found = self.muster("ls", "GSM")
