@@ -114,6 +114,14 @@ std::string main_with_other_filter(const pb::TaskResult& b, const std::string& n
   return measure(main->name()) == measure(name) ? main->name() : "";
 }
 
+bool has_same_questions(const pb::TaskResult& a, const pb::TaskResult& b) {
+  return !a.questions_digest().empty() && a.questions_digest() == b.questions_digest();
+}
+
+void add_sentence(const std::string& sentence, std::string& text) {
+  text.append(text.empty() ? "" : " ").append(sentence);
+}
+
 struct PairedValues {
   std::vector<double> a, b;
 };
@@ -133,6 +141,11 @@ class RunComparer {
     const std::string &of_a = a.result.documents_digest(), &of_b = b.result.documents_digest();
     out.same_items = a.documents() == b.documents() &&
                      (of_a.empty() || of_b.empty() ? same_prompts : of_a == of_b);
+    if (!out.same_items && has_same_questions(a.result, b.result)) {
+      out.same_items = true;
+      add_sentence("The questions are the same, but each run is scored by its own targets.",
+                   out.settings_difference);
+    }
     if (!out.same_items && !begin_alike(a, b)) return out;
     out.common = std::min(out.items_a, out.items_b);
     out.prompts_differ = out.same_items && a.result.repeats() == b.result.repeats()
@@ -146,10 +159,9 @@ class RunComparer {
       return out;
     }
     if (!out.metric_of_b.empty()) {
-      out.settings_difference += std::string(out.settings_difference.empty() ? "" : " ") +
-                                 "The answers were extracted differently: A is scored by " +
-                                 printable(out.metric) + " and B by " + printable(out.metric_of_b) +
-                                 ".";
+      add_sentence("The answers were extracted differently: A is scored by " +
+                       printable(out.metric) + " and B by " + printable(out.metric_of_b) + ".",
+                   out.settings_difference);
     }
     out.result = *result;
     out.values_a = std::move(values->a);

@@ -159,6 +159,21 @@ TEST(RunComparison, MainMetricsThatDifferOnlyInTheirFilterAreComparedWithANote) 
       << "a metric that the user named is not replaced";
 }
 
+TEST(RunComparison, TheSameQuestionsWithOtherTargetsAreComparedWithARemark) {
+  RunItems a = run_of({{"t", "101"}}), b = run_of({{"t", "110"}});
+  task_of(a).set_documents_digest("a");
+  task_of(b).set_documents_digest("b");
+  EXPECT_EQ(compare_runs(a, b).at(0).common, 0);
+  task_of(a).set_questions_digest("q");
+  task_of(b).set_questions_digest("other");
+  EXPECT_EQ(compare_runs(a, b).at(0).common, 0);
+  task_of(b).set_questions_digest("q");
+  EXPECT_EQ(compare_runs(a, b).at(0).common, 3);
+  EXPECT_EQ(compare_runs(a, b).at(0).settings_difference,
+            "The questions are the same, but each run is scored by its own targets.");
+  EXPECT_EQ(compare_runs(a, a).at(0).settings_difference, "");
+}
+
 TEST(RunComparison, AShorterRunIsComparedIfItHasTheFirstDocumentsOfTheLonger) {
   RunItems a = run_of({{"t", "101"}}, "a"), b = run_of({{"t", "11"}}, "b");
   const CompareSources sources{

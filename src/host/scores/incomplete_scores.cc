@@ -47,6 +47,7 @@ pb::TaskResult AnsweredPart::incomplete(pb::TaskResult result, const std::string
   result.set_evaluated_documents(count_documents(task_));
   if (result.documents() == 0) result.set_documents(task_.documents);
   result.clear_documents_digest();
+  result.clear_questions_digest();
   pb::IncompleteScore& score = *result.mutable_incomplete();
   score.set_failed_items(failed_items_);
   score.set_cause(wire::fit_text(cause, wire::kMaxTextBytes));

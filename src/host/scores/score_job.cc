@@ -87,6 +87,21 @@ void fit_program(const eval::Item& item, pb::Grade& grade) {
   grade.set_program(wire::fit_text(grade.program(), std::min(room, wire::kMaxProgramBytes)));
 }
 
+// Empty unless the task is a file whose targets are texts.
+std::string questions_digest(const eval::TaskData& task) {
+  if (task.scoring.external || task.scoring.output != eval::Output::kGenerate ||
+      get_or_null(task.config, "doc_to_target") != "target")
+    return "";
+  std::vector<Digest> questions;
+  for (size_t i = 0; i < task.items.size(); ++i) {
+    if (i > 0 && doc_id_at(task, i - 1) == doc_id_at(task, i)) continue;
+    Json document = task.items[i].doc;
+    if (!document.is_object() || document.erase("target") == 0 || document.empty()) return "";
+    questions.push_back(eval::document_hash(document));
+  }
+  return std::string(eval::frozen_digest(questions).view());
+}
+
 // Completes `scores.result`, and returns what to store with each item.
 Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
                                    TaskScores& scores) {
@@ -115,6 +130,7 @@ Result<pb::ItemScores> score_items(const eval::TaskData& task, uint32_t rounds,
     result.mutable_filters()->RemoveLast();
   result.set_evaluated_documents(std::ssize(documents));
   result.set_documents_digest(std::string(eval::frozen_digest(documents).view()));
+  result.set_questions_digest(questions_digest(task));
   if (task.scoring.external)
     result.set_output_type(std::string(eval::to_string(*task.scoring.external)));
   if (std::cmp_greater(result.metrics_size(), wire::kMaxMetrics)) {

@@ -14,6 +14,7 @@
 #include "wire/results/document_count.h"
 #include "wire/results/group_scores.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/notes.h"
 #include "wire/route.h"
 #include "wire/visibility.h"
 
@@ -39,7 +40,7 @@ Cell cell_of(const pb::JobRow& row, const pb::TaskResult& task, const pb::Metric
             .votes = task.least_votes(),
             .wanted = task.wanted_votes(),
             .classes = {task.numeric_classes().begin(), task.numeric_classes().end()},
-            .note = task.note(),
+            .note = wire::whole_note(task),
             .samples = task.items()};
   if (metric.has_stderr() && std::isfinite(metric.stderr())) cell.stderr_value = metric.stderr();
   return cell;

@@ -15,6 +15,7 @@
 #include "wire/results/group_scores.h"
 #include "wire/results/item_marks.h"
 #include "wire/results/metric_traits.h"
+#include "wire/results/notes.h"
 #include "wire/route.h"
 
 namespace muster::web {
@@ -48,7 +49,7 @@ Json score_json(const pb::JobRow& run, const pb::TaskResult& task, const pb::Met
              {"items_below", task.items_below()},
              {"classes", task.numeric_classes()},
              {"rank", nullptr},
-             {"note", task.note()}};
+             {"note", wire::whole_note(task)}};
   if (route.is_upload()) score["uploaded"] = true;
   if (route.is_reported) score["reported"] = true;
   if (const Json settings = results::score_settings(run.request(), task); !settings.empty()) {
@@ -146,7 +147,7 @@ Json noted_score_json(const pb::JobRow& run, const pb::TaskResult& task, const p
 
 Json listed_score_json(const pb::JobRow& run, const pb::TaskResult& task) {
   Json score = main_score_json(run, task);
-  score["note"] = wire::without_paths(task.note(), run.model());
+  score["note"] = wire::without_paths(wire::whole_note(task), run.model());
   if (const pb::Metric* own = wire::scorer_metric(task.metrics())) {
     const wire::MetricName name = wire::split_metric_name(own->name());
     score["muster_acc"] = {
