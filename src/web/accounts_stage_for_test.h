@@ -61,6 +61,11 @@ class AccountsStage : public io::DatabaseTest {
                       [](pb::JobRequest request, const Error&) {
                         request.clear_default_fewshot();
                         return std::optional(std::move(request));
+                      },
+                  .change_job =
+                      [this](const pb::ChangeJob& asked) {
+                        changed_.push_back(asked.ShortDebugString());
+                        return may().map([] { return pb::ChangeJobReply(); });
                       }},
          .trusted_proxies = {"127.0.0.1"},
          .on_news = [](const std::string&) {}});
@@ -172,7 +177,7 @@ class AccountsStage : public io::DatabaseTest {
   bool lacks_examples_ = false;  // It refuses jobs that ask for lm-eval's default examples.
   int made_ = 0;
   std::function<void()> meanwhile_ = [] {};  // Once, before the server makes or revokes a token.
-  std::vector<std::string> revoked_, removed_;
+  std::vector<std::string> revoked_, removed_, changed_;
   std::vector<pb::CancelJob> cancelled_;
   std::vector<pb::Submit> submitted_;
   std::unique_ptr<Website> website_;

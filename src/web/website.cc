@@ -6,6 +6,7 @@
 
 #include "base/digest.h"
 #include "io/unix_time.h"
+#include "web/accounts/request_keys.h"
 #include "web/api/account_routes.h"
 #include "web/api/api.h"
 #include "web/downloads/download_reply.h"
@@ -28,15 +29,17 @@ constexpr const char* kPolicy =
 
 constexpr const char* kOnlyTls = "max-age=31536000";  // For a year.
 
-void secure(Reply& reply) {
+void secure(const AccessPolicy& policy, Reply& reply) {
   reply.fields.emplace_back("X-Content-Type-Options", "nosniff");
-  reply.fields.emplace_back("Referrer-Policy", "same-origin");
+  reply.fields.emplace_back("Referrer-Policy", policy.is_local() ? "no-referrer" : "same-origin");
   reply.fields.emplace_back("Content-Security-Policy", kPolicy);
 }
 
 // A reply to a user may contain private runs, so no shared cache may store it.
 void keep_from_shared_caches(const Request& request, Reply& reply) {
-  if (request.field("cookie").empty() && request.field("authorization").empty()) return;
+  if (request.field("cookie").empty() && request.field("authorization").empty() &&
+      request.field(kLinkKeysField).empty())
+    return;
   for (auto& [name, value] : reply.fields) {
     if (name == "Cache-Control" && value == "no-cache") value = "private, no-cache";
   }
@@ -78,7 +81,8 @@ Answer api_answer(const Routes& routes, Accounts& accounts, const Request& reque
 Answer page_answer(Accounts& accounts, const Downloads& downloads, const Request& request) {
   if (request.method == "GET" || request.method == "HEAD") {
     auto download = download_reply(downloads, request);
-    return download ? *std::move(download) : page_for(request);
+    if (download) return *std::move(download);
+    return page_for(request, accounts.policy().view_key);
   }
   if (request.method == "POST" &&
       request.target.segments == std::vector<std::string>{"unsubscribe"}) {
@@ -111,7 +115,8 @@ Website::Website(Options options)
               .board = board_,
               .events = events_,
               .on_news = options.on_news,
-              .now_ms = io::unix_ms_now}),
+              .now_ms = io::unix_ms_now,
+              .is_local = options.policy.is_local()}),
       on_news_(options.on_news),
       database_(options.database.text()) {}
 
@@ -139,31 +144,35 @@ Status Website::listen(HttpServer::Options options) {
                                                  .now = [this] { return watch_.now(); },
                                                  .silence = [this] { return watch_.silence(); },
                                                  .settled = [this] { return watch_.settled(); }}));
-  MUSTER_TRY(http_, HttpServer::open(
-                        std::move(options),
-                        {.answer =
-                             [this, routes](const Request& request) {
-                               const Answer answer =
-                                   is_of_api(request) ? api_answer(*routes, accounts_, request)
-                                                      : page_answer(accounts_, downloads_, request);
-                               Reply reply = answer ? *answer : refuse(answer.error(), request);
-                               ask_each_time(reply);
-                               if (is_of_api(request)) keep_from_shared_caches(request, reply);
-                               secure(reply);
-                               if (accounts_.client(request).is_secure) {
-                                 reply.fields.emplace_back("Strict-Transport-Security", kOnlyTls);
-                               }
-                               compress(request, reply);
-                               return reply;
-                             },
-                         .refuse =
-                             [](int status, const std::string& why, const std::string& id) {
-                               Reply reply = to_reply({.kind = kind_of(status), .detail = why}, id);
-                               secure(reply);
-                               return reply;
-                             },
-                         .on_fault = on_news_}));
+  HttpServer::Handlers handlers{
+      .answer = [this, routes](const Request& request) { return reply_to(*routes, request); },
+      .refuse =
+          [this](int status, const std::string& why, const std::string& id) {
+            Reply reply = to_reply({.kind = kind_of(status), .detail = why}, id);
+            secure(accounts_.policy(), reply);
+            return reply;
+          },
+      .on_fault = on_news_};
+  MUSTER_TRY(http_, HttpServer::open(std::move(options), std::move(handlers)));
   return {};
+}
+
+Reply Website::reply_to(const Routes& routes, const Request& received) {
+  const auto request = admit(received, accounts_.policy());
+  const bool is_api = request && is_of_api(*request);
+  const Answer answer = request.and_then([&](const Request& admitted) {
+    return is_api ? api_answer(routes, accounts_, admitted)
+                  : page_answer(accounts_, downloads_, admitted);
+  });
+  Reply reply = answer ? *answer : refuse(answer.error(), received);
+  ask_each_time(reply);
+  if (is_api) keep_from_shared_caches(*request, reply);
+  secure(accounts_.policy(), reply);
+  if (accounts_.client(received).is_secure) {
+    reply.fields.emplace_back("Strict-Transport-Security", kOnlyTls);
+  }
+  compress(received, reply);
+  return reply;
 }
 
 Reply Website::refuse(Problem problem, const Request& request) const {

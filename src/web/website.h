@@ -10,6 +10,7 @@
 #include "io/database/jobs/archive.h"
 #include "web/accounts/accounts.h"
 #include "web/api/pool_watch.h"
+#include "web/api/routes.h"
 #include "web/board/shared_board.h"
 #include "web/downloads/downloads.h"
 #include "web/http/http_server.h"
@@ -49,6 +50,7 @@ class Website {
  private:
   explicit Website(Options options);
   Status listen(HttpServer::Options options);
+  Reply reply_to(const Routes& routes, const Request& received);
   // What went wrong inside is for the log, under the request's id; and where the database is,
   // nobody else needs to know.
   [[nodiscard]] Reply refuse(Problem problem, const Request& request) const;

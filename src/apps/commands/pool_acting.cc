@@ -27,6 +27,11 @@ web::PoolActs PoolActing::acts() {
             return ask([&](client::PoolClient& pool) { return pool.pardon(asked); });
           },
       .without_default_examples = client::without_default_examples,
+      .change_job =
+          [this](const pb::ChangeJob& asked) {
+            const std::lock_guard lock(mutex_);
+            return server_.ask([&](client::PoolClient& pool) { return pool.change_job(asked); });
+          },
   };
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace muster::web {
@@ -15,6 +16,11 @@ constexpr std::string_view to_word(Registration registration) {
 struct AccessPolicy {
   Registration registration = Registration::kOpen;
   bool requires_sign_in = false;  // Visitors see nothing of the pool until they sign in.
+  // Set by `muster view`, which has neither a pool nor accounts. Every path begins with this key,
+  // and its holder owns all runs.
+  std::string view_key{};
+
+  [[nodiscard]] bool is_local() const { return !view_key.empty(); }
 };
 
 }  // namespace muster::web

@@ -53,6 +53,7 @@ bool Accounts::has_mailer() {
 
 Status Accounts::note(const Caller& caller, const std::string& action, const std::string& target,
                       const std::string& detail) {
+  if (policy().is_local()) return {};
   return audit.note({.id = "",
                      .at_ms = now_ms(),
                      .actor = caller.person.name,
@@ -64,6 +65,11 @@ Status Accounts::note(const Caller& caller, const std::string& action, const std
 
 tl::expected<std::optional<Caller>, Problem> Accounts::who(const Request& request) {
   const Client from = client(request);
+  if (policy().is_local()) {  // admit() has checked the key, which no other site can know.
+    Caller owner{.person = {}, .session = std::nullopt, .address = from.address};
+    owner.person.role = io::PersonRole::kOperator;
+    return std::optional(std::move(owner));
+  }
   if (const auto field = request.field("authorization"); !field.empty()) {
     auto caller = find_by_token(field, from);
     if (!caller) return to_problem(std::move(caller).error());
@@ -153,6 +159,7 @@ Answer Accounts::answer(const Request& request, Right right, const Then& then) {
 }
 
 Answer Accounts::counted(const Request& request, const std::function<Answer()>& then) {
+  if (policy().is_local()) return then();
   const std::string address = network_of(client(request).address);
   if (auto spent = spend(kApiCalls, address); !spent) return to_problem(std::move(spent).error());
   Answer answer = then();

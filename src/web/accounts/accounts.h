@@ -30,6 +30,7 @@ struct Caller {
   io::Person person;
   std::optional<io::Sessions::Session> session;  // None: a token.
   std::string address;
+  std::string link_keys{};  // Unchecked. See with_link_keys() in api/find_run.h.
 };
 
 // Who may ask something of his own. A browser comes with a session, a program with a token of the

@@ -38,6 +38,7 @@ PoolActs bounded(PoolActs acts, size_t most) {
   bound(acts.cancel, most);
   bound(acts.remove_machine, most);
   bound(acts.pardon, most);
+  if (acts.change_job) bound(acts.change_job, most);
   return acts;
 }
 

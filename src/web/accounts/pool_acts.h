@@ -40,6 +40,8 @@ struct PoolActs {
   // None if the refusal has another cause. It does not block, and may be null.
   std::function<std::optional<pb::JobRequest>(const pb::JobRequest& request, const Error& refusal)>
       without_default_examples;
+  // Null if runs cannot be changed.
+  std::function<Result<pb::ChangeJobReply>(const pb::ChangeJob& asked)> change_job{};
 };
 
 // The same, of which so many are under way at once, whichever they are: the next is refused with

@@ -8,6 +8,7 @@
 namespace muster::web {
 
 // What people do with accounts, below /api/v1. What is named in `sources` outlives the routes.
+void add_session_route(Routes& routes, const ApiSources& sources);
 void add_sign_in_routes(Routes& routes, const ApiSources& sources);
 void add_me_routes(Routes& routes, const ApiSources& sources);
 void add_token_routes(Routes& routes, const ApiSources& sources);

@@ -9,13 +9,16 @@ Routes api_routes(const ApiSources& sources) {
   Routes routes;
   add_pool_routes(routes, sources);
   add_job_routes(routes, sources);
-  add_job_act_routes(routes, sources);
-  add_machine_routes(routes, sources);
+  add_job_change_routes(routes, sources);
   add_item_routes(routes, sources);
   add_compare_routes(routes, sources);
   add_board_routes(routes, sources);
   add_model_routes(routes, sources);
   add_reference_routes(routes, sources);
+  add_session_route(routes, sources);
+  if (sources.accounts.policy().is_local()) return routes;
+  add_job_act_routes(routes, sources);
+  add_machine_routes(routes, sources);
   add_download_routes(routes, sources);
   add_sign_in_routes(routes, sources);
   add_me_routes(routes, sources);

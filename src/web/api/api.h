@@ -42,6 +42,7 @@ Routes api_routes(const ApiSources& sources);
 void add_pool_routes(Routes& routes, const ApiSources& sources);
 void add_job_routes(Routes& routes, const ApiSources& sources);
 void add_job_act_routes(Routes& routes, const ApiSources& sources);
+void add_job_change_routes(Routes& routes, const ApiSources& sources);
 void add_machine_routes(Routes& routes, const ApiSources& sources);
 void add_item_routes(Routes& routes, const ApiSources& sources);
 void add_compare_routes(Routes& routes, const ApiSources& sources);
@@ -53,9 +54,11 @@ void add_download_routes(Routes& routes, const ApiSources& sources);
 // Whether it may be the id of a job or machine: 16 hex digits.
 inline bool is_id(std::string_view text) { return is_hex(text, 16); }
 
-// A run with all that its page shows; `caller` decides what may be done with it.
+// A run with all that its page shows; `caller` decides what may be done with it. `link_keys` are
+// those of the request (accounts/request_keys.h).
 tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured& captured,
-                                       const std::optional<Caller>& caller);
+                                       const std::optional<Caller>& caller,
+                                       std::string_view link_keys = "");
 
 // The pool at its last look, or the problem that there was none.
 tl::expected<std::shared_ptr<const PoolNow>, Problem> pool_now(const ApiSources& sources);

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "web/accounts/accounts.h"
+#include "web/accounts/request_keys.h"
 #include "web/http/json_reply.h"
 #include "web/json/job_json.h"
 #include "wire/job_state.h"
 #include "wire/model/hidden_paths.h"
+#include "wire/records/link_key.h"
 #include "wire/route.h"
 
 namespace muster::web {
@@ -47,6 +49,7 @@ JobNow as_now(const ApiSources& sources, pb::JobRow row) {
       JobNow job = live->second;
       if (job.row.has_abridged()) job.row.mutable_request()->Swap(row.mutable_request());
       job.row.mutable_partial()->Swap(row.mutable_partial());
+      job.row.mutable_submitters()->Swap(row.mutable_submitters());
       job.row.clear_abridged();
       return job;
     }
@@ -121,15 +124,25 @@ tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources
                                                        const Request& request,
                                                        const pb::JobRow& run) {
   if (wire::route_of(run).read_by == wire::ReadBy::kEveryone) return std::optional<Caller>();
-  return sources.accounts.who(request);
+  MUSTER_ANSWER(auto caller, sources.accounts.who(request));
+  return with_link_keys(std::move(caller), request.field(kLinkKeysField));
+}
+
+std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_view keys) {
+  if (keys.empty()) return caller;
+  if (!caller) caller = Caller();  // Without a name, it owns nothing.
+  caller->link_keys = keys;
+  return caller;
 }
 
 Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
                          const pb::JobRow& run) {
   if (!caller) return Viewer::kPublic;
   MUSTER_TRY(const pb::PoolRow pool, sources.archive.pool());
-  return wire::may_read_restricted(job_viewer(caller), run, pool) ? Viewer::kReader
-                                                                  : Viewer::kPublic;
+  const bool may_read = wire::may_read_restricted(job_viewer(caller), run, pool) ||
+                        (wire::route_of(run).is_upload() &&
+                         wire::has_link_key(caller->link_keys, pool.link_secret(), run.job()));
+  return may_read ? Viewer::kReader : Viewer::kPublic;
 }
 
 void set_tag(const Request& request, const pb::JobRow& run, Reply& reply) {
@@ -152,7 +165,7 @@ tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::Jo
   MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, run));
   MUSTER_ANSWER(auto found, find_run_task(sources.archive, run, task, viewer));
   if (!found) return problem(ProblemKind::kNotFound, "This run has no task '" + task + "'.");
-  if (!found->is_kept && run.state() == pb::JOB_STATE_DONE) {
+  if (!found->is_kept && run.state() == pb::JOB_STATE_DONE && !run.request().is_open()) {
     return problem(
         ProblemKind::kGone,
         "This run has no per-item results, because an earlier release of muster ran it.");

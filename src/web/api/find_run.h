@@ -51,9 +51,14 @@ tl::expected<RunTask, Problem> find_task(const ApiSources& sources, const pb::Jo
                                          const std::optional<Caller>& caller);
 
 // Who asks, if the run may be restricted. Nobody otherwise, because all then get the same.
+// The result is that of with_link_keys().
 tl::expected<std::optional<Caller>, Problem> reader_of(const ApiSources& sources,
                                                        const Request& request,
                                                        const pb::JobRow& run);
+
+// The caller with the keys of run links. A visitor who has some becomes a caller, so use the result
+// only to decide which texts are shown.
+std::optional<Caller> with_link_keys(std::optional<Caller> caller, std::string_view keys);
 
 Result<Viewer> viewer_of(const ApiSources& sources, const std::optional<Caller>& caller,
                          const pb::JobRow& run);

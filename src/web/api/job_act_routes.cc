@@ -126,8 +126,9 @@ Answer submit(const ApiSources& sources, const Request& request, const Caller& c
   MUSTER_ANSWER(Body body,
                 Body::read(request, with_setting_fields({"model", "tasks", "limit", "num_fewshot",
                                                          "default_fewshot", "redundancy", "force",
-                                                         "private"})));
+                                                         "private", "name"})));
   pb::Submit asked;
+  asked.set_name(read_own_run_name(body));
   *asked.mutable_request() = read_request(body, 1);
   if (body.has("force")) asked.mutable_request()->set_force(body.flag("force"));
   check_settings(asked.request(), body);

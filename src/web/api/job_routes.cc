@@ -3,6 +3,7 @@
 
 #include "io/database/schema/person_keys.h"
 #include "web/accounts/accounts.h"
+#include "web/accounts/request_keys.h"
 #include "web/api/api.h"
 #include "web/api/find_run.h"
 #include "web/http/json_reply.h"
@@ -15,12 +16,20 @@
 #include "wire/model/hidden_paths.h"
 #include "wire/model/model_label.h"
 #include "wire/route.h"
+#include "wire/runs/submitters.h"
 
 namespace muster::web {
 namespace {
 
 // Reasons are numbered within a run; a run keeps so many at most.
 constexpr size_t kMostReasons = 1000;
+
+// The pool's own tokens belong to no account, so every operator's account owns their runs.
+bool is_own_run(const Caller& caller, const pb::JobRow& row) {
+  if (wire::is_submitter(caller.person.name, row)) return true;
+  return caller.person.role == io::PersonRole::kOperator &&
+         (wire::is_submitter("", row) || wire::is_submitter("local", row));
+}
 
 // Whose it is, for whoever is signed in.
 void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json& job) {
@@ -29,9 +38,10 @@ void add_owner(const pb::JobRow& row, const std::optional<Caller>& caller, Json&
     job["reason"] = row.reason();
     if (!row.model().path().empty()) job["model"]["label"] = wire::public_model_name(row.model());
   }
-  if (!caller || owner.empty()) return;
-  job["mine"] = io::is_same_name(owner, caller->person.name);
-  job["by"] = Json{{"name", owner}};
+  add_name(job_viewer(caller), row, job);
+  if (!caller) return;
+  job["mine"] = is_own_run(*caller, row);
+  if (!owner.empty()) job["by"] = Json{{"name", owner}};
 }
 
 // Who registers is told that others see his name, and who goes that they do not any more: of
@@ -159,6 +169,7 @@ Answer list_jobs(const ApiSources& sources, const Request& request) {
   query.filter.viewer = job_viewer(query.caller);
   if (mine || owner) {
     MUSTER_ANSWER(query.filter.researcher, owner_asked_for(query.caller, owner));
+    query.filter.or_operators = !owner && query.filter.viewer.sees_all;
     query.list += "\nof " + query.filter.researcher;
   }
   MUSTER_ANSWER(const auto pool, sources.archive.pool());
@@ -197,7 +208,8 @@ Answer tell_run(const ApiSources& sources, const Request& request, const Capture
   const Parameters parameters(request, {});
   MUSTER_ANSWER_CHECK(parameters);
   MUSTER_ANSWER(const auto caller, sources.accounts.who(request));
-  MUSTER_ANSWER(const Json json, run_detail(sources, captured, caller));
+  MUSTER_ANSWER(const Json json,
+                run_detail(sources, captured, caller, request.field(kLinkKeysField)));
   Reply reply = json_reply(json);
   if (captured.contains("run")) set_tag(request, reply);
   if (caller) make_private(reply);
@@ -239,7 +251,8 @@ Answer list_run_reasons(const ApiSources& sources, const Request& request,
 }  // namespace
 
 tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured& captured,
-                                       const std::optional<Caller>& caller) {
+                                       const std::optional<Caller>& caller,
+                                       std::string_view link_keys) {
   const std::string event = sources.events.last();
   MUSTER_ANSWER(JobNow job, find_run(sources, captured, job_viewer(caller)));
   const std::string whole_command = command_of(job.row);
@@ -251,7 +264,8 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   Json json = job_detail_json(job, items, runs, static_cast<int64_t>(reasons.size()), event);
   if (json["command"] != whole_command) json["command_is_redacted"] = true;
   sources.board.with([&](Board& board) { add_ranks(board, job.row, json); });
-  MUSTER_ANSWER(const Viewer viewer, viewer_of(sources, caller, job.row));
+  MUSTER_ANSWER(const Viewer viewer,
+                viewer_of(sources, with_link_keys(caller, link_keys), job.row));
   if (viewer == Viewer::kReader) json["is_readable"] = true;
   if (wire::route_of(job.row).is_upload()) {
     MUSTER_ANSWER(const auto report, sources.archive.report(job.row.job(), job.row.run()));
@@ -260,7 +274,10 @@ tl::expected<Json, Problem> run_detail(const ApiSources& sources, const Captured
   add_owner(job.row, caller, json);
   MUSTER_ANSWER_DONE(hide_strangers(sources, caller, {&json}));
   const bool is_operator = caller && caller->person.role == io::PersonRole::kOperator;
-  json["can_cancel"] = (is_operator || json["mine"].get<bool>()) && !wire::is_over(job.row.state());
+  const bool has_begun_it = caller && io::is_same_name(job.row.researcher(), caller->person.name);
+  json["can_cancel"] = (is_operator || has_begun_it) && !wire::is_over(job.row.state());
+  if (sources.accounts.acts().change_job && wire::may_change(job_viewer(caller), job.row))
+    json["can_change"] = true;
   return json;
 }
 

@@ -244,8 +244,10 @@ Answer tell_model(const ApiSources& sources, const Request& request, const Captu
   json["hub_url"] = pin.path().empty() ? Json("https://huggingface.co/" + name) : Json(nullptr);
   json["commits"] = commits_json(rows);
   json["jobs"] = Json::array();
+  MUSTER_ANSWER(const wire::JobViewer viewer, job_viewer(sources, request));
   for (size_t i = 0; i < std::min(rows.size(), kMostJobs); ++i) {
     json["jobs"].push_back(job_json(as_now(sources, rows[i])));
+    add_name(viewer, rows[i], json["jobs"].back());
   }
   MUSTER_ANSWER_DONE(add_reported_metrics(sources.archive, json["jobs"]));
   sources.board.with([&](Board& board) {

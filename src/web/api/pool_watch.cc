@@ -82,12 +82,26 @@ void PoolWatch::look(int64_t now_ms) {
 }
 
 Status PoolWatch::read_database() {
-  MUSTER_TRY_STATUS(sources_.board.refresh(sources_.archive));
+  MUSTER_TRY(const int64_t revision, sources_.archive.recount_revision());
   MUSTER_TRY(const auto counts, sources_.archive.count_runs());
   std::map<std::string, int64_t> runs;
   for (const auto& count : counts) runs[count.state] = count.runs;
+  const bool has_new_local_runs = sources_.is_local && revision_ && runs != history_.now().runs;
+  MUSTER_TRY_STATUS(sources_.board.refresh(sources_.archive, has_new_local_runs));
   history_.note_runs(std::move(runs));
+  if (has_new_local_runs || revision != revision_.value_or(revision)) note_revised_runs();
+  revision_ = revision;
   return {};
+}
+
+// A run may have been removed or hidden. This drops the copies of its items, and makes pages read
+// everything again, as after the first poll.
+void PoolWatch::note_revised_runs() {
+  has_told_ = false;
+  newest_.reset();
+  sources_.events.forget();
+  const std::lock_guard lock(mutex_);
+  settled_ = nullptr;
 }
 
 void PoolWatch::note_silence(const std::string& why) {

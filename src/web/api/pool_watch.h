@@ -39,6 +39,8 @@ class PoolWatch {
     EventLog& events;
     std::function<void(const std::string& news)> on_news;  // For the log.
     std::function<int64_t()> now_ms;                       // Unix time.
+    // The database is the store of local runs, which arrive after their end and in any order.
+    bool is_local = false;
   };
   // What is named outlives the object.
   explicit PoolWatch(Sources sources);
@@ -60,6 +62,7 @@ class PoolWatch {
  private:
   void run();
   Status read_database();
+  void note_revised_runs();
   void tell(const PoolHistory::Changes& changes);
   void tell_machines(const std::vector<std::string>& machines);
   void tell_marks(const std::vector<std::string>& moved);
@@ -82,6 +85,7 @@ class PoolWatch {
   std::string asked_;           // The last of them that was looked for.
   using Runs = std::set<std::pair<std::string, uint32_t>>;  // Job ids and run numbers.
   std::optional<Runs> latest_runs_;  // The newest runs in the database at the last poll.
+  std::optional<int64_t> revision_;  // Archive::recount_revision() at the last poll.
   // The item that settled last, until pages are told of it.
   struct Settled {
     pb::JobRow run;

@@ -5,6 +5,7 @@
 
 #include "io/database/connection/databases_for_test.h"
 #include "io/database/jobs/item_rows.h"
+#include "io/database/jobs/revise_job.h"
 #include "io/database/schema/rows.h"
 #include "io/database/schema/schema.h"
 #include "wire/pages/run_items.h"
@@ -243,6 +244,24 @@ TEST_P(PoolWatchTest, TellsWhoListensOfTheItemThatSettledLast) {
   EXPECT_EQ(watch_->settled()["number"], 39);
   watch_->look(5000);
   EXPECT_THAT(reader->take().text, Not(HasSubstr("event: settled"))) << "it is told once";
+}
+
+TEST_P(PoolWatchTest, ForgetsARemovedRun) {
+  begin();
+  save(pb::JOB_STATE_DONE);
+  save_items();
+  const std::string before = events_.last();
+  const auto reader = follow({"pool"});
+  watch_->look(1000);
+  ASSERT_THAT(reader->take().text, HasSubstr("event: settled"));
+  const uint64_t revision = board_.revision();
+
+  io::revise_job(*writer_, {.job = "aa", .removed = {1}});
+  watch_->look(3000);
+  EXPECT_EQ(watch_->settled(), nullptr);
+  EXPECT_GT(board_.revision(), revision) << "cached replies are named by it";
+  EXPECT_THAT(reader->take().text, HasSubstr("event: resync"));
+  EXPECT_THAT(events_.follow({"pool"}, before)->take().text, Not(HasSubstr("event: settled")));
 }
 
 TEST_P(PoolWatchTest, TellsWhatSettledThoughItIsInTheDatabaseLongAfter) {

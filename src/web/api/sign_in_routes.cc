@@ -354,13 +354,18 @@ Reply empty_reply(int status) {
   return reply;
 }
 
+void add_session_route(Routes& routes, const ApiSources& sources) {
+  routes.add("GET", "/session", [=](const Request& request, const Captured&) {
+    return tell_session(sources, request);
+  });
+}
+
 void add_sign_in_routes(Routes& routes, const ApiSources& sources) {
   using Simple = Answer (*)(const ApiSources&, const Request&);
   const auto add = [&](const char* method, const char* path, Simple answer) {
     routes.add(method, path,
                [=](const Request& request, const Captured&) { return answer(sources, request); });
   };
-  add("GET", "/session", tell_session);
   add("POST", "/auth/register", register_person);
   add("POST", "/auth/accept-invitation", accept_invitation);
   add("POST", "/auth/verify", verify);

@@ -8,9 +8,11 @@
 #include "eval/answers/reading.h"
 #include "eval/generation_kwargs.h"
 #include "web/live/pool_now.h"
+#include "wire/job_limits.h"
 #include "wire/job_options.h"
 #include "wire/model/model_needs.h"
 #include "wire/route.h"
+#include "wire/runs/run_name.h"
 #include "wire/task_options.h"
 
 namespace muster::web {
@@ -110,6 +112,14 @@ std::string template_warning(const pb::JobRequest& request, const pb::ModelPin* 
   return std::string(model != nullptr ? "This model has a chat template"
                                       : "This model's name suggests that it has a chat template") +
          ", which this run would not use. An instruct model can score far lower without it.";
+}
+
+std::string read_own_run_name(Body& body) {
+  std::string name = body.has("name") ? body.text("name", {0, wire::kMaxRunNameBytes}) : "";
+  if (name.empty()) return name;
+  if (const Status valid = wire::check_run_name(name); !valid)
+    body.refuse("name", valid.error().message);
+  return name;
 }
 
 }  // namespace muster::web

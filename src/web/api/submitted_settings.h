@@ -28,4 +28,7 @@ void check_settings(const pb::JobRequest& request, Body& body);
 // `model` is null before the model's first run in this pool, and its name is then the only hint.
 std::string template_warning(const pb::JobRequest& request, const pb::ModelPin* model);
 
+// The field "name". Empty if it is absent or empty; `body` refuses an invalid one.
+std::string read_own_run_name(Body& body);
+
 }  // namespace muster::web

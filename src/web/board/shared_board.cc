@@ -31,9 +31,9 @@ Status SharedBoard::rebuild(io::Archive& archive) {
   return {};
 }
 
-Status SharedBoard::refresh(io::Archive& archive) {
+Status SharedBoard::refresh(io::Archive& archive, bool reads_all) {
   MUSTER_TRY(const int64_t recounts, archive.recount_revision());
-  if (recounts != recounts_.value_or(recounts)) MUSTER_TRY_STATUS(rebuild(archive));
+  if (reads_all || recounts != recounts_.value_or(recounts)) MUSTER_TRY_STATUS(rebuild(archive));
   recounts_ = recounts;
   io::Archive::Place place{.ms = std::max<int64_t>(0, latest_ms_ - kOverlapMs)};
   for (size_t count = kPiece; count == kPiece;) {

@@ -17,8 +17,8 @@ namespace muster::web {
 class SharedBoard {
  public:
   // Reads what is done since it was called last. Rows may be committed a little later than they
-  // say they ended, so the last kOverlap are read again.
-  Status refresh(io::Archive& archive);
+  // say they ended, so the last kOverlap are read again. With `reads_all`, all rows are.
+  Status refresh(io::Archive& archive, bool reads_all = false);
   // Calls `look` while nobody changes it.
   template <typename Look>
   auto with(Look&& look) {

@@ -24,6 +24,7 @@
 #include "wire/results/seconds_taken.h"
 #include "wire/results/task_notes.h"
 #include "wire/route.h"
+#include "wire/runs/submitters.h"
 #include "wire/task_options.h"
 #include "wire/task_selection.h"
 
@@ -43,7 +44,7 @@ Json items_per_s(const JobNow& job) {
 Json seconds_left(const JobNow& job) {
   const int64_t settled = job.row.settled_items(), total = job.row.total_items();
   const bool is_known = job_state(job.row) == "running" && total > 0 && job.items_per_s > 0 &&
-                        settled * kShareToJudgeBy >= total;
+                        !job.row.request().is_open() && settled * kShareToJudgeBy >= total;
   if (!is_known) return nullptr;
   return static_cast<double>(total - settled) / job.items_per_s;
 }
@@ -406,10 +407,15 @@ Json job_json(const JobNow& job) {
   add_upload_scores(row, json);
   add_activity(row, json);
   if (request.is_private()) json["private"] = true;
+  if (request.is_open()) json["open"] = true;
   if (const Json settings = results::public_settings(request); !settings.empty())
     json["settings_label"] = results::describe_settings(settings);
   if (wire::route_of(row).is_reported) json["reported"] = true;
   return json;
+}
+
+void add_name(const wire::JobViewer& viewer, const pb::JobRow& row, Json& job) {
+  if (std::string name = wire::run_name(viewer, row); !name.empty()) job["name"] = std::move(name);
 }
 
 Json job_detail_json(const JobNow& job, const std::vector<TaskItems>& items,

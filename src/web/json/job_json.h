@@ -9,6 +9,7 @@
 #include "web/live/marks_history.h"
 #include "web/live/pool_now.h"
 #include "wire/results/report.h"
+#include "wire/visibility.h"
 
 namespace muster::web {
 
@@ -22,6 +23,8 @@ Json job_ref_json(const pb::JobRow& row);
 std::string job_state(const pb::JobRow& row);
 // A run, as a list shows it. Of one that goes on: as it was at the last look.
 Json job_json(const JobNow& job);
+// Adds the run's name if it has one for this viewer.
+void add_name(const wire::JobViewer& viewer, const pb::JobRow& row, Json& job);
 // What is known of a task's items in a run.
 struct TaskItems {
   TaskOutline outline;

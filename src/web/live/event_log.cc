@@ -43,6 +43,12 @@ void EventLog::pass_on(const std::vector<std::string>& topics, std::string_view 
   });
 }
 
+void EventLog::forget() {
+  const std::lock_guard lock(mutex_);
+  kept_.clear();
+  kept_bytes_ = 0;
+}
+
 std::string EventLog::last() const {
   const std::lock_guard lock(mutex_);
   return id_of(number_);

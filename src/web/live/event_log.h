@@ -31,6 +31,8 @@ class EventLog {
   void tell(const std::vector<std::string>& topics, std::string_view name, std::string_view data);
   // The same for everybody. If it `stands`, whoever comes hears it first, until the next of these.
   void tell_all(std::string_view name, std::string_view data, bool stands = false);
+  // Drops the stored events, so that nobody gets them again.
+  void forget();
   // The last one that was told.
   [[nodiscard]] std::string last() const;
   // `after`: the last that he has seen; empty: none. Null: his network (network_of()) has `most`

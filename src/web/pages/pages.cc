@@ -93,6 +93,26 @@ Reply reply_with(const Request& request, const std::string& name, std::string_vi
   return reply;
 }
 
+// The page with "/PREFIX" before each of its paths. The site reads its base from one of them.
+std::string below_prefix(std::string page, std::string_view prefix) {
+  constexpr std::string_view kPathBegin = "=\"/";
+  const std::string segment = std::string(prefix) + "/";
+  for (size_t at = 0; (at = page.find(kPathBegin, at)) != std::string::npos;) {
+    at += kPathBegin.size();
+    page.insert(at, segment);
+  }
+  return page;
+}
+
+Reply index_reply(const Request& request, std::string_view prefix) {
+  const std::string_view* page = find("index.html");
+  if (page != nullptr && prefix.empty()) return reply_with(request, "index.html", *page);
+  std::string text(page != nullptr ? *page : kNoPages);
+  if (!prefix.empty()) text = below_prefix(std::move(text), prefix);
+  return {.type = "text/html; charset=utf-8",
+          .body = std::make_shared<const std::string>(std::move(text))};
+}
+
 }  // namespace
 
 std::string_view api_description() {
@@ -100,7 +120,7 @@ std::string_view api_description() {
   return found == files().end() ? std::string_view("{}") : found->second;
 }
 
-Reply page_for(const Request& request) {
+Reply page_for(const Request& request, std::string_view prefix) {
   const auto& segments = request.target.segments;
   const std::string path = joined(segments);
   const std::string_view* file = path.empty() ? nullptr : find(path);
@@ -114,10 +134,7 @@ Reply page_for(const Request& request) {
     }
     return reply;
   }
-  const std::string_view* page = find("index.html");
-  Reply reply = page == nullptr ? Reply{.type = "text/html; charset=utf-8",
-                                        .body = std::make_shared<const std::string>(kNoPages)}
-                                : reply_with(request, "index.html", *page);
+  Reply reply = index_reply(request, prefix);
   if (leads_somewhere(segments)) {
     set_tag(request, reply);
   } else {

@@ -13,7 +13,8 @@ std::string_view api_description();
 
 // The site's files (site/dist), which are inside the program, and its one page for every address
 // that people see. One that leads nowhere is answered with that page too, which says so, and 404.
-Reply page_for(const Request& request);
+// `prefix`: the path segment below which browsers see the site, if any. `request` is without it.
+Reply page_for(const Request& request, std::string_view prefix = "");
 
 // The addresses that people see, as site/src/routes.ts has them: "/jobs/:job".
 const std::vector<std::string_view>& page_addresses();
